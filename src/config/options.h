@@ -44,7 +44,8 @@ struct options {
     /* plan and run */
     const char *from, *to, *region, *recipe, *assert_death, *unknown_floors;
     struct option_list stream_names, waive, stream_configs, mirrors;
-    bool without_dns, keep_names, no_keep_names;
+    const char *backup;
+    bool without_dns, without_kubernetes, keep_names, no_keep_names;
 
     /* run and keep */
     const char *confirm, *reason, *hash, *resume, *export_file;

@@ -49,6 +49,9 @@ struct plan_request {
     enum plan_floors floors;
     struct stream_priority priority;
     const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
+    const struct kube_settings *kube; /* plan_kube_facts.h; NULL: no cluster is configured */
+    bool is_without_kubernetes;
+    const char *backup; /* --backup; NULL: the newest completed one */
 };
 
 /* An origin and what takes its place. */
@@ -103,7 +106,8 @@ struct plan {
     int64_t made_ns;               /* UTC */
     struct text_chunk *chunks;     /* texts */
     uint32_t capacities[4];
-    bool is_without_dns, keeps_names;
+    struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
+    bool is_without_dns, is_without_kubernetes, keeps_names;
     bool
         is_virtual; /* a failover of virtual streams: `streams` are those that take writes in `to` */
     bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */

@@ -121,6 +121,7 @@ struct plan_facts {
     size_t record_count;
     struct plan_logins logins;
     struct plan_room room;
+    const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */
     const struct ready_facts *survey;     /* settled; NULL: no survey was made */
     const struct ready_report *readiness; /* NULL: not judged */
     /* The plan that is run, where it was made earlier. */

@@ -64,7 +64,15 @@
     STEP_KIND(DO_CLONE, clone, "CLONE")                                                            \
     STEP_KIND(DO_ADOPT, adopt, "ADOPT")                                                            \
     STEP_KIND(DO_CONFIGURE, configure, "CONFIGURE")                                                \
-    STEP_KIND(DO_DETACH, detach, "DETACH")
+    STEP_KIND(DO_DETACH, detach, "DETACH")                                                         \
+    STEP_KIND(DO_KUBE_FREEZE, kube_freeze, "KUBE_FREEZE")                                          \
+    STEP_KIND(DO_KUBE_UNFREEZE, kube_unfreeze, "KUBE_UNFREEZE")                                    \
+    STEP_KIND(DO_KUBE_READ_ONLY, kube_read_only, "KUBE_READ_ONLY")                                 \
+    STEP_KIND(DO_KUBE_RESTORE, kube_restore, "KUBE_RESTORE")                                       \
+    STEP_KIND(DO_KUBE_SYNC, kube_sync, "KUBE_SYNC")                                                \
+    STEP_KIND(DO_KUBE_REFRESH, kube_refresh, "KUBE_REFRESH")                                       \
+    STEP_KIND(DO_KUBE_SCALE, kube_scale, "KUBE_SCALE")                                             \
+    STEP_KIND(DO_KUBE_READY, kube_ready, "KUBE_READY")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

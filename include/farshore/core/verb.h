@@ -40,6 +40,9 @@ enum verb_trait {
     VERB_TAKES_STREAM_CONFIG = 1 << 16, /* --stream-config */
     VERB_TAKES_KEEP_NAMES = 1 << 17,    /* --keep-names, and failover.keep_names */
     VERB_RECLAIMS = 1 << 18, /* it always keeps names, and is about streams that were promoted */
+
+    VERB_MOVES_WORKLOADS = 1 << 19, /* it has the steps of kubernetes.steps; takes --without-kubernetes */
+    VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
 };
 
 struct plan_ctx;

@@ -155,6 +155,14 @@ DECLARE(setup, LIST(OWN(REQUIRED, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),
                     OWN(SOMETIMES, "$JS.API.STREAM.CREATE.FARSHORE_JOURNAL")));
 DECLARE(keep, .list = none);
 DECLARE(flip, .list = none);
+DECLARE(kube_freeze, .list = none);
+DECLARE(kube_unfreeze, .list = none);
+DECLARE(kube_read_only, .list = none);
+DECLARE(kube_restore, .list = none);
+DECLARE(kube_sync, .list = none);
+DECLARE(kube_refresh, .list = none);
+DECLARE(kube_scale, .list = none);
+DECLARE(kube_ready, .list = none);
 
 #define DIRECT_GET "$JS.API.DIRECT.GET."
 const struct step_subjects step_subjects_of_run = {

@@ -70,6 +70,14 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_HOME] = "6 15 21 22",
     [DO_MOVE] = "6 15 21 22 26",
     [DO_RENEW_TAIL] = "6 15 21 22 26",
+    [DO_KUBE_FREEZE] = "6 15 22",
+    [DO_KUBE_UNFREEZE] = "6 15 22",
+    [DO_KUBE_READ_ONLY] = "6 15 22",
+    [DO_KUBE_RESTORE] = "6 15 22",
+    [DO_KUBE_SYNC] = "6 15 22",
+    [DO_KUBE_REFRESH] = "6 15 22",
+    [DO_KUBE_SCALE] = "6 15 22",
+    [DO_KUBE_READY] = "",
 };
 
 static void put_id(struct strbuf *ids, const struct guard *guard)

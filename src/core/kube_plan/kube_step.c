@@ -1,0 +1,195 @@
+/*
+ * kube_step.c - the Kubernetes step kinds, the decoder of their bodies, and their requests.
+ *
+ * See: include/farshore/core/plan_kube.h; tests/unit/core/kube_plan/test_kube_step.c
+ */
+#include "farshore/core/plan_kube.h"
+
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/step_kind.h"
+
+#define DEFAULT_TIMEOUT_MS 300000
+#define MOST_TIMEOUT_MS (INT64_C(7) * 24 * 3600 * 1000)
+
+#define DEFINE_KUBE_KIND(id, sends, undo, more)                                                    \
+    DEFINE_STEP_KIND(id, sends, STEP_KEEPS_META, undo, .traits = STEP_IN_KUBERNETES | (more),      \
+                     .non_stream_prefix = KUBE_STEP_PREFIX)
+
+DEFINE_KUBE_KIND(kube_freeze, STEP_SENDS, STEP_REVERSIBLE, STEP_BEFORE_STREAMS);
+DEFINE_KUBE_KIND(kube_unfreeze, STEP_SENDS, STEP_REVERSIBLE, STEP_AFTER_STREAMS);
+DEFINE_KUBE_KIND(kube_read_only, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_restore, STEP_SENDS, STEP_IRREVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_sync, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_refresh, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_scale, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_ready, STEP_SENDS_NOTHING, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+
+/* ---- the body ---- */
+
+static bool is_name_part(const char *text, size_t length)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
+    return length > 0 && length <= 253 && text[0] != '.' && strspn(text, allowed) == length;
+}
+
+bool kube_step_is_name(const char *text)
+{
+    return is_name_part(text, strlen(text));
+}
+
+/* "apps/v1" */
+static bool is_api(const char *text)
+{
+    size_t length = strcspn(text, "/");
+    return text[length] == '/' && is_name_part(text, length) &&
+           kube_step_is_name(text + length + 1);
+}
+
+bool kube_step_read(const struct plan_step *step, struct kube_step *out)
+{
+    static const struct json_field fields[] = {
+        {"api", JSON_AS_NAME(struct kube_step, api)},
+        {"resource", JSON_AS_NAME(struct kube_step, resource)},
+        {"namespace", JSON_AS_NAME(struct kube_step, namespace)},
+        {"name", JSON_AS_NAME(struct kube_step, name)},
+        {"replicas", JSON_AS_I64(struct kube_step, replicas)},
+        {"backup", JSON_AS_NAME(struct kube_step, backup)},
+        {"namespaces", JSON_AS_SPAN(struct kube_step, namespaces)},
+        {"verb", JSON_AS_NAME(struct kube_step, verb)},
+        {"optional", JSON_AS_BOOL(struct kube_step, is_optional)},
+        {0},
+    };
+    int64_t ms = 0;
+    if (!json_get_i64(json_span_text(plan_step_value(step, KUBE_STEP_TIMEOUT)), "", &ms) ||
+        ms <= 0) {
+        ms = DEFAULT_TIMEOUT_MS;
+    }
+    *out =
+        (struct kube_step){.kind = step->kind,
+                           .timeout_ns = (ms < MOST_TIMEOUT_MS ? ms : MOST_TIMEOUT_MS) * NS_PER_MS};
+    return step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
+           json_decode_strict(json_span_text(step->body), fields, out) && is_api(out->api) &&
+           kube_step_is_name(out->resource) && kube_step_is_name(out->namespace) &&
+           kube_step_is_name(out->name) && out->replicas >= 0 &&
+           (step->kind != DO_KUBE_RESTORE || kube_step_is_name(out->backup));
+}
+
+static void put_collection(const struct kube_step *step, struct strbuf *out)
+{
+    strbuf_put_parts(out, (const char *const[]){"/apis/", step->api, "/namespaces/",
+                                                step->namespace, "/", step->resource, NULL});
+}
+
+void kube_step_put_path(const struct kube_step *step, struct strbuf *out)
+{
+    put_collection(step, out);
+    strbuf_put_char(out, '/');
+    strbuf_put(out, step->name);
+}
+
+/* ---- requests ---- */
+
+static void put_patch_metadata(const struct kube_step *step, const struct kube_step_input *input,
+                               struct json_out *out)
+{
+    json_open(out, "metadata", '{');
+    json_text_if_any(out, "resourceVersion", input->resource_version);
+    if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_UNFREEZE) {
+        bool is_freeze = step->kind == DO_KUBE_FREEZE;
+        json_open(out, "annotations", '{');
+        json_text(out, KUBE_PAUSED_POLICY, is_freeze ? input->policy : NULL);
+        json_text(out, KUBE_PAUSED_BY, is_freeze ? step->verb : NULL);
+        json_close(out, '}');
+    } else if (step->kind == DO_KUBE_REFRESH) {
+        json_open(out, "annotations", '{');
+        json_text(out, KUBE_FORCE_SYNC, input->token);
+        json_close(out, '}');
+    }
+    json_close(out, '}');
+}
+
+static void put_automation(const char *policy, struct json_out *out)
+{
+    json_open(out, "spec", '{');
+    json_open(out, "syncPolicy", '{');
+    json_raw(out, "automated", policy);
+    json_close(out, '}');
+    json_close(out, '}');
+}
+
+/* Without a revision, Argo CD syncs to the Application's targetRevision. */
+static void put_operation(const struct kube_step_input *input, struct json_out *out)
+{
+    json_open(out, "operation", '{');
+    json_open(out, "initiatedBy", '{');
+    json_text(out, "username", input->user != NULL ? input->user : "farshore");
+    json_close(out, '}');
+    json_open(out, "info", '[');
+    json_open(out, NULL, '{');
+    json_text(out, "name", KUBE_SYNC_INFO);
+    json_text(out, "value", input->token);
+    json_close(out, '}');
+    json_close(out, ']');
+    json_raw(out, "sync", "{\"prune\":false,\"syncStrategy\":{\"hook\":{}}}");
+    json_close(out, '}');
+}
+
+static void put_patch(const struct kube_step *step, const struct kube_step_input *input,
+                      struct json_out *out)
+{
+    put_patch_metadata(step, input, out);
+    if (step->kind == DO_KUBE_FREEZE) {
+        put_automation("null", out);
+    } else if (step->kind == DO_KUBE_UNFREEZE && input->policy != NULL) {
+        put_automation(input->policy, out);
+    } else if (step->kind == DO_KUBE_READ_ONLY) {
+        json_raw(out, "spec", "{\"accessMode\":\"ReadOnly\"}");
+    } else if (step->kind == DO_KUBE_SYNC) {
+        put_operation(input, out);
+    } else if (step->kind == DO_KUBE_SCALE) {
+        json_open(out, "spec", '{');
+        json_int(out, "replicas", step->replicas);
+        json_close(out, '}');
+    }
+}
+
+static void put_restore(const struct kube_step *step, struct json_out *out)
+{
+    json_text(out, "apiVersion", step->api);
+    json_text(out, "kind", "Restore");
+    json_open(out, "metadata", '{');
+    json_text(out, "name", step->name);
+    json_text(out, "namespace", step->namespace);
+    json_raw(out, "labels", "{\"app.kubernetes.io/managed-by\":\"farshore\"}");
+    json_close(out, '}');
+    json_open(out, "spec", '{');
+    json_text(out, "backupName", step->backup);
+    if (step->namespaces.length > 0) {
+        json_raw_span(out, "includedNamespaces", step->namespaces);
+    }
+    json_text(out, "existingResourcePolicy", "none");
+    json_close(out, '}');
+}
+
+const char *kube_step_put_request(const struct kube_step *step, const struct kube_step_input *input,
+                                  struct strbuf *path, struct strbuf *body)
+{
+    if (!step_kind_has(step->kind, STEP_SENDS)) {
+        return NULL;
+    }
+    bool is_create = step->kind == DO_KUBE_RESTORE;
+    struct json_out out = json_out_object(body);
+    if (is_create) {
+        put_collection(step, path);
+        put_restore(step, &out);
+    } else {
+        kube_step_put_path(step, path);
+        strbuf_put(path, step->kind == DO_KUBE_SCALE ? "/scale" : "");
+        put_patch(step, input, &out);
+    }
+    json_close(&out, '}');
+    return is_create ? "POST" : "PATCH";
+}
