@@ -41,7 +41,8 @@ enum verb_trait {
     VERB_TAKES_KEEP_NAMES = 1 << 17,    /* --keep-names, and failover.keep_names */
     VERB_RECLAIMS = 1 << 18, /* it always keeps names, and is about streams that were promoted */
 
-    VERB_MOVES_WORKLOADS = 1 << 19, /* it has the steps of kubernetes.steps; takes --without-kubernetes */
+    VERB_MOVES_WORKLOADS =
+        1 << 19, /* it has the steps of kubernetes.steps; takes --without-kubernetes */
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
 };
 
