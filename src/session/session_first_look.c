@@ -9,6 +9,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
+#include "farshore/core/view_kube.h"
 
 #define CHECK_S 0.005
 
@@ -50,7 +51,7 @@ static enum agreement_gap find_gap(struct first_look *look)
     if (!session_is_ready(session)) {
         return AGREE_GAP_REPLIES;
     }
-    bool has_round = session_hurry(session, &look->agreement, use);
+    bool has_round = session_hurry(session, &look->agreement, use) && view_kube_is_polled(model);
     if (!has_round || gap == AGREE_GAP_REPLIES) {
         return gap != AGREE_GAP_NONE     ? gap
                : use == AGREE_FOR_STATUS ? AGREE_GAP_REPORT

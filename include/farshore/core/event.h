@@ -94,6 +94,9 @@
     EVENT(EVT_KUBE_SECRET, kube_secret, kube)          /* an ExternalSecret */                  \
     EVENT(EVT_KUBE_GATEWAY, kube_gateway, kube)        /* an Istio Gateway */                   \
     EVENT(EVT_KUBE_MANAGED, kube_managed, kube)        /* a NACK Stream or DNSEndpoint */       \
+    EVENT(EVT_KUBE_SCHEDULE, kube_schedule, kube)      /* a Velero Schedule */                  \
+    EVENT(EVT_KUBE_RESTORE, kube_restore, kube)        /* a Velero Restore */                   \
+    EVENT(EVT_KUBE_SECRET_STORE, kube_secret_store, kube) /* a SecretStore */                   \
     EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \

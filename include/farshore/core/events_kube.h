@@ -24,16 +24,20 @@
 
 /* Recordings store the names of these three enumerations: only append to them. */
 enum kube_kind {
-    KUBE_NODE,            /* EVT_KUBE_NODE */
-    KUBE_DEPLOYMENT,      /* EVT_KUBE_WORKLOAD */
-    KUBE_STATEFULSET,     /* EVT_KUBE_WORKLOAD */
-    KUBE_BACKUP,          /* EVT_KUBE_BACKUP */
-    KUBE_BACKUP_LOCATION, /* EVT_KUBE_LOCATION */
-    KUBE_APPLICATION,     /* EVT_KUBE_APP */
-    KUBE_EXTERNAL_SECRET, /* EVT_KUBE_SECRET */
-    KUBE_GATEWAY,         /* EVT_KUBE_GATEWAY: Istio's */
-    KUBE_NACK_STREAM,     /* EVT_KUBE_MANAGED: a Stream of jetstream.nats.io */
-    KUBE_DNS_ENDPOINT,    /* EVT_KUBE_MANAGED: a DNSEndpoint of externaldns.k8s.io */
+    KUBE_NODE,                 /* EVT_KUBE_NODE */
+    KUBE_DEPLOYMENT,           /* EVT_KUBE_WORKLOAD */
+    KUBE_STATEFULSET,          /* EVT_KUBE_WORKLOAD */
+    KUBE_BACKUP,               /* EVT_KUBE_BACKUP */
+    KUBE_BACKUP_LOCATION,      /* EVT_KUBE_LOCATION */
+    KUBE_APPLICATION,          /* EVT_KUBE_APP */
+    KUBE_EXTERNAL_SECRET,      /* EVT_KUBE_SECRET */
+    KUBE_GATEWAY,              /* EVT_KUBE_GATEWAY: Istio's */
+    KUBE_NACK_STREAM,          /* EVT_KUBE_MANAGED: a Stream of jetstream.nats.io */
+    KUBE_DNS_ENDPOINT,         /* EVT_KUBE_MANAGED: a DNSEndpoint of externaldns.k8s.io */
+    KUBE_SCHEDULE,             /* EVT_KUBE_SCHEDULE: Velero's */
+    KUBE_RESTORE,              /* EVT_KUBE_RESTORE */
+    KUBE_SECRET_STORE,         /* EVT_KUBE_SECRET_STORE */
+    KUBE_CLUSTER_SECRET_STORE, /* EVT_KUBE_SECRET_STORE */
     KUBE_KINDS,
 };
 
@@ -67,7 +71,8 @@ struct evt_kube_config {
     const char *velero_schedule; /* only its backups count; NULL: all do */
     int64_t velero_objective_ns; /* the greatest acceptable age of a backup; 0 none */
     const char *argocd_namespace;
-    const char *argocd_applications; /* only these count; NULL: all do */
+    const char *argocd_applications;         /* only these count; NULL: all do */
+    bool failover_restores, failover_scales; /* `steps` has restore; has scale */
 };
 
 struct evt_kube_cluster {
@@ -95,16 +100,15 @@ struct evt_kube_list {
     enum kube_list_state state;
     int64_t skipped;    /* objects that the feed could not decode or keep */
     const char *detail; /* why it is not OK; NULL */
-    /* Only in a handover: another process completed the list, this long ago. */
-    bool is_inherited;
-    int64_t age_ns;
+    bool is_inherited;  /* only in a handover: another process completed the list */
+    int64_t age_ns;     /* how long ago the objects were as the list has them */
 };
 
 /* Identifies an object. It is the first member of every object's event. */
 struct kube_ref {
     const char *region;
     enum kube_kind kind;
-    const char *namespace; /* NULL for a node */
+    const char *namespace; /* NULL for a Node or ClusterSecretStore */
     const char *name;
 };
 
@@ -183,6 +187,29 @@ struct evt_kube_managed {
     struct kube_ref ref;
     const char *targets; /* the stream's name, or DNS names joined by blanks */
     bool is_passive;     /* NACK's spec.preventUpdate: the controller does not undo changes */
+};
+
+struct evt_kube_schedule {
+    struct kube_ref ref;
+    const char *phase; /* "Enabled", "FailedValidation"; NULL none yet */
+    const char *cron;
+    bool is_paused;
+    int64_t last_backup_at_ns;
+};
+
+struct evt_kube_restore {
+    struct kube_ref ref;
+    const char *phase; /* NULL none yet */
+    const char *backup;
+    int64_t errors;
+    int64_t completed_at_ns;
+};
+
+/* A SecretStore or ClusterSecretStore. */
+struct evt_kube_secret_store {
+    struct kube_ref ref;
+    bool is_ready;
+    const char *reason; /* of the Ready condition; NULL none */
 };
 
 #endif

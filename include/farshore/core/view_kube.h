@@ -141,6 +141,25 @@ bool view_kube_next_controller(const struct model *model, size_t region, size_t 
 
 /* ---- a region's summary: each part's numbers mean something only if its list's trust is not UNKNOWN ---- */
 
+/* What is wrong with a part, or worth knowing about it. */
+struct kube_finding {
+    enum severity severity;
+    char text[KUBE_TEXT_BYTES]; /* "" nothing */
+};
+
+enum kube_part {
+    KUBE_PART_API,
+    KUBE_PART_NODES,
+    KUBE_PART_WORKLOADS,
+    KUBE_PART_VELERO,
+    KUBE_PART_ARGOCD,
+    KUBE_PART_SECRETS,
+    KUBE_PART_GATEWAYS,
+    KUBE_PARTS,
+};
+
+extern const struct name_table names_kube_part; /* "external_secrets" */
+
 struct kube_api_view {
     enum kube_api_state state;
     enum trust trust;             /* STALE: the health check is overdue */
@@ -174,6 +193,7 @@ struct kube_velero_view {
     const struct evt_kube_backup *failed;    /* a failed backup that is newer; NULL none */
     /* That of last_good, else the default one, else the first; NULL none. */
     const struct evt_kube_location *location;
+    const struct evt_kube_schedule *stopped; /* a paused or invalid Schedule; NULL none */
     enum tri is_seen_by_standby; /* the primary's last good backup; the same in both views */
     enum severity severity;
 };
@@ -189,6 +209,7 @@ struct kube_argocd_view {
 struct kube_secrets_view {
     struct kube_list_view list;
     int64_t ready, stale, behind, of;
+    int64_t stores_not_ready;
     int64_t missing; /* the primary has them and this region, the standby, does not */
     enum severity severity;
 };
@@ -210,6 +231,7 @@ struct kube_view {
     struct kube_argocd_view argocd;
     struct kube_secrets_view secrets;
     struct kube_gateways_view gateways;
+    struct kube_finding findings[KUBE_PARTS]; /* the worst one of each part */
     int64_t age_ns;   /* of the oldest list that has ever been complete; -1 none */
     enum trust trust; /* of the nodes and workloads */
     enum severity severity;

@@ -17,6 +17,10 @@ static const char *const kinds[] = {
     [KUBE_GATEWAY] = "Gateway",
     [KUBE_NACK_STREAM] = "Stream",
     [KUBE_DNS_ENDPOINT] = "DNSEndpoint",
+    [KUBE_SCHEDULE] = "Schedule",
+    [KUBE_RESTORE] = "Restore",
+    [KUBE_SECRET_STORE] = "SecretStore",
+    [KUBE_CLUSTER_SECRET_STORE] = "ClusterSecretStore",
 };
 TABLE(names_kube_kind, kinds);
 
@@ -53,3 +57,14 @@ static const char *const controllers[] = {
     [KUBE_CONTROLLER_NACK] = "NACK",
 };
 TABLE(names_kube_controller, controllers);
+
+static const char *const parts[] = {
+    [KUBE_PART_API] = "api",
+    [KUBE_PART_NODES] = "nodes",
+    [KUBE_PART_WORKLOADS] = "workloads",
+    [KUBE_PART_VELERO] = "velero",
+    [KUBE_PART_ARGOCD] = "argocd",
+    [KUBE_PART_SECRETS] = "external_secrets",
+    [KUBE_PART_GATEWAYS] = "gateways",
+};
+TABLE(names_kube_part, parts);

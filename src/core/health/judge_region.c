@@ -343,6 +343,21 @@ static bool is_dead_by_refusal(const struct model *model, const struct region_ro
            (row->last_mono_ns != NEVER || model_age(model, row->others_mono_ns) >= model->hold_ns);
 }
 
+/*
+ * The API server can only turn OK into DEGRADED. Whether a region is dead decides whether its streams may be
+ * promoted, and only NATS can prove that: a control plane fails, and survives, without its nodes.
+ */
+static void weigh_kubernetes(struct conclusion *now, const struct witness *witnesses, size_t count)
+{
+    for (size_t i = 0; i < count && now->verdict == VERDICT_OK; i++) {
+        if (witnesses[i].kind == WITNESS_KUBERNETES &&
+            (witnesses[i].says == SAYS_SICK || witnesses[i].says == SAYS_SILENT)) {
+            now->verdict = VERDICT_DEGRADED;
+            now->is_own = true;
+        }
+    }
+}
+
 void judge_region(struct model *model, uint32_t region)
 {
     struct region_row *row = &model->regions[region];
@@ -352,6 +367,7 @@ void judge_region(struct model *model, uint32_t region)
     witness_words(model, witnesses, count, words);
     struct conclusion now =
         verdict_conclude(words, count, witness_is_blind(model, region), witness_fresh_ns(model));
+    weigh_kubernetes(&now, witnesses, count);
     if (row->watch_mono_ns == NEVER) {
         row->watch_mono_ns = model->mono_ns;
     }

@@ -314,6 +314,27 @@ static void void_old_life(struct witness *out, size_t count, int64_t gone_mono_n
     }
 }
 
+/* A fault of ours, such as expired credentials, says nothing about the region. */
+static size_t collect_kubernetes(const struct model *model, uint32_t region, struct witness *out,
+                                 size_t count)
+{
+    const struct kube_cluster_row *cluster = kube_cluster_of(model, region);
+    struct witness *witness = cluster != NULL ? witness_add(out, &count, WITNESSES_MOST,
+                                                            WITNESS_KUBERNETES, CLASS_A, region)
+                                              : NULL;
+    if (witness == NULL) {
+        return count;
+    }
+    witness->sample_mono_ns = witness_since_refill(model, cluster->checked_mono_ns);
+    if (witness_is_within(model, witness->sample_mono_ns, kube_fresh_ns(model))) {
+        witness->says = cluster->api == KUBE_API_OK            ? SAYS_UP
+                        : cluster->api == KUBE_API_NOT_READY   ? SAYS_SICK
+                        : cluster->api == KUBE_API_UNREACHABLE ? SAYS_SILENT
+                                                               : SAYS_NOTHING;
+    }
+    return count;
+}
+
 static size_t collect_own(const struct model *model, uint32_t region, const struct replies *heard,
                           struct witness *out)
 {
@@ -446,6 +467,7 @@ size_t witness_collect(const struct model *model, uint32_t region,
     if (gone_mono_ns != NEVER) {
         void_old_life(out, count, gone_mono_ns);
     }
+    count = collect_kubernetes(model, region, out, count);
     for (size_t i = 0; i < other_count && count < WITNESSES_MOST; i++) {
         out[count++] = others[i];
     }
@@ -462,7 +484,7 @@ void witness_words(const struct model *model, const struct witness *witnesses, s
         out[i] = (struct witness_word){
             .fresh_ns = wide_clamp(apart_ns, 0, PROBE_APART_NS) / 2 * LIFE_HALVES,
             .class = witness->class,
-            .says = witness->says,
+            .says = witness->kind == WITNESS_KUBERNETES ? SAYS_NOTHING : witness->says,
             .source = witness->source,
             .is_main = witness->is_main,
             .life_age_ns =

@@ -19,6 +19,7 @@ enum witness_kind {
     WITNESS_SUBJECTS,   /* index: the server that keeps old subjects */
     WITNESS_STREAMS,    /* without the system account: some of its streams do not respond */
     WITNESS_REACH,      /* the same: one of its streams, requested through source */
+    WITNESS_KUBERNETES, /* its Kubernetes API server: neither a sign of life nor of death */
     WITNESS_RELAY,      /* its servers' replies through another region */
     WITNESS_GATEWAY,    /* source's gateways to the region */
     WITNESS_MIRRORS,    /* mirrors in source of streams in the region */

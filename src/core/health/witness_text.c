@@ -90,6 +90,9 @@ static void name_of_witness(const struct model *model, uint32_t region,
     case WITNESS_SUBJECTS:
         PUT(name, "subjects ", here);
         break;
+    case WITNESS_KUBERNETES:
+        PUT(name, "kubernetes ", here);
+        break;
     case WITNESS_RELAY:
         PUT(name, servers, here, " by another region");
         break;
@@ -222,6 +225,9 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
             put(out, out_bytes, " still has old subjects: restart it");
         }
         break;
+    case WITNESS_KUBERNETES:
+        put(out, out_bytes, kube_api_text(kube_cluster_of(model, region)->api));
+        break;
     case WITNESS_GATEWAY:
         detail_of_gateway(model, witness, out, out_bytes);
         break;
@@ -258,6 +264,10 @@ int witness_side(const struct witness *witness, enum verdict verdict)
     bool is_life = is_up || witness->says == SAYS_SICK;
     if (witness->says == SAYS_NOTHING) {
         return 0;
+    }
+    if (witness->kind == WITNESS_KUBERNETES &&
+        (verdict == VERDICT_PARTITION || verdict == VERDICT_UNREACHABLE)) {
+        return 0; /* these are about the routes to NATS */
     }
     switch (verdict) {
     case VERDICT_OK:

@@ -52,6 +52,10 @@ enum kube_store kube_store_of(enum kube_kind kind)
         [KUBE_GATEWAY] = KUBE_GATEWAYS,
         [KUBE_NACK_STREAM] = KUBE_MANAGED,
         [KUBE_DNS_ENDPOINT] = KUBE_MANAGED,
+        [KUBE_SCHEDULE] = KUBE_SCHEDULES,
+        [KUBE_RESTORE] = KUBE_RESTORES,
+        [KUBE_SECRET_STORE] = KUBE_SECRET_STORES,
+        [KUBE_CLUSTER_SECRET_STORE] = KUBE_SECRET_STORES,
     };
     return kind < KUBE_KINDS ? stores[kind] : KUBE_STORES;
 }
@@ -80,6 +84,9 @@ const struct kube_ref *kube_object_at(const struct kube_cluster_row *cluster, en
         [KUBE_SECRETS] = sizeof(struct evt_kube_secret),
         [KUBE_GATEWAYS] = sizeof(struct evt_kube_gateway),
         [KUBE_MANAGED] = sizeof(struct evt_kube_managed),
+        [KUBE_SCHEDULES] = sizeof(struct evt_kube_schedule),
+        [KUBE_RESTORES] = sizeof(struct evt_kube_restore),
+        [KUBE_SECRET_STORES] = sizeof(struct evt_kube_secret_store),
     };
     if (cluster == NULL || store >= KUBE_STORES || at >= cluster->stores[store].count) {
         return NULL;

@@ -7,6 +7,7 @@
 #ifndef FARSHORE_CORE_ROWS_H
 #define FARSHORE_CORE_ROWS_H
 
+#include "core/util/history.h"
 #include "core/util/index.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
@@ -14,7 +15,6 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
-#include "history.h"
 
 #define STEPS VIEW_HISTORY /* of the small bars and of the minute's series */
 #define STEP_NS (5 * INT64_C(1000000000))

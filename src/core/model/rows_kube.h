@@ -16,6 +16,9 @@ enum kube_store {
     KUBE_SECRETS,
     KUBE_GATEWAYS,
     KUBE_MANAGED,
+    KUBE_SCHEDULES,
+    KUBE_RESTORES,
+    KUBE_SECRET_STORES,
     KUBE_STORES,
 };
 
@@ -42,7 +45,6 @@ struct kube_cluster_row {
     char *context, *version, *detail;
     int64_t rtt_ns;
     int64_t checked_mono_ns, response_mono_ns; /* NEVER */
-    uint32_t failures;                         /* health checks in a row that were not OK */
     struct kube_list_row *lists;
     uint32_t list_count, list_capacity;
     struct kube_objects stores[KUBE_STORES];

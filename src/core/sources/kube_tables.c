@@ -15,6 +15,8 @@ static const struct state_field config_columns[] = {
     COLUMN("velero_objective_ns", velero_objective_ns, STATE_I64),
     COLUMN("argocd_namespace", argocd_namespace, STATE_TEXT),
     COLUMN("argocd_applications", argocd_applications, STATE_RAW),
+    COLUMN("failover_restores", failover_restores, STATE_BOOL),
+    COLUMN("failover_scales", failover_scales, STATE_BOOL),
 };
 #undef ROW
 
@@ -52,7 +54,6 @@ static const struct state_field cluster_columns[] = {
     COLUMN("rtt_ns", rtt_ns, STATE_I64),
     COLUMN("checked_mono_ns", checked_mono_ns, STATE_TIME),
     COLUMN("response_mono_ns", response_mono_ns, STATE_TIME),
-    COLUMN("failures", failures, STATE_NUMBER),
 };
 #undef ROW
 
@@ -200,11 +201,50 @@ static const struct state_field managed_columns[] = {
 const struct state_table kube_managed_table = OBJECT_TABLE(37, managed, KUBE_MANAGED);
 #undef ROW
 
+#define ROW struct evt_kube_schedule
+static const struct state_field schedule_columns[] = {
+    REF_COLUMNS,
+    COLUMN("phase", phase, STATE_TEXT),
+    COLUMN("cron", cron, STATE_TEXT),
+    COLUMN("is_paused", is_paused, STATE_BOOL),
+    COLUMN("last_backup_at_ns", last_backup_at_ns, STATE_I64),
+};
+const struct state_table kube_schedule_table = OBJECT_TABLE(38, schedule, KUBE_SCHEDULES);
+#undef ROW
+
+#define ROW struct evt_kube_restore
+static const struct state_field restore_columns[] = {
+    REF_COLUMNS,
+    COLUMN("phase", phase, STATE_TEXT),
+    COLUMN("backup", backup, STATE_TEXT),
+    COLUMN("errors", errors, STATE_I64),
+    COLUMN("completed_at_ns", completed_at_ns, STATE_I64),
+};
+const struct state_table kube_restore_table = OBJECT_TABLE(39, restore, KUBE_RESTORES);
+#undef ROW
+
+#define ROW struct evt_kube_secret_store
+static const struct state_field secret_store_columns[] = {
+    REF_COLUMNS,
+    COLUMN("is_ready", is_ready, STATE_BOOL),
+    COLUMN("reason", reason, STATE_TEXT),
+};
+const struct state_table kube_secret_store_table =
+    OBJECT_TABLE(40, secret_store, KUBE_SECRET_STORES);
+#undef ROW
+
 const struct state_table *const kube_object_tables[KUBE_STORES] = {
-    [KUBE_NODES] = &kube_node_table,       [KUBE_WORKLOADS] = &kube_workload_table,
-    [KUBE_BACKUPS] = &kube_backup_table,   [KUBE_LOCATIONS] = &kube_location_table,
-    [KUBE_APPS] = &kube_app_table,         [KUBE_SECRETS] = &kube_secret_table,
-    [KUBE_GATEWAYS] = &kube_gateway_table, [KUBE_MANAGED] = &kube_managed_table,
+    [KUBE_NODES] = &kube_node_table,
+    [KUBE_WORKLOADS] = &kube_workload_table,
+    [KUBE_BACKUPS] = &kube_backup_table,
+    [KUBE_LOCATIONS] = &kube_location_table,
+    [KUBE_APPS] = &kube_app_table,
+    [KUBE_SECRETS] = &kube_secret_table,
+    [KUBE_GATEWAYS] = &kube_gateway_table,
+    [KUBE_MANAGED] = &kube_managed_table,
+    [KUBE_SCHEDULES] = &kube_schedule_table,
+    [KUBE_RESTORES] = &kube_restore_table,
+    [KUBE_SECRET_STORES] = &kube_secret_store_table,
 };
 
 static bool are_objects_valid(const struct model *model, const struct kube_cluster_row *cluster,

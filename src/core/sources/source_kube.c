@@ -12,6 +12,9 @@
 #include "farshore/base/text.h"
 #include "kube_tables.h"
 
+#define AGE_STEP_NS (100 * NS_PER_MS)
+#define SAME_HANDOVER_NS NS_PER_S /* two readings of one handover differ by less in their age */
+
 /* Copy an event's body into a row of the same type, which owns its texts. */
 static void copy_body(struct model *model, const struct state_table *table, void *row,
                       const void *body)
@@ -98,8 +101,6 @@ static void apply_api(struct model *model, const struct event *any)
     if (event->state != KUBE_API_UNREACHABLE && event->state != KUBE_API_ERROR) {
         row->response_mono_ns = model->mono_ns;
     }
-    row->failures =
-        event->state == KUBE_API_OK ? 0 : row->failures + (row->failures < UINT32_MAX - 1 ? 1 : 0);
     if (event->version != NULL) {
         model_set_text(model, &row->version, event->version);
     }
@@ -171,9 +172,10 @@ static void inherit_list(struct model *model, struct kube_cluster_row *cluster,
                          struct kube_list_row *list, const struct evt_kube_list *event)
 {
     int64_t mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
-    list->accepts_inherited = kube_store_of(list->kind) == KUBE_WORKLOADS &&
-                              (list->complete_mono_ns == NEVER ||
-                               (list->is_inherited && mono_ns > list->complete_mono_ns));
+    list->accepts_inherited =
+        kube_store_of(list->kind) == KUBE_WORKLOADS &&
+        (list->complete_mono_ns == NEVER ||
+         (list->is_inherited && mono_ns + SAME_HANDOVER_NS > list->complete_mono_ns));
     if (list->accepts_inherited) {
         remove_all(model, cluster, list->kind, true);
         list->is_inherited = true;
@@ -209,7 +211,7 @@ static void apply_list(struct model *model, const struct event *any)
     }
     list->is_inherited = false;
     list->accepts_inherited = false;
-    list->complete_mono_ns = model->mono_ns;
+    list->complete_mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     list->skipped = wide_count(event->skipped);
 }
 
@@ -281,6 +283,8 @@ static const struct event_field config_fields[] = {
     I64("velero_objective_ns", kube_config.velero_objective_ns, UNIT_NS),
     TEXT("argocd_namespace", kube_config.argocd_namespace),
     TEXT("argocd_applications", kube_config.argocd_applications),
+    BOOL("failover_restores", kube_config.failover_restores),
+    BOOL("failover_scales", kube_config.failover_scales),
 };
 
 static const struct event_field cluster_fields[] = {
@@ -307,7 +311,7 @@ static const struct event_field list_fields[] = {
     I64("skipped", kube_list.skipped, UNIT_COUNT),
     TEXT("detail", kube_list.detail),
     BOOL("is_inherited", kube_list.is_inherited),
-    I64("age_ns", kube_list.age_ns, UNIT_NS),
+    MOVES("age_ns", kube_list.age_ns, UNIT_NS, AGE_STEP_NS),
 };
 
 /* Only the region and the kind are keys: a recording would otherwise remember every object's last event. */
@@ -391,6 +395,28 @@ static const struct event_field managed_fields[] = {
     BOOL("is_passive", kube_managed.is_passive),
 };
 
+static const struct event_field schedule_fields[] = {
+    REF_FIELDS(kube_schedule),
+    TEXT("phase", kube_schedule.phase),
+    TEXT("cron", kube_schedule.cron),
+    BOOL("is_paused", kube_schedule.is_paused),
+    I64("last_backup_at_ns", kube_schedule.last_backup_at_ns, UNIT_UTC_NS),
+};
+
+static const struct event_field restore_fields[] = {
+    REF_FIELDS(kube_restore),
+    TEXT("phase", kube_restore.phase),
+    TEXT("backup", kube_restore.backup),
+    I64("errors", kube_restore.errors, UNIT_COUNT),
+    I64("completed_at_ns", kube_restore.completed_at_ns, UNIT_UTC_NS),
+};
+
+static const struct event_field secret_store_fields[] = {
+    REF_FIELDS(kube_secret_store),
+    BOOL("is_ready", kube_secret_store.is_ready),
+    TEXT("reason", kube_secret_store.reason),
+};
+
 #define KUBE_EVENT(of_type, body, function)                                                        \
     {                                                                                              \
         .type = (of_type), .name = "kube_" #body, BODY(kube_##body), FIELDS(body##_fields),        \
@@ -412,15 +438,19 @@ static const struct event_info events[] = {
     KUBE_EVENT(EVT_KUBE_SECRET, secret, apply_object),
     KUBE_EVENT(EVT_KUBE_GATEWAY, gateway, apply_object),
     KUBE_EVENT(EVT_KUBE_MANAGED, managed, apply_object),
+    KUBE_EVENT(EVT_KUBE_SCHEDULE, schedule, apply_object),
+    KUBE_EVENT(EVT_KUBE_RESTORE, restore, apply_object),
+    KUBE_EVENT(EVT_KUBE_SECRET_STORE, secret_store, apply_object),
 };
 
-_Static_assert(EVT_KUBE_MANAGED - EVT_KUBE_NODE == KUBE_MANAGED,
+_Static_assert(EVT_KUBE_SECRET_STORE - EVT_KUBE_NODE == KUBE_STORES - 1,
                "one store for each object's event type");
 
 const struct source source_kube = {
     EVENTS(events),
     TABLES(&kube_config_table, &kube_replicas_table, &kube_cluster_table, &kube_list_table,
            &kube_node_table, &kube_workload_table, &kube_backup_table, &kube_location_table,
-           &kube_app_table, &kube_secret_table, &kube_gateway_table, &kube_managed_table),
+           &kube_app_table, &kube_secret_table, &kube_gateway_table, &kube_managed_table,
+           &kube_schedule_table, &kube_restore_table, &kube_secret_store_table),
     .check = kube_tables_check,
 };

@@ -4,15 +4,15 @@
  * Why:   the server's own `lag` freezes when the origin dies; time lag, rates and loss come from
  *        here.
  * How:   runs of one sequence keep only their ends; thinning keeps the near past dense.
- * See:   tests/unit/core/model/test_history.c
+ * See:   tests/unit/core/util/test_history.c
  */
 #include "history.h"
 
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
+#include "wide.h"
 
 #define FIRST_SAMPLES 4
 #define PEAK_SPAN_NS (NS_PER_S / 2)

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core/model/history.h"
+#include "core/util/history.h"
 #include "farshore/base/duration.h"
 
 static void add(struct history *history, int64_t mono_ns, uint64_t seq)

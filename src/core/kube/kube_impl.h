@@ -1,0 +1,61 @@
+/*
+ * kube_impl.h - what the Kubernetes views share.
+ */
+#ifndef FARSHORE_CORE_KUBE_IMPL_H
+#define FARSHORE_CORE_KUBE_IMPL_H
+
+#include "core/model/model_impl.h"
+#include "farshore/core/view_kube.h"
+
+/* The region whose summary is being built. */
+struct kube_summary_ctx {
+    const struct model *model;
+    const struct kube_cluster_row *cluster;
+    size_t region;
+    struct kube_pair roles;
+};
+
+/* ---- kube_lists.c ---- */
+
+/* Has the kind ever been listed completely, or found not to be installed? */
+bool kube_is_listed(const struct kube_cluster_row *cluster, enum kube_kind kind);
+
+/* Is the name one of those in a list that is joined by blanks? */
+bool kube_is_among(const char *name, const char *list);
+
+/* Does `argocd.applications` select it? */
+bool kube_is_selected(const struct model *model, const struct evt_kube_app *app);
+
+/* ---- kube_compare.c ---- */
+
+/* An object of one name in both regions; at least one side is not NULL. */
+struct kube_match {
+    const struct kube_ref *ref, *primary, *standby;
+    bool is_known; /* both regions' lists are known, so NULL means absent */
+};
+
+bool kube_next_match(const struct model *model, struct kube_pair pair, enum kube_store store,
+                     size_t *cursor, struct kube_match *out);
+
+/* Would this Application undo a change of its workloads' replicas? */
+bool kube_undoes_scale(const struct evt_kube_app *app);
+
+bool kube_app_is_synced(const struct evt_kube_app *app);
+bool kube_app_is_healthy(const struct evt_kube_app *app);
+
+/* How bad it is that the standby lacks an object: a failover that restores a backup creates it. */
+enum severity kube_severity_of_missing(const struct model *model);
+
+/* ---- kube_velero.c ---- */
+
+/* NULL none. */
+const struct evt_kube_backup *kube_last_good_backup(const struct model *model, size_t region);
+
+struct kube_velero_view kube_read_velero(const struct kube_summary_ctx *ctx);
+
+/* ---- kube_findings.c ---- */
+
+/* Fill the findings, severities and summary of a view whose numbers are complete. */
+void kube_judge(const struct model *model, struct kube_view *view);
+
+#endif
