@@ -85,7 +85,7 @@ class Tier:
         self.name, self.labels, self.only, self.logs = name, set(labels), only, logs
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
-                                      "FARSHORE_PROMTOOL"), "")
+                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS"), "")
         self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
         self.without_aslr = without_aslr()
 
@@ -109,6 +109,8 @@ class Tier:
             if self.name != DEFAULT:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
+            if self.name == FULL:
+                found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
         return found
 
     def find_server(self, name, variable, *command):
@@ -208,9 +210,10 @@ class Tier:
             tools = ["tidy", "format", "shell", "ruff"]
             tools += ["cppcheck"] if self.name != DEFAULT else []
             tools += ["vet"] if any(any(folder.rglob("*.go")) for folder in ROOT.glob("*/") if folder.name != "build") else []
-            options = ["--quick"] if self.name == DEFAULT else []
-            found += [Job(f"lint {tool}", [*self.idle, "scripts/lint", *options, tool], skip_pattern="^skip ", timeout_s=4 * 3600,
-                          phase=phase, rank=(-1,), slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
+            options = {DEFAULT: dict.fromkeys(tools, ["--quick"]), FULL: {"vet": ["--all"]}}.get(self.name, {})
+            found += [Job(f"lint {tool}", [*self.idle, "scripts/lint", *options.get(tool, []), tool], skip_pattern="^skip ",
+                          timeout_s=4 * 3600, phase=phase, rank=(-1,),
+                          slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
         if "unit" in self.labels:
             found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], rank=(-1,)))
         return found
