@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 
 #include "commands.h"
-#include "config/config_json_schema.h"
+#include "config/editor/config_json_schema.h"
 #include "discovery/discovery.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"

@@ -57,6 +57,7 @@ fs_lab_program(actions/test_run fs_actions)
 fs_lab_program(dns/dns_watch fs_cli EV::EV)
 fs_lab_program(dns/read_records fs_connect)
 fs_lab_program(dns/test_provider fs_providers PkgConfig::CJSON)
+fs_lab_program(kubernetes/kube_request fs_net EV::EV)
 fs_lab_program(monitoring/probe_watch fs_cli EV::EV)
 fs_lab_program(monitoring/test_conn fs_net)
 fs_lab_program(monitoring/test_feed fs_feeds EV::EV)
@@ -80,6 +81,8 @@ fs_lab_test(wall_story monitoring/wall_story.py 60 RUNS farshore PARTS DEFAULT r
 fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTENDED tsan)
 fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
+
+fs_lab_test(kube_client kubernetes/client.py 20 RUNS kube_request DEFAULT asan EXTENDED tsan)
 
 fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan HEAVY loss-2000-* TIMEOUT 9000)
 

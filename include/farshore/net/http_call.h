@@ -1,10 +1,11 @@
 /*
  * http_call.h - one HTTP(S) request that its thread waits for: for those who change something.
  *
- * Certificates are always verified, no redirect is followed, and a proxy is used only on request. Nothing is
- * ever sent twice: a request without its whole answer may have been made, and only reading settles it.
+ * Certificates are verified unless the request turns that off, no redirect is followed, and a proxy is
+ * used only on request. Nothing is ever sent twice: a request without its whole answer may have been
+ * made, and only reading settles it.
  *
- * Thread  any but the loop's.
+ * Thread  any but the loop's; http_start_get() is the same request for the loop.
  */
 #ifndef FARSHORE_NET_HTTP_CALL_H
 #define FARSHORE_NET_HTTP_CALL_H
@@ -22,6 +23,13 @@ struct http_header {
     const char *name, *value;
 };
 
+/* TLS settings from memory. Each text is PEM, or NULL for none. */
+struct http_tls {
+    const char *ca;         /* the only CAs to trust */
+    const char *cert, *key; /* of the client */
+    bool is_unverified;     /* accept any certificate from the server */
+};
+
 struct http_call_request {
     const char *method;                /* "GET", "PATCH" … */
     const char *url;                   /* without user info */
@@ -35,6 +43,9 @@ struct http_call_request {
     size_t most_bytes;  /* of the answer's body; more is HTTP_FAILED */
     /* An https URL is tunnelled through $https_proxy or $HTTPS_PROXY, unless $no_proxy or $NO_PROXY exempts its host. */
     bool uses_proxy;
+    const char *proxy; /* this proxy's URL, whatever the environment has; NULL none */
+    struct http_tls tls;
+    bool accepts_gzip;              /* most_bytes then limits the decompressed body */
     bool has_secret_answer;         /* the answer's body is wiped when it is freed */
     const atomic_bool *is_stopping; /* set: give up at once; or NULL */
 };
@@ -55,6 +66,18 @@ struct http_call_answer {
 enum fs_status http_call(const struct http_call_request *request, struct http_call_answer *answer,
                          struct err *err);
 void http_call_end(struct http_call_answer *answer);
+
+/* Like `done` of struct http_request; it may take the answer's buffers and leave empty ones. */
+typedef void http_get_done(void *context, struct http_call_answer *answer);
+
+/*
+ * Start a GET on the loop, as http_start() does. The request need not outlive this function, and
+ * its is_stopping is not used. The connection stays open for later calls of this
+ * function, and libcurl repeats the request if a reused connection turns out to be closed.
+ */
+enum fs_status http_start_get(struct http_client *client, const struct http_call_request *request,
+                              http_get_done *done, void *context, struct http_call **out,
+                              struct err *err);
 
 /* The value of a header of the answer, given in lower case; NULL none. Lives as long as the answer; out receives its length. */
 const char *http_call_header(const struct http_call_answer *answer, const char *name,

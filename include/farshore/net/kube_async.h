@@ -38,7 +38,7 @@ enum fs_status kube_async_get(struct kube_async *async, const struct kube_reques
 /* End a call without its done. NULL is fine. */
 void kube_async_cancel(struct kube_async_call *call);
 
-/* Cancel every call and a running plugin, and free everything but the client. NULL is fine. */
+/* Cancel every call, and free everything but the client. NULL is fine. */
 void kube_async_close(struct kube_async *async);
 
 #endif

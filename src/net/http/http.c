@@ -20,9 +20,10 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/thread.h"
-#include "http_transfer.h"
+#include "http_exchange.h"
 
 #define BODY_FIRST_BYTES 4096
+#define IDLE_CONNECTIONS 64L /* of http_start_get(); libcurl's own limit shrinks between calls */
 
 /* A socket that libcurl wants to be watched. */
 struct watch {
@@ -50,6 +51,10 @@ struct http_call {
     size_t header_bytes;
     char *body;
     size_t body_bytes, body_capacity, body_dropped_bytes;
+    /* Only of http_start_get(), which uses these instead of `done` and `body`: */
+    http_get_done *get_done;
+    struct http_exchange exchange;
+    struct http_call_answer get_answer;
 };
 
 /* ---- into libcurl, with signals blocked --------------------------------------------------------
@@ -197,6 +202,8 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *context)
 static void free_call(struct http_call *call)
 {
     http_transfer_free(&call->transfer);
+    http_exchange_free(&call->exchange);
+    http_call_end(&call->get_answer);
     free(call->body);
     free(call);
 }
@@ -235,6 +242,16 @@ static void end_call(struct http_call *call, CURLcode code)
     free_call(call);
 }
 
+static void end_get(struct http_call *call, CURLcode code)
+{
+    http_exchange_end(&call->exchange, code);
+    detach(call);
+    call->client->is_in_done = true;
+    call->get_done(call->context, &call->get_answer);
+    call->client->is_in_done = false;
+    free_call(call);
+}
+
 static void take_ended(struct http_client *client)
 {
     const CURLMsg *message;
@@ -243,7 +260,7 @@ static void take_ended(struct http_client *client)
         struct http_call *call = NULL;
         if (message->msg == CURLMSG_DONE &&
             curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &call) == CURLE_OK) {
-            end_call(call, message->data.result);
+            (call->get_done != NULL ? end_get : end_call)(call, message->data.result);
         }
     }
 }
@@ -304,6 +321,34 @@ enum fs_status http_start(struct http_client *client, const struct http_request 
     return status;
 }
 
+enum fs_status http_start_get(struct http_client *client, const struct http_call_request *request,
+                              http_get_done *done, void *context, struct http_call **out,
+                              struct err *err)
+{
+    FS_ASSERT(strcmp(request->method, "GET") == 0 && request->body == NULL);
+    struct http_call *call = calloc(1, sizeof(*call));
+    if (call == NULL) {
+        return err_set(err, ST_NO_MEMORY, "http: no memory");
+    }
+    call->client = client;
+    call->get_done = done;
+    call->context = context;
+    call->exchange = (struct http_exchange){
+        .transfer = &call->transfer, .answer = &call->get_answer, .reuses_connection = true};
+    enum fs_status status = http_exchange_begin(&call->exchange, request, err);
+    if (status == ST_OK &&
+        (curl_easy_setopt(call->transfer.easy, CURLOPT_PRIVATE, call) != CURLE_OK ||
+         !attach(call))) {
+        status = err_set(err, ST_NO_MEMORY, "http: no memory");
+    }
+    if (status != ST_OK) {
+        free_call(call);
+    } else if (out != NULL) {
+        *out = call;
+    }
+    return status;
+}
+
 void http_cancel(struct http_call *call)
 {
     if (call != NULL) {
@@ -322,7 +367,8 @@ size_t http_calls(const struct http_client *client)
 
 static bool set_up_multi(struct http_client *client)
 {
-    return curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, set_socket) == CURLM_OK &&
+    return curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, IDLE_CONNECTIONS) == CURLM_OK &&
+           curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, set_socket) == CURLM_OK &&
            curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client) == CURLM_OK &&
            curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer) == CURLM_OK &&
            curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client) == CURLM_OK;

@@ -1,7 +1,7 @@
 /*
- * http_proxy.c - the environment's HTTPS proxy, for calls to a provider's API.
+ * http_proxy.c - the proxy of a call to an API.
  *
- * Rules: a plain http URL never uses a proxy, which would see its API key.
+ * Rules: a plain http URL never uses the environment's proxy, which would see its API key.
  *        libcurl quotes a malformed proxy URL with its password, so its own texts are not used here.
  * See:   tests/integration/dns/proxies.py
  */
@@ -14,7 +14,8 @@
 
 #include "farshore/base/text.h"
 
-const char *http_proxy_for(const char *url)
+/* It may hold a password. libcurl applies NO_PROXY by itself. */
+static const char *environment_proxy(const char *url)
 {
     static const char *const names[] = {"https_proxy", "HTTPS_PROXY"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -26,21 +27,29 @@ const char *http_proxy_for(const char *url)
     return NULL;
 }
 
-bool http_proxy_set(CURL *easy, const char *proxy)
+bool http_proxy_set(struct http_proxy *proxy, CURL *easy, const struct http_call_request *request)
 {
-    return curl_easy_setopt(easy, CURLOPT_PROXY, proxy) == CURLE_OK &&
+    proxy->is_from_environment = request->proxy == NULL && request->uses_proxy;
+    const char *url = proxy->is_from_environment ? environment_proxy(request->url) : request->proxy;
+    proxy->is_used = url != NULL;
+    if (url == NULL) {
+        return true;
+    }
+    const char *at = strrchr(url, '@'); /* a password may hold any character */
+    const char *shown = at != NULL ? at + 1 : url;
+    (void)text_clean(proxy->host, sizeof(proxy->host), shown, strlen(shown));
+    return (proxy->is_from_environment ||
+            curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK) &&
+           curl_easy_setopt(easy, CURLOPT_PROXY, url) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L) == CURLE_OK;
 }
 
-void http_proxy_explain(CURL *easy, const char *proxy, CURLcode code, enum http_outcome outcome,
-                        char *reason)
+void http_proxy_explain(const struct http_proxy *proxy, CURL *easy, CURLcode code,
+                        enum http_outcome outcome, char *reason)
 {
-    char host[40];
+    const char *host = proxy->host;
     char cause[HTTP_REASON_BYTES];
     long status = 0;
-    const char *at = strrchr(proxy, '@'); /* a password may hold any character */
-    const char *shown = at != NULL ? at + 1 : proxy;
-    (void)text_clean(host, sizeof(host), shown, strlen(shown));
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &status);
     text_copy(cause, sizeof(cause), outcome == HTTP_FAILED ? curl_easy_strerror(code) : reason);
     if (status >= 300) {
@@ -51,7 +60,8 @@ void http_proxy_explain(CURL *easy, const char *proxy, CURLcode code, enum http_
     } else if (outcome == HTTP_TLS) {
         return; /* the certificate's problem needs all the space */
     } else {
-        (void)snprintf(reason, HTTP_REASON_BYTES, "%.38s (HTTPS_PROXY is %s)", cause, host);
+        (void)snprintf(reason, HTTP_REASON_BYTES, "%.38s (%s is %s)", cause,
+                       proxy->is_from_environment ? "HTTPS_PROXY" : "the proxy", host);
         (void)text_drop_partial(reason);
     }
 }

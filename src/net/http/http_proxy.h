@@ -1,20 +1,24 @@
 /*
- * http_proxy.h - the environment's HTTPS proxy, for calls to a provider's API.
+ * http_proxy.h - the proxy of a call to an API.
  */
 #ifndef FARSHORE_NET_HTTP_PROXY_H
 #define FARSHORE_NET_HTTP_PROXY_H
 
 #include <curl/curl.h>
 
-#include "farshore/net/http.h"
+#include "farshore/net/http_call.h"
 
-/* The proxy for a URL, which may hold a password; NULL none. libcurl applies NO_PROXY by itself. */
-const char *http_proxy_for(const char *url);
+struct http_proxy {
+    bool is_used;
+    bool is_from_environment;
+    char host[40]; /* for messages, without a password */
+};
 
-bool http_proxy_set(CURL *easy, const char *proxy);
+/* Apply the request's `proxy` or `uses_proxy`, if any. False: libcurl does not accept it. */
+bool http_proxy_set(struct http_proxy *proxy, CURL *easy, const struct http_call_request *request);
 
 /* Rewrite the reason (HTTP_REASON_BYTES) of a transfer that failed before its request was sent. */
-void http_proxy_explain(CURL *easy, const char *proxy, CURLcode code, enum http_outcome outcome,
-                        char *reason);
+void http_proxy_explain(const struct http_proxy *proxy, CURL *easy, CURLcode code,
+                        enum http_outcome outcome, char *reason);
 
 #endif

@@ -54,10 +54,18 @@ static bool set_limits(struct http_transfer *transfer)
            curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK;
 }
 
+/* Keep-alive probes find an idle connection whose peer has vanished, before a request waits on it. */
+static bool set_reuse(CURL *easy)
+{
+    return set_long(easy, CURLOPT_FRESH_CONNECT, 0) && set_long(easy, CURLOPT_FORBID_REUSE, 0) &&
+           set_long(easy, CURLOPT_TCP_KEEPALIVE, 1) && set_long(easy, CURLOPT_TCP_KEEPIDLE, 15) &&
+           set_long(easy, CURLOPT_TCP_KEEPINTVL, 5);
+}
+
 /* "::ADDRESS:" stands for every host and port of the call, and keeps the port. */
 static bool set_pin(struct http_transfer *transfer, const char *pin)
 {
-    char line[128];
+    char line[272];
     bool is_v6 = strchr(pin, ':') != NULL;
     int length = snprintf(line, sizeof(line), is_v6 ? "::[%s]:" : "::%s:", pin);
     if (length < 0 || (size_t)length >= sizeof(line)) {
@@ -91,7 +99,7 @@ enum fs_status http_transfer_set(struct http_transfer *transfer, const struct ht
     if (transfer->easy == NULL) {
         return err_set(err, ST_NO_MEMORY, "http: no memory");
     }
-    if (!set_limits(transfer)) {
+    if (!set_limits(transfer) || (target->reuses_connection && !set_reuse(transfer->easy))) {
         return err_set(err, ST_UNSUPPORTED, "this libcurl lacks a required option");
     }
     if (curl_easy_setopt(transfer->easy, CURLOPT_URL, target->url) != CURLE_OK ||

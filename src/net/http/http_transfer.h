@@ -21,6 +21,7 @@ struct http_target {
     const char *url, *pin, *ca_file; /* as in http.h */
     int64_t timeout_ns;
     bool is_connect_only;
+    bool reuses_connection;
 };
 
 /* ST_OK; ST_INVALID, ST_NO_MEMORY or ST_UNSUPPORTED. http_transfer_free() is due either way. */

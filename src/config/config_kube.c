@@ -4,13 +4,13 @@
  * Rules: pure. Names are checked against Kubernetes' own rules, because they become parts of URLs.
  * See:   docs/CONFIG.md "Kubernetes"; tests/unit/config/test_config_kube.c
  */
-#include "config/config_kube.h"
+#include "config_kube.h"
 
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_schema.h"
-#include "config/config_walk.h"
+#include "config.h"
+#include "config_schema.h"
+#include "config_walk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config_schema.h"
+#include "config/config_schema.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
