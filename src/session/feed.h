@@ -55,6 +55,7 @@ struct session_feed {
     FEED(ports) \
     FEED(dns) \
     FEED(dns_api) \
+    FEED(kube) \
     FEED(remote_runs) \
     FEED(state) \
     FEED(handover) \

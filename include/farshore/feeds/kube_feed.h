@@ -1,0 +1,45 @@
+/*
+ * kube_feed.h - the state of one Kubernetes cluster, as the events of core/events_kube.h.
+ *
+ * The feed sends only GET requests, each with a deadline and a size limit, and never requests a Secret.
+ * Each kind of object is polled independently, so a slow or forbidden one delays no other.
+ *
+ * Thread  the loop's only; events reach the sink there too.
+ */
+#ifndef FARSHORE_FEEDS_KUBE_FEED_H
+#define FARSHORE_FEEDS_KUBE_FEED_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "farshore/base/err.h"
+#include "farshore/core/event.h"
+
+struct ev_loop;
+struct kube_client;
+struct kube_feed;
+
+/* The client and the texts must outlive the feed. */
+struct kube_feed_options {
+    struct ev_loop *loop;
+    struct event_sink sink;
+    struct kube_client *client;
+    const char *region;
+    const char *const *namespaces; /* of workloads and External Secrets */
+    size_t namespace_count;
+    const char *velero_namespace, *argocd_namespace;
+    int64_t interval_ns;
+    int64_t timeout_ns; /* of one request */
+};
+
+/* Start polling; this does not block. Returns ST_OK, ST_NO_MEMORY or ST_UNSUPPORTED. */
+enum fs_status kube_feed_open(struct kube_feed **out, const struct kube_feed_options *options,
+                              struct err *err);
+
+/* Cancel all requests; no event follows. NULL is fine. */
+void kube_feed_close(struct kube_feed *feed);
+
+/* Report a cluster that has no feed because its client cannot be opened. `detail` is clean text. */
+void kube_feed_report_error(struct event_sink sink, const char *region, const char *detail);
+
+#endif

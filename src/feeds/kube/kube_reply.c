@@ -1,0 +1,215 @@
+/*
+ * kube_reply.c - decodes the API server's replies: lists, watches, discovery and health.
+ *
+ * An object that is missing from a complete list counts as deleted. So a reply is complete only if it
+ * is well-formed to its last byte and has `items`: a proxy's error page must not empty a cluster.
+ */
+#include "kube_reply.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/text.h"
+
+#define FAILED_CHECK "[-]"
+#define CHECK_NAME_BYTES 64
+
+void kube_reply_begin(struct kube_reply *reply, enum kube_kind kind, bool is_watch,
+                      struct json_span body)
+{
+    *reply = (struct kube_reply){.kind = kind, .is_watch = is_watch, .in = json_reader(body)};
+    if (!is_watch && json_next(&reply->in) != JSON_OBJECT) {
+        reply->in.has_failed = true;
+    }
+}
+
+/* ---- lists ---- */
+
+static bool read_list_metadata(struct kube_reply *reply)
+{
+    struct json_span metadata = json_read_span(&reply->in);
+    if (!json_get_text(metadata, "resourceVersion", reply->version, sizeof(reply->version))) {
+        reply->version[0] = '\0';
+    }
+    return json_type(metadata, "continue") != JSON_STRING ||
+           json_get_text(metadata, "continue", reply->next_page, sizeof(reply->next_page));
+}
+
+/* Built-in kinds have their metadata before the items, and custom resources after them. */
+static enum kube_item next_in_list(struct kube_reply *reply, struct kube_object *out)
+{
+    struct json_reader *in = &reply->in;
+    while (!in->has_failed) {
+        if (reply->is_in_items && json_has_element(in)) {
+            bool is_valid = kube_object_read(in, reply->kind, out);
+            return in->has_failed ? KUBE_ITEM_MALFORMED
+                   : is_valid     ? KUBE_ITEM_OBJECT
+                                  : KUBE_ITEM_SKIPPED;
+        }
+        reply->is_in_items = false;
+        if (!json_key(in)) {
+            return reply->has_items && json_next(in) == JSON_END ? KUBE_ITEM_END
+                                                                 : KUBE_ITEM_MALFORMED;
+        }
+        if (json_key_is(in, "items")) {
+            enum json_token token = json_next(in);
+            reply->is_in_items = token == JSON_ARRAY;
+            reply->has_items = true;
+            in->has_failed = token != JSON_ARRAY && token != JSON_NULL;
+        } else if (!json_key_is(in, "metadata")) {
+            (void)json_skip(in);
+        } else if (!read_list_metadata(reply)) {
+            in->has_failed = true;
+        }
+    }
+    return KUBE_ITEM_MALFORMED;
+}
+
+/* ---- watches: one JSON object on each line ---- */
+
+struct watch_line {
+    char type[16];
+    enum kube_kind kind;
+    struct kube_object *object;
+    bool is_valid;
+};
+
+static void read_watched_object(struct json_reader *in, void *target)
+{
+    struct watch_line *line = target;
+    line->is_valid = kube_object_read(in, line->kind, line->object);
+}
+
+static const struct json_field watch_fields[] = {
+    {"type", JSON_AS_TEXT(struct watch_line, type)},
+    {"object", JSON_AS_CALL(read_watched_object)},
+    {0},
+};
+
+static enum kube_item next_in_watch(struct kube_reply *reply, struct kube_object *out)
+{
+    struct json_reader *in = &reply->in;
+    if (in->at == in->length) {
+        return KUBE_ITEM_END;
+    }
+    const char *text = in->text + in->at;
+    const char *end = memchr(text, '\n', in->length - in->at);
+    if (end == NULL) {
+        return KUBE_ITEM_MALFORMED;
+    }
+    struct watch_line line = {.kind = reply->kind, .object = out};
+    in->at += (size_t)(end - text) + 1;
+    out->version[0] = '\0';
+    if (!json_decode(json_span(text, (size_t)(end - text)), watch_fields, &line) ||
+        out->version[0] == '\0') {
+        return KUBE_ITEM_MALFORMED;
+    }
+    if (strcmp(line.type, "BOOKMARK") == 0) {
+        return KUBE_ITEM_BOOKMARK;
+    }
+    if (line.is_valid && strcmp(line.type, "DELETED") == 0) {
+        return KUBE_ITEM_DELETED;
+    }
+    bool is_present = strcmp(line.type, "ADDED") == 0 || strcmp(line.type, "MODIFIED") == 0;
+    return line.is_valid && is_present ? KUBE_ITEM_OBJECT : KUBE_ITEM_MALFORMED;
+}
+
+enum kube_item kube_reply_next(struct kube_reply *reply, struct kube_object *out)
+{
+    return reply->is_watch ? next_in_watch(reply, out) : next_in_list(reply, out);
+}
+
+/* ---- discovery ---- */
+
+static unsigned served_versions(struct json_span group, const struct kube_resource *resource)
+{
+    unsigned served = 0;
+    for (struct json_list list = json_list(group, "versions"); json_list_object(&list);) {
+        for (unsigned i = 0; i < KUBE_API_VERSIONS && resource->versions[i] != NULL; i++) {
+            served |= json_is_text(list.item, "version", resource->versions[i]) ? 1U << i : 0;
+        }
+    }
+    return served;
+}
+
+bool kube_decode_groups(struct json_span body, unsigned served[KUBE_KINDS])
+{
+    memset(served, 0, KUBE_KINDS * sizeof(served[0]));
+    struct json_list groups = json_list(body, "groups");
+    while (json_list_object(&groups)) {
+        struct json_span name = json_get(groups.item, "name");
+        for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
+            const struct kube_resource *resource = kube_resource(kind);
+            if (resource->is_custom && json_is_text(name, "", resource->group)) {
+                served[kind] |= served_versions(groups.item, resource);
+            }
+        }
+    }
+    return !groups.in.has_failed;
+}
+
+/* ---- health ---- */
+
+/* Turn the lines "[-]etcd failed: reason withheld" into "failed checks: etcd". False if there is none. */
+static bool name_failed_checks(const struct strbuf *body, char detail[KUBE_MESSAGE_BYTES])
+{
+    size_t length = 0;
+    for (const char *at = strstr(body->text, FAILED_CHECK); at != NULL;
+         at = strstr(at, FAILED_CHECK)) {
+        char name[CHECK_NAME_BYTES];
+        at += strlen(FAILED_CHECK);
+        size_t name_length = strcspn(at, " \n");
+        (void)text_clean(name, sizeof(name), at, name_length);
+        at += name_length;
+        if (length + sizeof(name) + strlen(", ") > KUBE_MESSAGE_BYTES) {
+            break;
+        }
+        length += (size_t)snprintf(detail + length, KUBE_MESSAGE_BYTES - length, "%s%s",
+                                   length == 0 ? "failed checks: " : ", ", name);
+    }
+    return length > 0;
+}
+
+static enum kube_api_state state_without_response(enum kube_failure failure)
+{
+    switch (failure) {
+    case KUBE_FAILURE_REFUSED:
+    case KUBE_FAILURE_RESET:
+    case KUBE_FAILURE_TIMEOUT:
+        return KUBE_API_UNREACHABLE;
+    case KUBE_FAILURE_NONE:
+    case KUBE_FAILURE_CREDENTIALS:
+    case KUBE_FAILURE_UNRESOLVED:
+    case KUBE_FAILURE_TLS:
+    case KUBE_FAILURE_TOO_LARGE:
+    case KUBE_FAILURE_OTHER:
+        break;
+    }
+    return KUBE_API_ERROR;
+}
+
+enum kube_api_state kube_decode_health(const struct kube_response *response,
+                                       char detail[KUBE_MESSAGE_BYTES])
+{
+    text_copy(detail, KUBE_MESSAGE_BYTES, response->message);
+    switch (response->outcome) {
+    case KUBE_OK:
+        if (strcmp(response->body.text, "ok") == 0 || strcmp(response->body.text, "ok\n") == 0) {
+            return KUBE_API_OK;
+        }
+        text_copy(detail, KUBE_MESSAGE_BYTES,
+                  "/readyz did not return \"ok\": check the server's URL in the kubeconfig");
+        return KUBE_API_ERROR;
+    case KUBE_SERVER_ERROR:
+        (void)name_failed_checks(&response->body, detail);
+        return KUBE_API_NOT_READY;
+    case KUBE_REJECTED:
+        /* A redirect, a 404 or a rate limit is no evidence that the cluster is failing. */
+        return response->status == 401 || response->status == 403 ? KUBE_API_UNAUTHORIZED
+                                                                  : KUBE_API_ERROR;
+    case KUBE_NOT_SENT:
+    case KUBE_NO_RESPONSE:
+        break;
+    }
+    return state_without_response(response->failure);
+}

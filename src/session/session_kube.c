@@ -1,0 +1,212 @@
+/*
+ * session_kube.c - opens a Kubernetes feed for each configured cluster, with its read-only context.
+ *
+ * A kubeconfig may be on a disk that hangs, so a worker reads it. One that cannot be used is reported
+ * and read again at each interval.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/config_kube.h"
+#include "connect/kube_connect.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/feeds/kube_feed.h"
+#include "farshore/net/worker.h"
+#include "feed.h"
+
+struct session_cluster {
+    const struct feed_env *env;
+    const char *region;
+    struct worker *worker;
+    struct kube_client *client; /* with `err`, the worker's until it has ended */
+    struct err err;
+    struct kube_feed *feed;
+    int64_t retry_mono_ns;
+};
+
+struct session_kube {
+    size_t count;
+    struct session_cluster clusters[];
+};
+
+static void post(const struct feed_env *env, const struct event *event)
+{
+    env->sink.put(env->sink.context, event);
+}
+
+/* Returns NULL for an empty list. */
+static const char *join_words(struct strbuf *out, const struct config_list *list)
+{
+    const char *const *words = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        strbuf_put(out, i > 0 ? " " : "");
+        strbuf_put(out, words[i]);
+    }
+    return list->count > 0 ? out->text : NULL;
+}
+
+static void post_settings(const struct feed_env *env)
+{
+    const struct config_kubernetes *config = &env->config->kubernetes;
+    struct strbuf namespaces;
+    struct strbuf applications;
+    strbuf_init(&namespaces, alloc_heap());
+    strbuf_init(&applications, alloc_heap());
+    struct event event = {
+        .type = EVT_KUBE_CONFIG,
+        .u.kube_config = {.interval_ns = config->interval_ns,
+                          .timeout_ns = config->timeout_ns,
+                          .namespaces = join_words(&namespaces, &config->namespaces),
+                          .velero_namespace = config->velero.namespace,
+                          .velero_schedule = config->velero.schedule,
+                          .velero_objective_ns = config->velero.objective_ns,
+                          .argocd_namespace = config->argocd.namespace,
+                          .argocd_applications =
+                              join_words(&applications, &config->argocd.applications)}};
+    event.u.kube_config.failover_restores = config_kube_has_step(env->config, "restore");
+    event.u.kube_config.failover_scales = config_kube_has_step(env->config, "scale");
+    post(env, &event);
+    strbuf_destroy(&namespaces);
+    strbuf_destroy(&applications);
+}
+
+static void post_configuration(const struct feed_env *env)
+{
+    const struct config_kubernetes *config = &env->config->kubernetes;
+    const struct config_kube_cluster *clusters = config->clusters.rows;
+    const struct config_kube_replicas *replicas = config->replicas.rows;
+    post_settings(env);
+    for (size_t i = 0; i < config->clusters.count; i++) {
+        post(env, &(struct event){.type = EVT_KUBE_CLUSTER,
+                                  .u.kube_cluster = {.region = clusters[i].region,
+                                                     .context = clusters[i].context}});
+    }
+    for (size_t i = 0; i < config->replicas.count; i++) {
+        char namespace[64];
+        text_copy(namespace, sizeof(namespace), replicas[i].workload);
+        namespace[strcspn(namespace, "/")] = '\0';
+        post(env, &(struct event){.type = EVT_KUBE_REPLICAS,
+                                  .u.kube_replicas = {.namespace = namespace,
+                                                      .name = strchr(replicas[i].workload, '/') + 1,
+                                                      .count = replicas[i].count}});
+    }
+}
+
+static void report_failure(struct session_cluster *cluster)
+{
+    char detail[ERR_TEXT_BYTES];
+    (void)text_clean(detail, sizeof(detail), cluster->err.text, strlen(cluster->err.text));
+    kube_close(cluster->client);
+    cluster->client = NULL;
+    cluster->retry_mono_ns = clock_mono_ns() + cluster->env->config->kubernetes.interval_ns;
+    kube_feed_report_error(cluster->env->sink, cluster->region, detail);
+}
+
+/* On the worker's thread. */
+static void read_kubeconfig(void *context)
+{
+    struct session_cluster *cluster = context;
+    if (kube_connect(&cluster->client, cluster->env->config, cluster->region, KUBE_IDENTITY_VIEW,
+                     &cluster->err) != ST_OK) {
+        cluster->client = NULL;
+    }
+}
+
+static void start_feed(void *context)
+{
+    struct session_cluster *cluster = context;
+    const struct config_kubernetes *config = &cluster->env->config->kubernetes;
+    worker_join(cluster->worker);
+    cluster->worker = NULL;
+    struct kube_feed_options options = {.loop = cluster->env->loop,
+                                        .sink = cluster->env->sink,
+                                        .client = cluster->client,
+                                        .region = cluster->region,
+                                        .namespaces = config->namespaces.rows,
+                                        .namespace_count = config->namespaces.count,
+                                        .velero_namespace = config->velero.namespace,
+                                        .argocd_namespace = config->argocd.namespace,
+                                        .interval_ns = config->interval_ns,
+                                        .timeout_ns = config->timeout_ns};
+    if (cluster->client == NULL ||
+        kube_feed_open(&cluster->feed, &options, &cluster->err) != ST_OK) {
+        report_failure(cluster);
+    }
+}
+
+static void tick_kube(void *state, const struct feed_env *env)
+{
+    struct session_kube *kube = state;
+    for (size_t i = 0; i < kube->count; i++) {
+        struct session_cluster *cluster = &kube->clusters[i];
+        if (cluster->feed != NULL || cluster->worker != NULL ||
+            clock_mono_ns() < cluster->retry_mono_ns) {
+            continue;
+        }
+        struct worker_job job = {.run = read_kubeconfig, .done = start_feed, .context = cluster};
+        err_reset(&cluster->err);
+        if (worker_start(&cluster->worker, env->bridge, &job, &cluster->err) != ST_OK) {
+            cluster->worker = NULL;
+            report_failure(cluster);
+        }
+    }
+}
+
+static enum fs_status open_kube(const struct feed_env *env, void **out, struct err *err)
+{
+    if (!config_kube_is_used(env->config)) {
+        return ST_OK;
+    }
+    const struct config_list *list = &env->config->kubernetes.clusters;
+    const struct config_kube_cluster *clusters = list->rows;
+    struct session_kube *kube = calloc(1, sizeof(*kube) + list->count * sizeof(kube->clusters[0]));
+    if (kube == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    for (; kube->count < list->count; kube->count++) {
+        kube->clusters[kube->count] =
+            (struct session_cluster){.env = env, .region = clusters[kube->count].region};
+    }
+    post_configuration(env);
+    tick_kube(kube, env);
+    *out = kube;
+    return ST_OK;
+}
+
+static void stop_kube(void *state)
+{
+    struct session_kube *kube = state;
+    for (size_t i = 0; i < kube->count; i++) {
+        kube_feed_close(kube->clusters[i].feed);
+    }
+}
+
+static enum fs_status join_kube(void *state, int wait_ms)
+{
+    struct session_kube *kube = state;
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; i < kube->count; i++) {
+        if (worker_leave(kube->clusters[i].worker, wait_ms) != ST_OK) {
+            status = ST_TIMEOUT;
+        }
+    }
+    return status;
+}
+
+static void close_kube(void *state)
+{
+    struct session_kube *kube = state;
+    for (size_t i = 0; i < kube->count; i++) {
+        kube_close(kube->clusters[i].client);
+    }
+    free(kube);
+}
+
+const struct session_feed feed_kube = {
+    .open = open_kube,
+    .tick = tick_kube,
+    .stop = stop_kube,
+    .join = join_kube,
+    .close = close_kube,
+};
