@@ -4,7 +4,7 @@ set(data ${CMAKE_INSTALL_DATADIR}/farshore)
 install(TARGETS farshore RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY themes keymaps DESTINATION ${data})
 install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
-install(PROGRAMS scripts/servers scripts/dns-servers DESTINATION ${data}/scripts)
+install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes DESTINATION ${data}/scripts)
 install(DIRECTORY packaging/grafana packaging/kubernetes packaging/prometheus DESTINATION ${data})
 install(FILES docs/farshore.schema.json DESTINATION ${data})
 

@@ -28,6 +28,11 @@ static const struct option_spec own_table[] = {
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(has_tls)},
     {"--accounts", "N", "the number of application accounts in the lab, 1 (default) to 8",
      OWN(accounts)},
+    {"--kubernetes", NULL, "run a Kubernetes cluster in each of the lab's two regions",
+     OWN(has_kubernetes)},
+    {"--velero", NULL, "--kubernetes with Velero", OWN(has_velero)},
+    {"--secrets", NULL, "--kubernetes with External Secrets", OWN(has_secrets)},
+    {"--argocd", NULL, "--kubernetes with Argo CD", OWN(has_argocd)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,

@@ -30,7 +30,9 @@ struct lab_options {
     const char *auth; /* "password" (default) or "operator" */
     bool has_tls;     /* client connections use TLS, with a CA of the lab's own */
     struct option_number accounts; /* application accounts, 1 (default) to 8 */
-    bool keeps_names; /* applications that bind by name; ignored before nats-server 2.10 */
+    bool keeps_names;    /* applications that bind by name; ignored before nats-server 2.10 */
+    bool has_kubernetes; /* a cluster in rg1 and in rg2; the lab then takes 128 ports */
+    bool has_velero, has_secrets, has_argocd; /* each implies has_kubernetes */
 };
 
 /* ST_INVALID, with the name of the option, when lab_up() would reject a value. Starts nothing. */
@@ -67,7 +69,7 @@ bool lab_subcommand_syntax(const char *name, const struct option_spec **options,
  *
  * Returns  ST_OK; ST_INVALID for wrong options; ST_REFUSED when a lab lives in dir or a port is
  *          taken; ST_TIMEOUT with what is missing; then nothing is left running.
- * Thread   blocks up to 90 s; forks, so no other thread may hold locks that exec needs.
+ * Thread   blocks up to 90 s, with Kubernetes for minutes; forks, so no other thread may hold locks that exec needs.
  */
 enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
                       size_t config_path_bytes, struct err *err);

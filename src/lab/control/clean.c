@@ -12,6 +12,7 @@
 #include "farshore/base/file.h"
 #include "lab/auth/credentials.h"
 #include "lab/env/layout.h"
+#include "lab/kube/site.h"
 #include "lab/workload/worker_ledger.h"
 
 /* Remove NAME, and NAME.new of an interrupted write. *first keeps the first failure. */
@@ -31,9 +32,13 @@ static void remove_name(const char *dir, const char *prefix, const char *name, c
 enum fs_status clean_dir(const char *dir, struct err *err)
 {
     static const char *const names[] = {
-        "control.sock", "processes",     "farshore.yaml", CREDENTIALS_CONF,
-        "password.dns", "password.tsig", "creds",         "tls",
-        "nats",         "dns",           "store",         WORKER_APPS_FOLDER,
+        "control.sock",  "processes",
+        "farshore.yaml", CREDENTIALS_CONF,
+        "password.dns",  "password.tsig",
+        "creds",         "tls",
+        "nats",          "dns",
+        "store",         WORKER_APPS_FOLDER,
+        LAB_KUBE_FOLDER, LAB_KUBE_KUBECONFIG,
     };
     struct lab_user users[LAB_USERS_MAX];
     size_t user_count = accounts_users(LAB_ACCOUNTS_MAX, users);

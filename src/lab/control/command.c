@@ -23,6 +23,8 @@
 #include "farshore/lab/lab.h"
 #include "lab/env/disk.h"
 #include "lab/env/layout.h"
+#include "lab/kube/clusters.h"
+#include "lab/kube/launch.h"
 #include "lab/wan/fault.h"
 #include "lab/workload/provision.h"
 #include "lab/workload/worker.h"
@@ -95,7 +97,8 @@ static const struct option_spec up_options[] = {
     {"--dir", "DIR", "the lab's directory, created with mode 0700; several labs can run at once",
      ARG(lab.dir)},
     {"--base-port", "PORT",
-     "the first of a block of 64 ports (default: the first free block from\n14200 on)",
+     "the first of a block of 64 ports, or 128 with Kubernetes (default: the\nfirst free block "
+     "from 14200 on)",
      ARG(lab.base_port), .range = &port_range},
     {"--nats-server", "PATH",
      "the server to run (default: $FARSHORE_NATS_SERVER, else the "
@@ -118,6 +121,13 @@ static const struct option_spec up_options[] = {
      "applications bind by name and use a work queue, a KV bucket and an\n"
      "object store; failovers keep stream names (nats-server 2.10 or later)",
      ARG(lab.keeps_names)},
+    {"--kubernetes", NULL,
+     "run a Kubernetes control plane with simulated nodes in rg1 and rg2\n"
+     "(programs: $FARSHORE_KUBERNETES, else those of scripts/kubernetes)",
+     ARG(lab.has_kubernetes)},
+    {"--velero", NULL, "--kubernetes with Velero", ARG(lab.has_velero)},
+    {"--secrets", NULL, "--kubernetes with External Secrets", ARG(lab.has_secrets)},
+    {"--argocd", NULL, "--kubernetes with Argo CD", ARG(lab.has_argocd)},
     {"--no-observer", NULL, "do not run `farshore observe` in the lab", ARG(lab.has_no_observer)},
     {"--no-dns", NULL,
      "do not run PowerDNS, BIND and Unbound (see scripts/dns-servers), through\nwhich clients "
@@ -169,7 +179,7 @@ static const struct option_spec status_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--json", NULL,
      "print one JSON object: dir, config, nats_server, topology, nodes, workload, apps,\ncontrol, "
-     "ways, disks, faults, auth, tls, keep_names, accounts (docs/LAB.md)",
+     "ways, disks, faults, auth, tls, keep_names, accounts, kubernetes\n(docs/LAB.md)",
      ARG(is_json)},
     {0},
 };
@@ -197,6 +207,15 @@ static bool is_settled(struct json_span status, const struct fault *fault, const
                                      : is_dns || json_is_text(list.item, "region", region);
         if (is_meant && (json_u64(list.item, "pid") > 0) != (fault->kind == FAULT_START)) {
             return false;
+        }
+    }
+    for (struct json_list sites = json_list(status, "kubernetes"); json_list_object(&sites);) {
+        for (struct json_list all = json_list(sites.item, "processes"); json_list_object(&all);) {
+            bool is_meant = node != NULL ? json_is_text(all.item, "name", node)
+                                         : json_is_text(sites.item, "region", region);
+            if (is_meant && (json_u64(all.item, "pid") > 0) != (fault->kind == FAULT_START)) {
+                return false;
+            }
         }
     }
     return true;
@@ -233,7 +252,7 @@ static int run_fault(const struct args *args)
 {
     const char *dir = args->lab.dir;
     struct err err = {.status = ST_OK};
-    struct lab_layout layout = {.dir = ""};
+    struct lab_layout layout = {.has_kubernetes = true, .has_addon = {true, true, true}};
     struct fault fault;
     char reply[1024];
 
@@ -243,6 +262,7 @@ static int run_fault(const struct args *args)
     (void)printf("%s\n", reply);
     layout_build(&layout, LAB_TOPOLOGY_3_3_1); /* the lab has accepted the names */
     layout_add_dns(&layout);
+    lab_kube_add_processes(&layout);
     if (fault_parse(&layout, args->operand_count, args->operands, &fault, NULL) == ST_OK &&
         (fault.kind == FAULT_KILL || fault.kind == FAULT_TERM || fault.kind == FAULT_START)) {
         return wait_settled(dir, &fault, &layout);
@@ -263,6 +283,9 @@ static const struct subcommand fault_subcommand = {
         "a region with its application\n"
         "  cont REGION[/NODE]     SIGCONT\n"
         "  start REGION[/NODE]    start what was killed or has ended\n"
+        "With --kubernetes, a region includes its cluster, whose processes are NODEs too: "
+        "rg1-api,\n"
+        "rg1-etcd, rg1-controllers, rg1-scheduler, rg1-kubelet, and those of the add-ons.\n"
         "\n"
         "The WAN; A and B are two of rg1, rg2, rg3 and here (the console's own site):\n"
         "  cut A-B                close every connection, refuse new ones\n"
@@ -510,6 +533,9 @@ int lab_command(int argc, char **argv)
     }
     if (strcmp(word, "supervise") == 0) {
         return argc == 3 ? supervisor_main(argv[2]) : EXIT_USAGE;
+    }
+    if (strcmp(word, "kubernetes") == 0) {
+        return argc == 4 ? lab_kube_launch(argv[2], argv[3]) : EXIT_USAGE;
     }
     if (strcmp(word, "disk") == 0) {
         return argc == 3 ? disk_holder_main(argv[2]) : EXIT_USAGE;

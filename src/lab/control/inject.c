@@ -130,12 +130,13 @@ static enum fs_status inject_nodes(struct supervisor *supervisor, const struct f
 {
     const struct lab_region *region = &supervisor->layout.regions[fault->region];
     int first = fault->node >= 0 ? fault->node : region->first_node;
-    int count = fault->node >= 0 ? 1 : region->node_count;
     int done = 0;
     struct err cause = {.status = ST_OK};
 
-    for (int i = first; i < first + count; i++) {
-        if (act_on_node(supervisor, fault->kind, i, &cause)) {
+    for (int i = first; i < layout_process_count(&supervisor->layout); i++) {
+        bool is_meant = fault->node >= 0 ? i == fault->node
+                                         : supervisor->layout.nodes[i].region == fault->region;
+        if (is_meant && act_on_node(supervisor, fault->kind, i, &cause)) {
             strbuf_put(reply, done++ == 0 ? done_text(fault->kind) : ",");
             strbuf_printf(reply, " %s", supervisor->layout.nodes[i].name);
         }

@@ -1,5 +1,5 @@
 /*
- * nodes.c - the lab's nats-servers and DNS servers: started, ended, frozen, watched.
+ * nodes.c - the lab's nats-servers, DNS servers and Kubernetes processes: started, ended, frozen, watched.
  *
  * Why:   an operator's faults and a server's own death must look different in `lab status`.
  * How:   one ev_child a server; who told it to end is remembered until it has ended.
@@ -15,6 +15,18 @@
 #include "lab/env/dns.h"
 #include "supervisor.h"
 
+/* An API server whose etcd is gone, or that has open watches, takes a minute to shut down. */
+#define KUBE_GRACE_S 5.
+
+static void on_grace_over(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    const struct supervised_node *node = timer->data;
+
+    (void)loop;
+    (void)events;
+    (void)process_signal(&node->process, SIGKILL);
+}
+
 static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
 {
     struct supervised_node *node = watcher->data;
@@ -23,6 +35,7 @@ static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
 
     (void)events;
     ev_child_stop(loop, watcher);
+    ev_timer_stop(loop, &node->grace);
     node->state = node->is_ending ? NODE_STOPPED : NODE_EXITED;
     node->exit_status = watcher->rstatus;
     node->is_ending = false;
@@ -70,6 +83,23 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struc
     return status == ST_OK ? process_spawn(&spawn, name, out, err) : status;
 }
 
+static enum fs_status spawn_kube(const struct lab_layout *layout, int index, struct process_id *out,
+                                 struct err *err)
+{
+    const char *name = layout->nodes[index].name;
+    char log[LAB_PATH_BYTES + 64];
+    const char *argv[] = {"farshore", "lab", "kubernetes", layout->dir, name, NULL};
+    struct process_spawn spawn = {.path = "/proc/self/exe",
+                                  .argv = argv,
+                                  .stdin_fd = -1,
+                                  .stdout_fd = -1,
+                                  .stderr_fd = -1,
+                                  .log_path = log};
+
+    (void)snprintf(log, sizeof(log), "%s/logs/%s.log", layout->dir, name);
+    return process_spawn(&spawn, name, out, err);
+}
+
 enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err)
 {
     struct supervised_node *node = &supervisor->nodes[index];
@@ -80,8 +110,10 @@ enum fs_status node_start(struct supervisor *supervisor, int index, struct err *
         return ST_OK;
     }
     enum fs_status status =
-        dns < 0 ? spawn_nats(supervisor, index, &node->process, err)
-                : dns_start(&supervisor->layout, (enum lab_dns)dns, &node->process, err);
+        index >= supervisor->layout.server_count
+            ? spawn_kube(&supervisor->layout, index, &node->process, err)
+        : dns < 0 ? spawn_nats(supervisor, index, &node->process, err)
+                  : dns_start(&supervisor->layout, (enum lab_dns)dns, &node->process, err);
     if (status != ST_OK) {
         return status;
     }
@@ -90,6 +122,8 @@ enum fs_status node_start(struct supervisor *supervisor, int index, struct err *
     node->is_ending = false;
     ev_child_init(&node->child, on_exit_of_node, node->process.pid, 0);
     node->child.data = node;
+    ev_timer_init(&node->grace, on_grace_over, KUBE_GRACE_S, 0.);
+    node->grace.data = node;
     ev_child_start(supervisor->loop, &node->child);
     supervisor_save_processes(supervisor);
     return ST_OK;
@@ -106,6 +140,9 @@ void node_end(struct supervisor *supervisor, int index, int signal_number)
     }
     node->is_ending = true;
     (void)process_signal(&node->process, signal_number);
+    if (index >= supervisor->layout.server_count) {
+        ev_timer_start(supervisor->loop, &node->grace);
+    }
 }
 
 bool node_signal(struct supervisor *supervisor, int index, int signal_number)

@@ -10,6 +10,7 @@
 
 #include "farshore/core/json_out.h"
 #include "lab/env/dns.h"
+#include "lab/kube/site.h"
 #include "supervisor.h"
 
 __attribute__((format(printf, 3, 4))) static void put_printf(struct json_out *out, const char *key,
@@ -138,7 +139,7 @@ static void put_faults(struct json_out *out, const struct supervisor *supervisor
     const struct lab_layout *layout = &supervisor->layout;
 
     json_open(out, "faults", '[');
-    for (int i = 0; i < layout->server_count; i++) {
+    for (int i = 0; i < layout_process_count(layout); i++) {
         const struct supervised_node *node = &supervisor->nodes[i];
         if (node->state != NODE_RUNNING || node->is_ending) {
             put_printf(out, NULL, "%s %s/%s",
@@ -259,6 +260,43 @@ static void put_dns(struct json_out *out, const struct supervisor *supervisor)
     json_close(out, ']');
 }
 
+static void put_kube_processes(struct json_out *out, const struct supervisor *supervisor,
+                               int region)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+
+    json_open(out, "processes", '[');
+    for (int i = layout->server_count; i < layout_process_count(layout); i++) {
+        if (layout->nodes[i].region == region) {
+            json_open(out, NULL, '{');
+            json_text(out, "name", layout->nodes[i].name);
+            json_int(out, "pid", supervisor->nodes[i].process.pid);
+            json_text(out, "state", node_state_text(&supervisor->nodes[i]));
+            put_printf(out, "log", "%s/logs/%s.log", layout->dir, layout->nodes[i].name);
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
+}
+
+static void put_kubernetes(struct json_out *out, const struct supervisor *supervisor)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+
+    json_open(out, "kubernetes", '[');
+    for (int i = 0; layout->has_kubernetes && i < LAB_KUBE_REGIONS; i++) {
+        json_open(out, NULL, '{');
+        json_text(out, "region", layout->regions[i].name);
+        put_printf(out, "kubeconfig", "%s/" LAB_KUBE_KUBECONFIG, layout->dir);
+        json_int(out, "api_port", layout_kube_port(layout, i, LAB_KUBE_PORT_API));
+        json_int(out, "wan_api_port", layout_kube_port(layout, i, LAB_KUBE_PORT_WAN_API));
+        json_int(out, "etcd_port", layout_kube_port(layout, i, LAB_KUBE_PORT_ETCD));
+        put_kube_processes(out, supervisor, i);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 void report_status(const struct supervisor *supervisor, struct strbuf *text)
 {
     const struct lab_layout *layout = &supervisor->layout;
@@ -280,5 +318,6 @@ void report_status(const struct supervisor *supervisor, struct strbuf *text)
     put_accounts(&out, supervisor);
     put_observer(&out, supervisor);
     put_dns(&out, supervisor);
+    put_kubernetes(&out, supervisor);
     json_close(&out, '}');
 }

@@ -350,7 +350,9 @@ static enum fs_status end_frozen(const struct returning *returning, enum node_li
             lives[i] = LIFE_OFF;
         }
     }
-    return status;
+    /* The region's Kubernetes cluster knows nothing of streams, so it may simply go on. */
+    return status == ST_OK && returning->layout.has_kubernetes ? order(returning, "cont", -1)
+                                                               : status;
 }
 
 static enum fs_status go(struct returning *returning)

@@ -72,6 +72,19 @@ static void print_dns(struct json_span status, int64_t count)
     }
 }
 
+static void print_kubernetes(struct json_span status)
+{
+    for (struct json_list sites = json_list(status, "kubernetes"); json_list_object(&sites);) {
+        (void)printf("\nKubernetes of %s: API server on port %" PRIu64 ", kubeconfig %s\n",
+                     text_of(sites.item, "region").text, json_u64(sites.item, "api_port"),
+                     text_of(sites.item, "kubeconfig").text);
+        for (struct json_list all = json_list(sites.item, "processes"); json_list_object(&all);) {
+            (void)printf("%-15s %-8s %8" PRIu64 "\n", text_of(all.item, "name").text,
+                         text_of(all.item, "state").text, json_u64(all.item, "pid"));
+        }
+    }
+}
+
 static void print_workloads(struct json_span status, bool has_several)
 {
     (void)printf("\n");
@@ -131,6 +144,7 @@ void status_print(const char *text)
     print_servers(status);
     print_ways(status);
     print_dns(status, counts.dns);
+    print_kubernetes(status);
     if (json_is_true(status, "keep_names")) {
         print_clients(status);
     }

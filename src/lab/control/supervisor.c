@@ -25,6 +25,7 @@
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
 #include "lab/env/peer.h"
+#include "lab/kube/clusters.h"
 
 #define STARTER_FD 0
 #define LOOPBACK "127.0.0.1"
@@ -40,7 +41,7 @@ void supervisor_save_processes(struct supervisor *supervisor)
     ids[0].pid = getpid();
     ids[0].start_ticks = process_start_ticks(getpid());
     count = 1;
-    for (int i = 0; i < supervisor->layout.server_count; i++) {
+    for (int i = 0; i < layout_process_count(&supervisor->layout); i++) {
         ids[count++] = supervisor->nodes[i].process;
     }
     for (int i = 0; i < supervisor->layout.region_count; i++) {
@@ -117,6 +118,11 @@ static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
         status = proxy_listen(supervisor->proxy, LOOPBACK, layout_endpoint_wan_port(layout, i),
                               here, i, layout_endpoint_port(layout, i), err);
     }
+    for (int i = 0; layout->has_kubernetes && i < LAB_KUBE_REGIONS && status == ST_OK; i++) {
+        status = proxy_listen(supervisor->proxy, LOOPBACK,
+                              layout_kube_port(layout, i, LAB_KUBE_PORT_WAN_API), here, i,
+                              layout_kube_port(layout, i, LAB_KUBE_PORT_API), err);
+    }
     return status == ST_OK && layout_has_dns(layout) ? open_public(supervisor, err) : status;
 }
 
@@ -141,7 +147,7 @@ static enum fs_status open_servers(struct supervisor *supervisor, struct err *er
     for (int i = 0; i < supervisor->layout.region_count && status == ST_OK; i++) {
         status = disk_open(&supervisor->disks[i], &supervisor->layout, i, err);
     }
-    for (int i = 0; i < supervisor->layout.server_count && status == ST_OK; i++) {
+    for (int i = 0; i < layout_process_count(&supervisor->layout) && status == ST_OK; i++) {
         status = node_start(supervisor, i, err);
     }
     return status;
@@ -149,7 +155,7 @@ static enum fs_status open_servers(struct supervisor *supervisor, struct err *er
 
 static bool is_everything_gone(const struct supervisor *supervisor)
 {
-    for (int i = 0; i < supervisor->layout.server_count; i++) {
+    for (int i = 0; i < layout_process_count(&supervisor->layout); i++) {
         if (node_is_alive(&supervisor->nodes[i])) {
             return false;
         }
@@ -178,7 +184,7 @@ void supervisor_end(struct supervisor *supervisor)
     supervisor->is_ending = true;
     helpers_kill(supervisor);
     observer_end(supervisor);
-    for (int i = 0; i < supervisor->layout.server_count; i++) {
+    for (int i = 0; i < layout_process_count(&supervisor->layout); i++) {
         node_end(supervisor, i, SIGKILL);
     }
     /* Not from here: the caller may stand in a watcher that the end would free. */
@@ -240,6 +246,7 @@ static enum fs_status supervisor_open(struct supervisor *supervisor, const char 
         status = err_set(err, ST_IO, "no event loop");
     }
     if (status == ST_OK) {
+        lab_kube_add_processes(&supervisor->layout);
         watch_signals(supervisor);
         raise_limits();
         supervisor_save_processes(supervisor);

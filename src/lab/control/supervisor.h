@@ -30,7 +30,7 @@ enum node_state {
 
 struct supervisor;
 
-/* A nats-server or a DNS server (nodes.c). */
+/* A nats-server, a DNS server or a Kubernetes process (nodes.c). */
 struct supervised_node {
     struct supervisor *supervisor;
     struct process_id process;
@@ -39,6 +39,7 @@ struct supervised_node {
     bool is_start_wanted; /* start it again when it has ended */
     int exit_status;      /* wait status of the last one that ended by itself */
     ev_child child;
+    ev_timer grace; /* kills a Kubernetes process that outlasts SIGTERM */
 };
 
 /* A child of our own program whose standard output is read (workload.c). */

@@ -27,6 +27,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "lab/auth/certificates.h"
 #include "lab/auth/client_config.h"
@@ -34,6 +35,7 @@
 #include "lab/env/process.h"
 #include "lab/env/resolve.h"
 #include "lab/env/server_find.h"
+#include "lab/kube/clusters.h"
 #include "monitor.h"
 
 #define DEFAULT_RATE 100
@@ -49,6 +51,7 @@
 #define PROVISION_STREAM_MS 250 /* more for each additional stream */
 #define MIRROR_MS 60000
 #define DNS_MS 20000
+#define KUBE_MS 240000
 
 struct up {
     struct lab_layout layout;
@@ -92,9 +95,15 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     layout->has_operator = strcmp(auth, "operator") == 0;
     layout->has_tls = options->has_tls;
     layout->keeps_names = options->keeps_names;
+    layout->has_addon[LAB_ADDON_VELERO] = options->has_velero;
+    layout->has_addon[LAB_ADDON_SECRETS] = options->has_secrets;
+    layout->has_addon[LAB_ADDON_ARGOCD] = options->has_argocd;
+    layout->has_kubernetes = options->has_kubernetes || options->has_velero ||
+                             options->has_secrets || options->has_argocd;
     if (!options->has_no_dns && server_find_dns(layout->dns_servers, sizeof(layout->dns_servers))) {
         layout_add_dns(layout);
     }
+    lab_kube_add_processes(layout);
     return ST_OK;
 }
 
@@ -120,6 +129,9 @@ enum fs_status up_write_files(struct lab_layout *layout, struct err *err)
         status = certificates_write(layout->dir, err);
     }
     status = status == ST_OK ? client_config_write(layout, err) : status;
+    if (status == ST_OK && layout->has_kubernetes) {
+        status = lab_kube_write_files(layout, err);
+    }
     return status == ST_OK ? client_contexts_write(layout, err) : status;
 }
 
@@ -132,8 +144,8 @@ static void say(const struct up *up, const char *text)
     (void)fprintf(stderr, "lab: %2lld.%llds %s\n", ms / 1000, ms % 1000 / 100, text);
 }
 
-static enum fs_status choose_server(const struct lab_options *options, struct up *up,
-                                    struct err *err)
+static enum fs_status choose_programs(const struct lab_options *options, struct up *up,
+                                      struct err *err)
 {
     char text[256];
     enum fs_status status =
@@ -149,32 +161,31 @@ static enum fs_status choose_server(const struct lab_options *options, struct up
                        up->version);
         say(up, text);
     }
-    return status;
+    return status == ST_OK && up->layout.has_kubernetes ? lab_kube_find(&up->layout, err) : status;
 }
 
 static enum fs_status choose_ports(const struct lab_options *options, int from, struct up *up,
                                    struct err *err)
 {
     int wanted = options->base_port.value;
+    int count = layout_port_count(&up->layout);
 
     if (wanted == 0) {
-        up->layout.base_port = up_free_block(from);
+        up->layout.base_port = up_free_block(from, count);
         return up->layout.base_port != 0
                    ? ST_OK
-                   : err_set(err, ST_REFUSED, "no free block of %d ports from %d on",
-                             LAB_BLOCK_PORTS, from);
+                   : err_set(err, ST_REFUSED, "no free block of %d ports from %d on", count, from);
     }
-    if (wanted < 1024 || wanted > 65535 - LAB_BLOCK_PORTS) {
-        return err_set(err, ST_INVALID, "--base-port: expected 1024 to %d",
-                       65535 - LAB_BLOCK_PORTS);
+    if (wanted < 1024 || wanted > 65535 - count) {
+        return err_set(err, ST_INVALID, "--base-port: expected 1024 to %d", 65535 - count);
     }
-    int taken = up_taken_port(wanted);
+    int taken = up_taken_port(wanted, count);
     if (taken != 0) {
-        int free_block = up_free_block(wanted + LAB_BLOCK_PORTS);
+        int free_block = up_free_block(wanted + LAB_BLOCK_PORTS, count);
         return err_set(err, ST_REFUSED,
                        "port %d is taken (a lab needs %d to %d); the nearest free block starts at "
                        "--base-port %d",
-                       taken, wanted, wanted + LAB_BLOCK_PORTS - 1, free_block);
+                       taken, wanted, wanted + count - 1, free_block);
     }
     up->layout.base_port = wanted;
     return ST_OK;
@@ -407,6 +418,75 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
     return ST_OK;
 }
 
+/* Fails if a Kubernetes process has exited, because waiting would then be in vain. */
+static enum fs_status check_kube_processes(struct up *up, int waited_ms, struct err *err)
+{
+    char name[LAB_NAME_BYTES] = "";
+    char text[LAB_NAME_BYTES + 16];
+    enum fs_status status = client_request(up->fd, "status", KUBE_MS, &up->answer, err);
+
+    for (struct json_list sites = json_list(json_span_buf(&up->answer), "kubernetes");
+         status == ST_OK && json_list_object(&sites);) {
+        for (struct json_list all = json_list(sites.item, "processes"); json_list_object(&all);) {
+            (void)json_get_text(all.item, "name", name, sizeof(name));
+            int node = layout_find_node(&up->layout, name);
+            if (node >= 0 && json_is_text(all.item, "state", "exited")) {
+                (void)snprintf(text, sizeof(text), "%s exited", name);
+                return fail_with_log(up, node, text, waited_ms, err);
+            }
+        }
+    }
+    return status;
+}
+
+static enum fs_status wait_site(struct up *up, const struct lab_kube_site *site,
+                                bool (*is_ready)(const struct lab_kube_site *, struct err *),
+                                struct err *err)
+{
+    long long start_ms = clock_mono_ms();
+    struct err missing = {.status = ST_OK};
+    enum fs_status status = ST_OK;
+
+    while (status == ST_OK && !is_ready(site, &missing)) {
+        int waited_ms = (int)(clock_mono_ms() - start_ms);
+        if (waited_ms >= KUBE_MS) {
+            return err_set(err, ST_TIMEOUT, "Kubernetes is not ready after %d s: %s; see %s/logs",
+                           KUBE_MS / 1000, missing.text, up->layout.dir);
+        }
+        status = check_kube_processes(up, waited_ms, err);
+        err_reset(&missing);
+        pause_ms(200);
+    }
+    return status;
+}
+
+/* The first pass prepares each cluster. The second waits for its pods and add-ons. */
+static enum fs_status wait_kubernetes(struct up *up, bool is_first_pass, struct err *err)
+{
+    enum fs_status status = ST_OK;
+
+    if (!up->layout.has_kubernetes) {
+        return ST_OK;
+    }
+    for (int region = 0; region < LAB_KUBE_REGIONS && status == ST_OK; region++) {
+        struct lab_kube_site site;
+        status = lab_kube_site_open(&site, &up->layout, region, err);
+        if (status == ST_OK) {
+            status = wait_site(up, &site, is_first_pass ? lab_kube_api_is_ready : lab_kube_is_ready,
+                               err);
+        }
+        if (status == ST_OK && is_first_pass) {
+            status = lab_kube_prepare(&site, err);
+        }
+        lab_kube_site_close(&site);
+    }
+    if (status == ST_OK) {
+        say(up, is_first_pass ? "the Kubernetes API servers of rg1 and rg2 are ready"
+                              : "the Kubernetes workloads are ready");
+    }
+    return status;
+}
+
 static enum fs_status make_usable(struct up *up, struct err *err)
 {
     char text[160];
@@ -417,6 +497,9 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     }
     if (status == ST_OK) {
         status = wait_dns(up, err);
+    }
+    if (status == ST_OK) {
+        status = wait_kubernetes(up, true, err);
     }
     if (status == ST_OK) {
         status = client_request(up->fd, "provision",
@@ -435,6 +518,9 @@ static enum fs_status make_usable(struct up *up, struct err *err)
         status = wait_mirrors(up, err);
     }
     if (status == ST_OK) {
+        status = wait_kubernetes(up, false, err);
+    }
+    if (status == ST_OK) {
         status = client_request(up->fd, "commit", START_MS, &up->answer, err);
     }
     return status;
@@ -449,6 +535,14 @@ static void say_contexts(const struct up *up)
     strbuf_put_shell(&text, up->layout.dir);
     strbuf_put(&text, " nats --context app-rg2 stream ls");
     say(up, text.text);
+    if (up->layout.has_kubernetes) {
+        strbuf_reset(&text);
+        strbuf_put(&text,
+                   "kubectl contexts are REGION-view, -operate and -admin: kubectl --kubeconfig ");
+        strbuf_put_shell(&text, up->layout.dir);
+        strbuf_put(&text, "/" LAB_KUBE_KUBECONFIG " --context rg2-admin get pods -A");
+        say(up, text.text);
+    }
     strbuf_destroy(&text);
 }
 
@@ -469,7 +563,7 @@ static enum fs_status start_somewhere(const struct lab_options *options, struct 
             (void)snprintf(
                 text, sizeof(text), "starting %d servers %s (nats-server %s), ports %d-%d",
                 up->layout.node_count, layout_topology_text(up->layout.topology), up->version,
-                up->layout.base_port, up->layout.base_port + LAB_BLOCK_PORTS - 1);
+                up->layout.base_port, up->layout.base_port + layout_port_count(&up->layout) - 1);
             say(up, text);
             status = start_supervisor(up, &attempt);
         }
@@ -502,7 +596,7 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         status = up_take_options(options, &up->layout, &own);
     }
     if (status == ST_OK) {
-        status = choose_server(options, up, &own);
+        status = choose_programs(options, up, &own);
     }
     if (status == ST_OK) {
         status = take_dir(up, &own);

@@ -17,11 +17,11 @@ enum fs_status up_resolve_dir(const char *wanted, char *out, size_t out_bytes, s
 /* Open dir and lock it for as long as the descriptor (and copies of it) lives. ST_AGAIN: locked. */
 enum fs_status up_lock_dir(const char *dir, int *fd, struct err *err);
 
-/* First port of the block that is taken, 0 when all are free. */
-int up_taken_port(int base_port);
+/* First port of the block of count ports that is taken, 0 when all are free. */
+int up_taken_port(int base_port, int count);
 
 /* The next free block from base_port on, upwards; 0 when there is none. */
-int up_free_block(int base_port);
+int up_free_block(int base_port, int count);
 
 /* Fill layout from the options, but for its directory, ports and server. ST_INVALID names the option. */
 enum fs_status up_take_options(const struct lab_options *options, struct lab_layout *layout,

@@ -98,9 +98,9 @@ static bool is_port_free(int port)
     return is_free;
 }
 
-int up_taken_port(int base_port)
+int up_taken_port(int base_port, int count)
 {
-    for (int port = base_port; port < base_port + LAB_BLOCK_PORTS; port++) {
+    for (int port = base_port; port < base_port + count; port++) {
         if (!is_port_free(port)) {
             return port;
         }
@@ -108,10 +108,10 @@ int up_taken_port(int base_port)
     return 0;
 }
 
-int up_free_block(int base_port)
+int up_free_block(int base_port, int count)
 {
-    for (int i = 0; i < BLOCKS_TRIED && base_port + LAB_BLOCK_PORTS <= LAST_PORT; i++) {
-        if (up_taken_port(base_port) == 0) {
+    for (int i = 0; i < BLOCKS_TRIED && base_port + count <= LAST_PORT; i++) {
+        if (up_taken_port(base_port, count) == 0) {
             return base_port;
         }
         base_port += LAB_BLOCK_PORTS;

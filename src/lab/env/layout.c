@@ -3,7 +3,7 @@
  *
  * Why:   `lab up`, the supervisor, `status` and `down` are separate processes that must agree.
  * How:   everything follows from a handful of values; those are saved, the rest is computed.
- * Rules: the block of a lab is LAB_BLOCK_PORTS wide and nothing else of the lab listens elsewhere.
+ * Rules: the block of a lab is layout_port_count() wide, and nothing of the lab listens elsewhere.
  * See:   LAB.md for the names.
  */
 #include "layout.h"
@@ -24,6 +24,10 @@
 #define LAB_OFFSET_DNS 6
 #define LAB_OFFSET_PUBLIC 7
 #define LAB_PUBLIC_API 3 /* behind those of a region's three servers */
+#define LAB_PORTS_PER_ADDON 8
+
+static const char *const addon_names[LAB_ADDONS] = {
+    [LAB_ADDON_VELERO] = "velero", [LAB_ADDON_SECRETS] = "secrets", [LAB_ADDON_ARGOCD] = "argocd"};
 
 void layout_build(struct lab_layout *layout, enum lab_topology topology)
 {
@@ -33,6 +37,7 @@ void layout_build(struct lab_layout *layout, enum lab_topology topology)
     layout->topology = topology;
     layout->region_count = topology == LAB_TOPOLOGY_3_3_1 ? 3 : 2;
     layout->node_count = 0;
+    layout->kube_count = 0;
     for (int i = 0; i < layout->region_count; i++) {
         struct lab_region *region = &layout->regions[i];
         (void)snprintf(region->name, sizeof(region->name), "rg%c", '1' + i);
@@ -65,6 +70,19 @@ void layout_add_dns(struct lab_layout *layout)
 bool layout_has_dns(const struct lab_layout *layout)
 {
     return layout->server_count > layout->node_count;
+}
+
+void layout_add_kube_process(struct lab_layout *layout, int region, const char *name)
+{
+    struct lab_node *process = &layout->nodes[layout->server_count + layout->kube_count++];
+
+    (void)snprintf(process->name, sizeof(process->name), "rg%c-%.11s", '1' + region, name);
+    process->region = region;
+}
+
+int layout_process_count(const struct lab_layout *layout)
+{
+    return layout->server_count + layout->kube_count;
 }
 
 bool layout_parse_topology(const char *text, enum lab_topology *out)
@@ -102,6 +120,11 @@ int layout_account_rate(const struct lab_layout *layout, int account)
     return (layout->rate_per_s * origins + LAB_ORIGINS_MAX - 1) / LAB_ORIGINS_MAX;
 }
 
+int layout_port_count(const struct lab_layout *layout)
+{
+    return layout->has_kubernetes ? 2 * LAB_BLOCK_PORTS : LAB_BLOCK_PORTS;
+}
+
 int layout_node_port(const struct lab_layout *layout, int node, enum lab_port port)
 {
     return layout->base_port + node * LAB_PORTS_PER_NODE + (int)port;
@@ -132,6 +155,18 @@ const char *layout_dns_name(enum lab_dns which)
 int layout_dns_port(const struct lab_layout *layout, enum lab_dns which)
 {
     return layout->base_port + (int)which * LAB_PORTS_PER_NODE + LAB_OFFSET_DNS;
+}
+
+int layout_kube_port(const struct lab_layout *layout, int region, enum lab_kube_port port)
+{
+    return layout->base_port + LAB_BLOCK_PORTS + region * (LAB_BLOCK_PORTS / LAB_KUBE_REGIONS) +
+           (int)port;
+}
+
+int layout_addon_port(const struct lab_layout *layout, int region, enum lab_addon addon, int number)
+{
+    return layout_kube_port(layout, region, LAB_KUBE_PORT_API) +
+           (1 + (int)addon) * LAB_PORTS_PER_ADDON + number;
 }
 
 void layout_address(int region, char out[LAB_NAME_BYTES])
@@ -181,7 +216,7 @@ int layout_find_place(const struct lab_layout *layout, const char *name)
 
 int layout_find_node(const struct lab_layout *layout, const char *name)
 {
-    for (int i = 0; i < layout->server_count; i++) {
+    for (int i = 0; i < layout_process_count(layout); i++) {
         if (strcmp(layout->nodes[i].name, name) == 0) {
             return i;
         }
@@ -208,6 +243,14 @@ enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
     }
     if (layout->keeps_names) {
         strbuf_put(&out, "keep_names yes\n");
+    }
+    if (layout->has_kubernetes) {
+        strbuf_printf(&out, "kubernetes %s\n", layout->kubernetes);
+    }
+    for (int i = 0; i < LAB_ADDONS; i++) {
+        if (layout->has_addon[i]) {
+            strbuf_printf(&out, "addon %s\n", addon_names[i]);
+        }
     }
     for (int i = 0; layout->has_operator && i <= layout_account_count(layout); i++) {
         strbuf_printf(&out, "account_key %s\n", layout->account_keys[i]);
@@ -237,6 +280,22 @@ static bool load_int(const char *value, int *out)
     }
     *out = (int)number;
     return true;
+}
+
+static bool load_kubernetes(struct lab_layout *layout, const char *key, const char *value)
+{
+    if (strcmp(key, "kubernetes") == 0) {
+        layout->has_kubernetes = true;
+        text_copy(layout->kubernetes, sizeof(layout->kubernetes), value);
+        return true;
+    }
+    for (int i = 0; i < LAB_ADDONS && strcmp(key, "addon") == 0; i++) {
+        if (strcmp(value, addon_names[i]) == 0) {
+            layout->has_addon[i] = true;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool load_line(struct lab_layout *layout, char *line)
@@ -289,12 +348,12 @@ static bool load_line(struct lab_layout *layout, char *line)
         text_copy(layout->dns_servers, sizeof(layout->dns_servers), value);
         return true;
     }
-    return false;
+    return load_kubernetes(layout, line, value);
 }
 
 enum fs_status layout_load(const char *dir, struct lab_layout *layout, struct err *err)
 {
-    char text[LAB_PATH_BYTES * 4];
+    char text[LAB_PATH_BYTES * 5];
     size_t length = 0;
     char *rest = text;
     enum fs_status status = dir_read(dir, "lab.conf", text, sizeof(text), &length, err);
@@ -309,7 +368,7 @@ enum fs_status layout_load(const char *dir, struct lab_layout *layout, struct er
             return err_set(err, ST_CORRUPT, "%s/lab.conf: bad line \"%s\"", dir, line);
         }
     }
-    if (layout->base_port < 1024 || layout->base_port > 65535 - LAB_BLOCK_PORTS) {
+    if (layout->base_port < 1024 || layout->base_port > 65535 - layout_port_count(layout)) {
         return err_set(err, ST_CORRUPT, "%s/lab.conf: no valid base_port", dir);
     }
     layout_build(layout, layout->topology);

@@ -6,6 +6,7 @@
  *
  * A lab owns a block of LAB_BLOCK_PORTS ports on 127.0.0.1 from its base port on: eight for each
  * node (enum lab_port), then the application endpoints, their ways through the proxy, the control.
+ * A lab with Kubernetes owns the next block too, half of it for each cluster.
  *
  * Where DNS servers are there, users of the lab find a region by its address: rg1 is 127.0.1.1, rg2
  * 127.0.2.1, and each has the same ports there.
@@ -23,7 +24,9 @@
 #define LAB_PLACES_MAX (LAB_REGIONS_MAX + 2)
 #define LAB_NODES_MAX 7
 #define LAB_DNS_MAX 4
-#define LAB_SERVERS_MAX (LAB_NODES_MAX + LAB_DNS_MAX)
+#define LAB_KUBE_REGIONS 2           /* rg1 and rg2 have a Kubernetes cluster */
+#define LAB_KUBE_REGION_PROCESSES 14 /* five of the control plane, and three for each add-on */
+#define LAB_SERVERS_MAX (LAB_NODES_MAX + LAB_DNS_MAX + LAB_KUBE_REGIONS * LAB_KUBE_REGION_PROCESSES)
 #define LAB_ENDPOINTS 2 /* application endpoints: rg1 and rg2 */
 #define LAB_BLOCK_PORTS 64
 #define LAB_BASE_PORT 14200
@@ -61,6 +64,20 @@ enum lab_dns {
     LAB_DNS_NODE_API,
 };
 
+enum lab_kube_port {
+    LAB_KUBE_PORT_API,
+    LAB_KUBE_PORT_WAN_API, /* the proxy's, where `here` reaches the API server */
+    LAB_KUBE_PORT_ETCD,
+    LAB_KUBE_PORT_ETCD_PEER,
+};
+
+enum lab_addon {
+    LAB_ADDON_VELERO,
+    LAB_ADDON_SECRETS,
+    LAB_ADDON_ARGOCD,
+    LAB_ADDONS,
+};
+
 /* A region, or behind them "dns": the DNS servers. */
 struct lab_region {
     char name[LAB_NAME_BYTES];
@@ -78,6 +95,7 @@ struct lab_layout {
     char dir[LAB_PATH_BYTES];
     char nats_server[LAB_PATH_BYTES];
     char dns_servers[LAB_PATH_BYTES]; /* the folder of scripts/dns-servers; "": no DNS */
+    char kubernetes[LAB_PATH_BYTES];  /* the folder of scripts/kubernetes */
     enum lab_topology topology;
     int base_port;
     int rate_per_s;
@@ -87,11 +105,14 @@ struct lab_layout {
     bool has_operator; /* operator mode; else passwords */
     bool has_tls;
     bool keeps_names; /* applications bind by name, and failovers keep the names */
+    bool has_kubernetes;
+    bool has_addon[LAB_ADDONS];
     /* In operator mode: the public key of SYS, then of each application account. */
     char account_keys[1 + LAB_ACCOUNTS_MAX][LAB_KEY_BYTES];
     int region_count;
     int node_count;
     int server_count; /* nodes, and DNS servers behind them */
+    int kube_count;   /* processes of the Kubernetes clusters, which follow the servers */
     struct lab_region regions[LAB_REGIONS_MAX + 1];
     struct lab_node nodes[LAB_SERVERS_MAX];
 };
@@ -102,6 +123,12 @@ void layout_build(struct lab_layout *layout, enum lab_topology topology);
 /* Then add the DNS servers, as the region "dns" behind the others. */
 void layout_add_dns(struct lab_layout *layout);
 bool layout_has_dns(const struct lab_layout *layout);
+
+/* Last, add a process of a region's Kubernetes cluster, named REGION-NAME. */
+void layout_add_kube_process(struct lab_layout *layout, int region, const char *name);
+
+/* The rows of nodes[]: the servers and the Kubernetes processes. */
+int layout_process_count(const struct lab_layout *layout);
 
 /* "3+3+1" or "3+3"; false for anything else. */
 bool layout_parse_topology(const char *text, enum lab_topology *out);
@@ -116,12 +143,18 @@ const char *layout_account_key(const struct lab_layout *layout, int account);
 /* The workload's messages a second in an account. Every origin gets the same rate. */
 int layout_account_rate(const struct lab_layout *layout, int account);
 
+int layout_port_count(const struct lab_layout *layout);
 int layout_node_port(const struct lab_layout *layout, int node, enum lab_port port);
 int layout_endpoint_port(const struct lab_layout *layout, int region);
 int layout_endpoint_wan_port(const struct lab_layout *layout, int region);
 int layout_control_port(const struct lab_layout *layout);
 const char *layout_dns_name(enum lab_dns which); /* "ns1" */
 int layout_dns_port(const struct lab_layout *layout, enum lab_dns which);
+int layout_kube_port(const struct lab_layout *layout, int region, enum lab_kube_port port);
+
+/* Each add-on has eight ports in each region; number is 0 to 7. */
+int layout_addon_port(const struct lab_layout *layout, int region, enum lab_addon addon,
+                      int number);
 
 /* Where users find a region: its address, and the ports there. Only with DNS. */
 void layout_address(int region, char out[LAB_NAME_BYTES]);
@@ -133,7 +166,7 @@ int layout_here(const struct lab_layout *layout);
 int layout_users(const struct lab_layout *layout);
 const char *layout_place_name(const struct lab_layout *layout, int place);
 
-/* -1 when there is none of that name. Nodes are DNS servers, too. */
+/* -1 when there is none of that name. Nodes include DNS and Kubernetes processes. */
 int layout_find_region(const struct lab_layout *layout, const char *name);
 int layout_find_place(const struct lab_layout *layout, const char *name);
 int layout_find_node(const struct lab_layout *layout, const char *name);

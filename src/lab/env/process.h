@@ -13,7 +13,8 @@
 #include "farshore/base/spawn.h"
 #include "layout.h"
 
-#define PROCESS_MAX 32 /* servers, supervisor, workers, provisioner, observer, disk holders */
+/* The servers, the disk holders, the workers, the supervisor, the provisioner and the observer. */
+#define PROCESS_MAX (LAB_SERVERS_MAX + LAB_REGIONS_MAX + LAB_ACCOUNTS_MAX + 3)
 
 /* One process as the kernel knows it; pid 0 is none. */
 struct process_id {

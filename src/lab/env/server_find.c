@@ -36,8 +36,7 @@ int server_compare_versions(const char *a, const char *b)
     }
 }
 
-/* What the scripts have fetched for this user. */
-static bool cache_path(char *out, size_t out_bytes, const char *name)
+bool server_cache_path(char *out, size_t out_bytes, const char *name)
 {
     const char *cache = getenv("XDG_CACHE_HOME");
     const char *home = getenv("HOME");
@@ -55,7 +54,7 @@ static bool find_in_cache(char *out, size_t out_bytes)
     char best[128] = "";
     struct dirent *entry;
 
-    if (!cache_path(dir_path, sizeof(dir_path), "servers")) {
+    if (!server_cache_path(dir_path, sizeof(dir_path), "servers")) {
         return false;
     }
     DIR *dir = opendir(dir_path);
@@ -159,8 +158,9 @@ bool server_find_dns(char *folder_out, size_t folder_bytes)
     static const char *const programs[] = {"pdns_server", "pdnsutil", "named", "unbound"};
     const char *wanted = getenv("FARSHORE_DNS_SERVERS");
     char path[PATH_MAX];
-    bool is_there = wanted != NULL ? wanted[0] == '/' && strlen(wanted) < folder_bytes
-                                   : cache_path(folder_out, folder_bytes, "dns-servers/debian");
+    bool is_there = wanted != NULL
+                        ? wanted[0] == '/' && strlen(wanted) < folder_bytes
+                        : server_cache_path(folder_out, folder_bytes, "dns-servers/debian");
 
     if (is_there && wanted != NULL) {
         text_copy(folder_out, folder_bytes, wanted);

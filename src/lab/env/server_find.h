@@ -21,6 +21,9 @@
 enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes, char *version_out,
                            size_t version_bytes, struct err *err);
 
+/* The path of NAME in the cache that the scripts fill for this user; false if there is none. */
+bool server_cache_path(char *out, size_t out_bytes, const char *name);
+
 /* Compare versions such as 2.9.10 and 2.15.2 by their numbers: < 0, 0, > 0. */
 int server_compare_versions(const char *a, const char *b);
 

@@ -51,7 +51,7 @@ static const struct fault_verb fault_table[] = {
 };
 
 #define FAULT_VERBS (sizeof(fault_table) / sizeof(fault_table[0]))
-#define NAMES_MAX 24
+#define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
     "kill", "term",  "stop",      "cont", "start",   "cut",  "stall",
@@ -74,7 +74,7 @@ static enum fs_status unknown(const char *what, const char *word, const char *co
         return err_set(err, ST_INVALID, "unknown %s \"%s\"; did you mean \"%s\"?", what, shown,
                        nearest);
     }
-    char list[256];
+    char list[ERR_TEXT_BYTES];
     size_t used = 0;
     list[0] = '\0';
     for (size_t i = 0; i < count && used < sizeof(list); i++) {
@@ -123,7 +123,7 @@ static enum fs_status parse_target(const struct lab_layout *layout, const char *
         for (int i = 0; i < groups; i++) {
             names[count++] = layout->regions[i].name;
         }
-        for (int i = 0; i < layout->server_count; i++) {
+        for (int i = 0; i < layout_process_count(layout); i++) {
             names[count++] = layout->nodes[i].name;
         }
         return unknown("region or node", word, names, count, err);
@@ -134,9 +134,10 @@ static enum fs_status parse_target(const struct lab_layout *layout, const char *
     if (out->node >= 0 && layout->nodes[out->node].region == out->region) {
         return ST_OK;
     }
-    const struct lab_region *at = &layout->regions[out->region];
-    for (int i = 0; i < at->node_count; i++) {
-        names[count++] = layout->nodes[at->first_node + i].name;
+    for (int i = 0; i < layout_process_count(layout); i++) {
+        if (layout->nodes[i].region == out->region) {
+            names[count++] = layout->nodes[i].name;
+        }
     }
     return unknown("node", slash + 1, names, count, err);
 }

@@ -23,6 +23,7 @@ SHIPPED = (
     "share/farshore/kubernetes/observer.yaml",
     "share/farshore/prometheus/farshore.rules.yml",
     "share/farshore/scripts/dns-servers",
+    "share/farshore/scripts/kubernetes",
     "share/farshore/scripts/servers",
     "share/farshore/themes/dark.theme",
     "share/fish/vendor_completions.d/farshore.fish",

@@ -17,6 +17,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import signal
@@ -350,6 +351,14 @@ def start(*names: str, flags: Iterable[str] = ()) -> list[Cluster]:
     for cluster in clusters:
         cluster.start()
     return clusters
+
+
+def lab_client(lab_dir: str, context: str) -> Client:
+    """A client with the address and the token of a context of `lab up --kubernetes`, such as "rg1-admin"."""
+    text = pathlib.Path(lab_dir, "kubeconfig").read_text()
+    port = re.findall(rf"name: {context}\n  cluster:\n    server: https://127.0.0.1:(\d+)", text)[0]
+    token = re.findall(rf'name: {context}\n  user: {{token: "(\w+)"', text)[0]
+    return Client(context, int(port), os.path.join(lab_dir, "kubernetes/tls/ca.pem"), {"admin": token})
 
 
 def inline(file: str | pathlib.Path) -> str:

@@ -30,6 +30,7 @@ ORIGINS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
 PRODUCTION = ("--auth", "operator", "--tls", "--accounts", "2")  # options of a lab that is built as companies build theirs
 
 BLOCK = 64  # ports of a lab
+KUBERNETES_OPTIONS = {"--kubernetes", "--velero", "--secrets", "--argocd"}  # such a lab takes two blocks
 FIRST_PORT = int(os.environ.get("FARSHORE_TEST_BASE_PORT", "23000"))
 LAST_PORT = 32000  # below the ports that the kernel gives to clients
 
@@ -68,12 +69,16 @@ class Blocks:
         self.folder = os.path.join(tempfile.gettempdir(), "farshore-test-ports-%d" % os.getuid())
         self.held = []  # locks; the kernel gives them back with the process
 
-    def take(self):
+    def take(self, count=1):
+        """The first port of so many adjacent blocks."""
         with self.lock:
+            found = 0
             while self.next + BLOCK <= LAST_PORT:
                 first, self.next = self.next, self.next + BLOCK
-                if self.hold(first) and all(self.is_free(port) for port in range(first, first + BLOCK)):
-                    return first
+                is_ours = self.hold(first) and all(self.is_free(port) for port in range(first, first + BLOCK))
+                found = found + 1 if is_ours else 0
+                if found == count:
+                    return self.next - count * BLOCK
         raise Failure("no block of free ports from %d on" % FIRST_PORT)
 
     def hold(self, first):
@@ -164,7 +169,7 @@ class Lab:
         self.farshore, self.say = farshore, say
         self.dir = tempfile.mkdtemp(prefix="farshore-lab-test-")
         self.known_pids = set()
-        self.base_port = base_port or blocks.take()
+        self.base_port = base_port or blocks.take(2 if KUBERNETES_OPTIONS & set(options) else 1)
         words = ["up", "--nats-server", server, "--base-port", str(self.base_port), *options]
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
@@ -172,7 +177,8 @@ class Lab:
         try:
             self.run(*words)
             took = time.monotonic() - start
-            say.check(took <= 20 * SLOWER or not IS_TIMED, "lab up %s after %.1f s" % (" ".join(options), took))
+            limit_s = 90 if KUBERNETES_OPTIONS & set(options) else 20
+            say.check(took <= limit_s * SLOWER or not IS_TIMED, "lab up %s after %.1f s" % (" ".join(options), took))
             self.config = os.path.join(self.dir, "farshore.yaml")
             status = self.status()
             self.nodes = {node["name"]: node for node in status["nodes"]}

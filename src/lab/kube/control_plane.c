@@ -1,0 +1,138 @@
+/*
+ * control_plane.c - where the Kubernetes programs are, and their command lines.
+ *
+ * Rules: etcd and the API server listen on 127.0.0.1; the other programs listen nowhere.
+ * See:   scripts/kubernetes; docs/LAB.md "Kubernetes"
+ */
+#include "control_plane.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/base/text.h"
+#include "kubelet.h"
+#include "lab/auth/certificates.h"
+#include "lab/env/server_find.h"
+
+enum fs_status lab_kube_find_programs(struct lab_layout *layout, struct err *err)
+{
+    static const char *const programs[] = {"kube-apiserver", "etcd", "kube-controller-manager",
+                                           "kube-scheduler", "kubectl"};
+    const char *wanted = getenv("FARSHORE_KUBERNETES");
+    char *folder = layout->kubernetes;
+    char path[PATH_MAX];
+
+    if (wanted == NULL || wanted[0] == '\0') {
+        if (!server_cache_path(folder, sizeof(layout->kubernetes), "kubernetes/current/bin")) {
+            text_copy(folder, sizeof(layout->kubernetes), "/usr/local/bin");
+        }
+    } else if (wanted[0] == '/' && strlen(wanted) < sizeof(layout->kubernetes) &&
+               text_is_clean(wanted, strlen(wanted))) {
+        text_copy(folder, sizeof(layout->kubernetes), wanted);
+    } else {
+        return err_set(err, ST_INVALID,
+                       "FARSHORE_KUBERNETES: expected the absolute path of a folder");
+    }
+    for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+        (void)snprintf(path, sizeof(path), "%s/%s", folder, programs[i]);
+        if (access(path, X_OK) != 0) {
+            return err_set(err, ST_NOT_FOUND,
+                           "--kubernetes: %s is not in %s. Run scripts/kubernetes (in the source, "
+                           "or in share/farshore) to install it, or set FARSHORE_KUBERNETES to a "
+                           "folder with etcd, kubectl and the Kubernetes server programs",
+                           programs[i], folder);
+        }
+    }
+    return ST_OK;
+}
+
+static int port_of(const struct lab_kube_site *site, enum lab_kube_port port)
+{
+    return layout_kube_port(site->layout, site->region, port);
+}
+
+static enum fs_status put_etcd(const struct lab_kube_site *site, struct lab_kube_command *command,
+                               struct err *err)
+{
+    int client = port_of(site, LAB_KUBE_PORT_ETCD);
+    int peer = port_of(site, LAB_KUBE_PORT_ETCD_PEER);
+
+    (void)err;
+    lab_kube_arg(command, "%s/etcd", site->layout->kubernetes);
+    lab_kube_arg(command, "--data-dir=%s/etcd", site->dir);
+    lab_kube_arg(command, "--listen-client-urls=http://127.0.0.1:%d", client);
+    lab_kube_arg(command, "--advertise-client-urls=http://127.0.0.1:%d", client);
+    lab_kube_arg(command, "--listen-peer-urls=http://127.0.0.1:%d", peer);
+    lab_kube_arg(command, "--initial-advertise-peer-urls=http://127.0.0.1:%d", peer);
+    lab_kube_arg(command, "--initial-cluster=default=http://127.0.0.1:%d", peer);
+    lab_kube_arg(command, "--unsafe-no-fsync"); /* a killed process still loses nothing */
+    return ST_OK;
+}
+
+static enum fs_status put_api(const struct lab_kube_site *site, struct lab_kube_command *command,
+                              struct err *err)
+{
+    const char *shared = site->shared_dir;
+
+    (void)err;
+    lab_kube_arg(command, "%s/kube-apiserver", site->layout->kubernetes);
+    lab_kube_arg(command, "--etcd-servers=http://127.0.0.1:%d", port_of(site, LAB_KUBE_PORT_ETCD));
+    lab_kube_arg(command, "--bind-address=127.0.0.1");
+    lab_kube_arg(command, "--advertise-address=127.0.0.1");
+    lab_kube_arg(command, "--secure-port=%d", port_of(site, LAB_KUBE_PORT_API));
+    lab_kube_arg(command, "--tls-cert-file=%s/" CERTIFICATES_CERT, shared);
+    lab_kube_arg(command, "--tls-private-key-file=%s/" CERTIFICATES_KEY, shared);
+    lab_kube_arg(command, "--token-auth-file=%s/" LAB_KUBE_TOKENS, site->dir);
+    lab_kube_arg(command, "--authorization-mode=RBAC");
+    lab_kube_arg(command, "--service-account-issuer=https://%s.lab.test", site->region_name);
+    lab_kube_arg(command, "--service-account-key-file=%s/" CERTIFICATES_CERT, shared);
+    lab_kube_arg(command, "--service-account-signing-key-file=%s/" CERTIFICATES_KEY, shared);
+    lab_kube_arg(command, "--service-cluster-ip-range=10.96.0.0/16");
+    lab_kube_arg(command, "--endpoint-reconciler-type=none");
+    lab_kube_arg(command, "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition");
+    lab_kube_arg(command, "--profiling=false");
+    lab_kube_env(command, "GOGC=200");
+    return ST_OK;
+}
+
+/* The scheduler and the controller manager are alone, so they elect no leader. */
+static void put_client(const struct lab_kube_site *site, struct lab_kube_command *command,
+                       const char *program)
+{
+    lab_kube_arg(command, "%s/%s", site->layout->kubernetes, program);
+    lab_kube_arg(command, "--kubeconfig=%s", site->kubeconfig);
+    lab_kube_arg(command, "--leader-elect=false");
+    lab_kube_arg(command, "--bind-address=127.0.0.1");
+    lab_kube_arg(command, "--secure-port=0");
+}
+
+static enum fs_status put_controllers(const struct lab_kube_site *site,
+                                      struct lab_kube_command *command, struct err *err)
+{
+    (void)err;
+    put_client(site, command, "kube-controller-manager");
+    lab_kube_arg(command, "--controllers=deployment,replicaset,statefulset,daemonset,namespace,"
+                          "garbagecollector,podgc,nodelifecycle,clusterrole-aggregation");
+    lab_kube_arg(command, "--node-monitor-grace-period=30s");
+    return ST_OK;
+}
+
+static enum fs_status put_scheduler(const struct lab_kube_site *site,
+                                    struct lab_kube_command *command, struct err *err)
+{
+    (void)err;
+    put_client(site, command, "kube-scheduler");
+    return ST_OK;
+}
+
+const struct lab_kube_process lab_kube_control_plane[] = {
+    {.name = "api", .start = LAB_KUBE_WHEN_ETCD_READY, .put_command = put_api},
+    {.name = "etcd", .start = LAB_KUBE_AT_ONCE, .put_command = put_etcd},
+    {.name = "controllers", .start = LAB_KUBE_WHEN_API_READY, .put_command = put_controllers},
+    {.name = "scheduler", .start = LAB_KUBE_WHEN_API_READY, .put_command = put_scheduler},
+    {.name = "kubelet", .start = LAB_KUBE_WHEN_API_READY, .run = lab_kubelet_run},
+    {.name = NULL},
+};

@@ -1,0 +1,162 @@
+/*
+ * identities.c - tokens, kubeconfigs and RBAC of a lab's clusters.
+ *
+ * Why:   farshore's two identities get exactly the rights that `farshore config rbac` prints, so
+ *        every use of the lab also tests those rules.
+ * Rules: tokens are random, and differ between the regions.
+ */
+#include "identities.h"
+
+#include <stdio.h>
+
+#include <openssl/rand.h>
+
+#include "control_plane.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/subprocess.h"
+#include "lab/auth/certificates.h"
+
+#define TOKEN_BYTES 16
+
+struct identity {
+    const char *name; /* the context is REGION-NAME */
+    const char *user;
+    bool is_admin; /* in the group system:masters, and connected without the WAN proxy */
+};
+
+static const struct identity identities[] = {
+    {.name = "view", .user = "farshore-view"},
+    {.name = "operate", .user = "farshore-operate"},
+    {.name = "admin", .user = "lab-admin", .is_admin = true},
+};
+#define IDENTITY_COUNT (sizeof(identities) / sizeof(identities[0]))
+
+/* The three lists of a kubeconfig. Each context has a cluster and a user of its own name. */
+struct kubeconfig {
+    char current[2 * LAB_NAME_BYTES];
+    struct strbuf clusters, users, contexts;
+};
+
+static void kubeconfig_init(struct kubeconfig *config)
+{
+    config->current[0] = '\0';
+    strbuf_init(&config->clusters, alloc_heap());
+    strbuf_init(&config->users, alloc_wiped());
+    strbuf_init(&config->contexts, alloc_heap());
+}
+
+static void kubeconfig_add(struct kubeconfig *config, const struct lab_kube_site *site,
+                           const struct identity *identity, const char *token)
+{
+    char name[sizeof(config->current)];
+    char ca[LAB_KUBE_PATH_BYTES + 16];
+    enum lab_kube_port port = identity->is_admin ? LAB_KUBE_PORT_API : LAB_KUBE_PORT_WAN_API;
+
+    (void)snprintf(name, sizeof(name), "%.15s-%.15s", site->region_name, identity->name);
+    (void)snprintf(ca, sizeof(ca), "%s/" CERTIFICATES_CA, site->shared_dir);
+    if (config->current[0] == '\0') {
+        (void)snprintf(config->current, sizeof(config->current), "%s", name);
+    }
+    strbuf_printf(&config->clusters,
+                  "- name: %s\n  cluster:\n    server: https://127.0.0.1:%d\n"
+                  "    certificate-authority: ",
+                  name, layout_kube_port(site->layout, site->region, port));
+    strbuf_put_json(&config->clusters, ca);
+    strbuf_put_char(&config->clusters, '\n');
+    strbuf_printf(&config->users, "- name: %s\n  user: {token: \"%s\"}\n", name, token);
+    strbuf_printf(&config->contexts, "- name: %s\n  context: {cluster: %s, user: %s}\n", name, name,
+                  name);
+}
+
+/* Write DIR/kubeconfig unless status is a failure. Frees the lists in any case. */
+static enum fs_status kubeconfig_finish(struct kubeconfig *config, const char *dir,
+                                        enum fs_status status, struct err *err)
+{
+    if (status == ST_OK) {
+        struct strbuf out;
+        strbuf_init(&out, alloc_wiped());
+        strbuf_printf(&out,
+                      "apiVersion: v1\nkind: Config\ncurrent-context: %s\n"
+                      "clusters:\n%susers:\n%scontexts:\n%s",
+                      config->current, config->clusters.text, config->users.text,
+                      config->contexts.text);
+        out.has_failed = out.has_failed || config->clusters.has_failed ||
+                         config->users.has_failed || config->contexts.has_failed;
+        status = dir_write_text(dir, LAB_KUBE_KUBECONFIG, &out, err);
+    }
+    strbuf_destroy(&config->clusters);
+    strbuf_destroy(&config->users);
+    strbuf_destroy(&config->contexts);
+    return status;
+}
+
+static enum fs_status write_site(const struct lab_kube_site *site, struct kubeconfig *shared,
+                                 struct err *err)
+{
+    unsigned char random[IDENTITY_COUNT][TOKEN_BYTES];
+    struct kubeconfig own;
+    struct strbuf tokens;
+
+    if (RAND_bytes(&random[0][0], sizeof(random)) != 1) {
+        return err_set(err, ST_IO, "libcrypto cannot create the lab's Kubernetes tokens");
+    }
+    enum fs_status status = dir_make_private(site->dir, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    kubeconfig_init(&own);
+    strbuf_init(&tokens, alloc_wiped());
+    for (size_t i = 0; i < IDENTITY_COUNT; i++) {
+        const struct identity *identity = &identities[i];
+        char token[2 * TOKEN_BYTES + 1];
+        for (size_t n = 0; n < TOKEN_BYTES; n++) {
+            (void)snprintf(token + 2 * n, 3, "%02x", random[i][n]);
+        }
+        strbuf_printf(&tokens, "%s,%s,%s%s\n", token, identity->user, identity->name,
+                      identity->is_admin ? ",system:masters" : "");
+        kubeconfig_add(shared, site, identity, token);
+        if (identity->is_admin) {
+            kubeconfig_add(&own, site, identity, token);
+        }
+    }
+    status = dir_write_text(site->dir, LAB_KUBE_TOKENS, &tokens, err);
+    return kubeconfig_finish(&own, site->dir, status, err);
+}
+
+enum fs_status lab_kube_write_identities(const struct lab_layout *layout, struct err *err)
+{
+    struct lab_kube_site site;
+    struct kubeconfig shared;
+
+    lab_kube_site_init(&site, layout, 0);
+    enum fs_status status = dir_make_private(site.shared_dir, err);
+    status = status == ST_OK ? certificates_write(site.shared_dir, err) : status;
+    kubeconfig_init(&shared);
+    for (int region = 0; region < LAB_KUBE_REGIONS && status == ST_OK; region++) {
+        lab_kube_site_init(&site, layout, region);
+        status = write_site(&site, &shared, err);
+    }
+    return kubeconfig_finish(&shared, layout->dir, status, err);
+}
+
+enum fs_status lab_kube_apply_rbac(const struct lab_kube_site *site, struct err *err)
+{
+    return lab_kube_apply(
+        site,
+        "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: lab-view}\n"
+        "rules:\n- {apiGroups: [''], resources: [nodes, namespaces], verbs: [get, list, watch]}\n"
+        "- {apiGroups: [apps, autoscaling, velero.io, argoproj.io, external-secrets.io,\n"
+        "   networking.istio.io, jetstream.nats.io], resources: ['*'], verbs: [get, list, watch]}\n"
+        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\n"
+        "metadata: {name: lab-operate}\n"
+        "rules: [{apiGroups: [apps, velero.io, argoproj.io, external-secrets.io],\n"
+        "   resources: ['*'], verbs: [create, patch]}]\n"
+        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\n"
+        "metadata: {name: lab-view}\nroleRef: {kind: ClusterRole, name: lab-view}\n"
+        "subjects: [{kind: User, name: farshore-view}, {kind: User, name: farshore-operate}]\n"
+        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\n"
+        "metadata: {name: lab-operate}\nroleRef: {kind: ClusterRole, name: lab-operate}\n"
+        "subjects: [{kind: User, name: farshore-operate}]\n",
+        err);
+}
