@@ -28,11 +28,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         words[count++] = word;
     }
     layout_build(&layout, size % 2 == 0 ? LAB_TOPOLOGY_3_3_1 : LAB_TOPOLOGY_3_3);
+    if (size % 3 == 0) {
+        layout_add_kube_process(&layout, 0, "api");
+        layout_add_kube_process(&layout, 1, "api");
+    }
     if (fault_parse(&layout, count, words, &fault, &err) != ST_OK) {
         FS_ASSERT(err.text[0] != '\0');
         return 0;
     }
-    FS_ASSERT(fault.region < layout.region_count && fault.node < layout.node_count);
+    FS_ASSERT(fault.region < layout.region_count && fault.node < layout_process_count(&layout));
     FS_ASSERT(fault.place_a <= layout.region_count && fault.place_b <= layout.region_count);
     FS_ASSERT(fault.value >= 0);
     return 0;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lab/kube/clusters.h"
 #include "lab/wan/fault.h"
 #include "support/cmocka_all.h"
 
@@ -105,11 +106,37 @@ static void the_verbs_for_completion_are_all_parsed(void **state)
     assert_int_equal(count, 13);
 }
 
+static void kubernetes_processes_are_targets_in_their_own_region(void **state)
+{
+    struct lab_layout layout = {.has_kubernetes = true, .has_addon = {true, true, true}};
+    struct fault fault;
+    struct err err = {.status = ST_OK};
+
+    (void)state;
+    assert_int_equal(parse("kill rg2-etcd", &fault, &err), ST_INVALID);
+    layout_build(&layout, LAB_TOPOLOGY_3_3_1);
+    layout_add_dns(&layout);
+    lab_kube_add_processes(&layout);
+    assert_true(layout.kube_count >= 10);
+    for (int i = layout.server_count; i < layout_process_count(&layout); i++) {
+        const char *const words[] = {"kill", layout.nodes[i].name};
+        assert_int_equal(fault_parse(&layout, 2, words, &fault, &err), ST_OK);
+        assert_int_equal(fault.node, i); /* no two have the same name */
+        assert_int_equal(fault.region, words[1][2] - '1');
+        assert_string_equal(lab_kube_process_of(&layout, i)->name, words[1] + 4); /* none is cut */
+    }
+    assert_null(lab_kube_process_of(&layout, layout.server_count - 1));
+    const char *const elsewhere[] = {"kill", "rg1/rg2-etcd"};
+    assert_int_equal(fault_parse(&layout, 2, elsewhere, &fault, &err), ST_INVALID);
+    assert_non_null(strstr(err.text, "did you mean \"rg1-etcd\""));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_fault_is_understood),
         cmocka_unit_test(mistakes_name_the_nearest_name),
+        cmocka_unit_test(kubernetes_processes_are_targets_in_their_own_region),
         cmocka_unit_test(the_verbs_for_completion_are_all_parsed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
