@@ -58,6 +58,7 @@ fs_lab_program(dns/dns_watch fs_cli EV::EV)
 fs_lab_program(dns/read_records fs_connect)
 fs_lab_program(dns/test_provider fs_providers PkgConfig::CJSON)
 fs_lab_program(kubernetes/kube_request fs_net EV::EV)
+fs_lab_program(kubernetes/kube_events fs_session EV::EV)
 fs_lab_program(monitoring/probe_watch fs_cli EV::EV)
 fs_lab_program(monitoring/test_conn fs_net)
 fs_lab_program(monitoring/test_feed fs_feeds EV::EV)
@@ -83,6 +84,8 @@ fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
 fs_lab_test(kube_client kubernetes/client.py 20 RUNS kube_request DEFAULT asan EXTENDED tsan)
+
+fs_lab_test(kube_feed kubernetes/feed.py 90 RUNS farshore kube_events DEFAULT asan EXTENDED tsan)
 
 fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan HEAVY loss-2000-* TIMEOUT 9000)
 
