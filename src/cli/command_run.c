@@ -79,8 +79,9 @@ static void on_told(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
     struct strbuf line;
-    bool is_waiting = !news->has_ended && news->text != NULL &&
-                      step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES);
+    bool is_waiting =
+        !news->has_ended && news->text != NULL &&
+        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES | STEP_IN_KUBERNETES);
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }

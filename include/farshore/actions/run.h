@@ -64,6 +64,24 @@ struct run_provider {
     struct provider *provider; /* the run's alone as long as it goes on */
 };
 
+struct kube_client;
+
+/* A region's Kubernetes cluster, with the operator's identity. */
+struct run_cluster {
+    const char *region;
+    struct kube_client *client; /* NULL: error says why */
+    struct err error;
+};
+
+/* What the steps of core/plan_kube.h need. */
+struct run_kubernetes {
+    struct run_cluster *clusters;
+    size_t cluster_count;
+    const char *run;    /* the run's id, by which a resumed run recognises its own requests */
+    int64_t timeout_ns; /* of each request; also how long the streams wait for the freezes */
+    bool is_left_out;   /* no further Kubernetes step runs, and DNS does not wait for them */
+};
+
 struct run_options {
     struct api *api;
     struct lock *lock;
@@ -80,6 +98,7 @@ struct run_options {
     const struct run_provider *providers; /* of the flips among the steps */
     size_t provider_count;
     const char *operator_; /* who stands in their comments; NULL unknown */
+    struct run_kubernetes kubernetes;
     struct run_hooks hooks;
     bool has_no_system_account; /* steps check what the account can see, and not each server */
     bool is_aborting; /* of an interrupted switchover: only give a stream that is on its way back */

@@ -11,6 +11,7 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"
 #include "run_graph.h"
+#include "run_kube.h"
 
 #define TOLD_NS (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
 
@@ -53,7 +54,8 @@ struct executor {
     size_t failed_lanes; /* not counting RUN_LANE */
     size_t timeouts;     /* lanes that failed slowly since a step last succeeded */
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
-    bool has_left_dns;   /* a flip was left out because a stream failed */
+    bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
+    struct run_kube kube;
 
     pthread_mutex_t announce_mutex;
     bool is_announced;    /* dead servers are said to be there, for the fences: to be taken back */
@@ -70,6 +72,8 @@ struct executor {
 bool executor_begin(struct executor *exec, const struct run_options *options,
                     struct run_report *report);
 void executor_end(struct executor *exec);
+/* Where the values that the step reads are stored. */
+struct step_value **executor_values_of(struct executor *exec, size_t index);
 
 /* ---- run_schedule.c ---- */
 
@@ -93,6 +97,10 @@ struct run_step_result {
 };
 
 void run_step(struct executor *exec, size_t index, struct run_step_result *out);
+
+/* The step's id and why it failed. err: of the journal, which is the cause if the outcome is OK. */
+void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
+                          const struct err *err, char out[ERR_TEXT_BYTES]);
 
 /* Notify the hook that a step begins; with an outcome: that it has ended. */
 void run_tell(const struct executor *exec, size_t index, const struct journal_answer *outcome);
@@ -134,6 +142,8 @@ void run_report_postponed(const struct executor *exec);
 
 /* Say in the report why the run is not whole. Returns false, and writes nothing, if it is. */
 bool run_report_unfinished(const struct executor *exec);
+/* Write the text of a run that is whole. */
+void run_report_done(const struct executor *exec);
 
 /* ---- rollback.c ---- */
 

@@ -17,6 +17,13 @@
 static const char *const results[] = {"DONE", "STOPPED", "REFUSED"};
 const struct name_table names_run_result = {results, 3};
 
+struct step_value **executor_values_of(struct executor *exec, size_t index)
+{
+    const struct run_node *node = &exec->graph.nodes[index];
+    return node->lane != RUN_NONE ? &exec->lanes[node->lane].values
+                                  : &exec->kube.tasks[node->kube].values;
+}
+
 /* What an interrupted run had read and sent. */
 static void run_take_story(struct executor *exec, const struct journal_story *story)
 {
@@ -29,8 +36,8 @@ static void run_take_story(struct executor *exec, const struct journal_story *st
         said += step->plan.kind == DO_ANNOUNCE ? step->sent - step->refused : 0;
         taken_back += step->plan.kind == DO_WITHDRAW ? step->sent - step->refused : 0;
         for (size_t k = 0; k < step->value_count; k++) {
-            (void)step_values_add(&exec->lanes[exec->graph.nodes[i].lane].values, &step->plan,
-                                  step->values[k].name, step->values[k].json);
+            (void)step_values_add(executor_values_of(exec, i), &step->plan, step->values[k].name,
+                                  step->values[k].json);
         }
     }
     exec->is_announced = said > taken_back;
@@ -48,7 +55,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
     if (run_graph_make(&exec->graph, options->steps, options->step_count)) {
         exec->lanes = calloc(exec->graph.lane_count, sizeof(*exec->lanes));
     }
-    if (exec->lanes == NULL) {
+    if (exec->lanes == NULL || !run_kube_begin(exec)) {
         text_copy(report->text, sizeof(report->text), "out of memory");
         return false;
     }
@@ -74,6 +81,7 @@ void executor_end(struct executor *exec)
     }
     free(exec->lanes);
     free(exec->postponed.steps);
+    run_kube_end(exec);
     run_graph_end(&exec->graph);
     pthread_mutex_destroy(&exec->mutex);
     pthread_mutex_destroy(&exec->announce_mutex);
@@ -105,7 +113,7 @@ static void end(struct executor *exec)
     run_withdraw(exec);
     if (!run_report_unfinished(exec)) {
         report->result = RESULT_DONE;
-        text_copy(report->text, sizeof(report->text), "every step is done");
+        run_report_done(exec);
         (void)journal_end(journal, true, report->text, NULL);
     } else if (exec->has_sent || exec->skipped > 0) {
         report->result = RESULT_STOPPED;

@@ -152,6 +152,20 @@ bool run_is_skipped(const struct run_options *options, size_t index)
     return is_it;
 }
 
+/* Has the reclaim of the step's stream begun? It may go before a flip that waits for Kubernetes. */
+static bool is_reclaim_begun(const struct run_options *options, size_t index)
+{
+    const struct plan_step *step = &options->steps[index];
+    for (size_t i = index; i < options->step_count; i++) {
+        const struct plan_step *later = &options->steps[i];
+        if (step_kind_has(later->kind, STEP_DELETES_ORIGIN) &&
+            text_equal(later->account, step->account) && text_equal(later->expect, step->stream)) {
+            return options->story->steps[i].state != STEP_NOT_STARTED;
+        }
+    }
+    return false;
+}
+
 /* Are users led anywhere behind it still? */
 static bool is_flip_left(const struct run_options *options, size_t index)
 {
@@ -171,5 +185,6 @@ bool run_is_done(const struct run_options *options, size_t index)
 {
     /* Who took the writes when the run was interrupted need not take them now. */
     return options->story != NULL && options->story->steps[index].state == STEP_DONE &&
-           !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index));
+           !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index) &&
+             !is_reclaim_begun(options, index));
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/actions/run.h"
+#include "farshore/core/plan_kube.h"
 #include "farshore/core/step_kind.h"
 
 /* A stream's name, as one step mentions it. */
@@ -18,6 +19,11 @@ struct mention {
     const char *account, *name;
     size_t length, step;
 };
+
+static bool is_in_kubernetes(const struct plan_step *step)
+{
+    return step_kind_has(step->kind, STEP_IN_KUBERNETES);
+}
 
 static bool is_of_whole_run(const struct plan_step *step)
 {
@@ -91,14 +97,18 @@ static void make_lanes(struct run_graph *graph, const struct plan_step *steps, s
     graph->lane_count = RUN_LANE + 1;
     for (size_t i = 0; i < count; i++) {
         size_t root = find_root(parents, i);
-        graph->nodes[i].lane = is_of_whole_run(&steps[i]) ? RUN_LANE
-                               : root == i                ? graph->lane_count++
-                                                          : graph->nodes[root].lane;
+        graph->nodes[i].lane = is_in_kubernetes(&steps[i])  ? RUN_NONE
+                               : is_of_whole_run(&steps[i]) ? RUN_LANE
+                               : root == i                  ? graph->lane_count++
+                                                            : graph->nodes[root].lane;
     }
     for (size_t lane = 0; lane < graph->lane_count; lane++) {
         graph->lane_first[lane] = RUN_NONE;
     }
     for (size_t i = count; i-- > 0;) {
+        if (graph->nodes[i].lane == RUN_NONE) {
+            continue;
+        }
         graph->nodes[i].next = graph->lane_first[graph->nodes[i].lane];
         graph->lane_first[graph->nodes[i].lane] = i;
     }
@@ -121,10 +131,18 @@ static void make_batches(struct run_graph *graph, const struct plan_step *steps,
     for (size_t lane = 0; lane < graph->lane_count; lane++) {
         last[lane] = RUN_NONE;
     }
+    size_t before = RUN_NONE; /* the last step that has a lane */
+    bool is_after_barrier = true;
     for (size_t i = 0; i < count; i++) {
         size_t lane = graph->nodes[i].lane;
-        bool begins_stage = i == 0 || lane == RUN_LANE || graph->nodes[i - 1].lane == RUN_LANE ||
-                            (is_before_streams(&steps[i - 1]) && !is_before_streams(&steps[i]));
+        if (lane == RUN_NONE) {
+            is_after_barrier = is_after_barrier || step_kind_has(steps[i].kind, STEP_AFTER_STREAMS);
+            continue;
+        }
+        bool begins_stage = is_after_barrier || lane == RUN_LANE ||
+                            (is_before_streams(&steps[before]) && !is_before_streams(&steps[i]));
+        before = i;
+        is_after_barrier = lane == RUN_LANE;
         if (begins_stage || graph->nodes[i - 1].lane != lane) {
             graph->batches[graph->batch_count] = (struct run_batch){
                 .first = i, .previous = last[lane], .begins_stage = begins_stage};
@@ -134,19 +152,56 @@ static void make_batches(struct run_graph *graph, const struct plan_step *steps,
     }
 }
 
+/* Kubernetes steps start after the checks that can still refuse the whole run, and after the rescue. */
+static size_t find_kube_start(const struct plan_step *steps, size_t count)
+{
+    size_t start = 0;
+    for (size_t i = 0; i < count && !step_kind_has(steps[i].kind, STEP_FENCES | STEP_MOVES_STREAM |
+                                                                      STEP_AFTER_STREAMS);
+         i++) {
+        if (run_is_precondition(&steps[i]) || steps[i].kind == DO_SETUP ||
+            steps[i].kind == DO_RESCUE) {
+            start = i + 1;
+        }
+    }
+    return start;
+}
+
+static void make_phases(struct run_graph *graph, const struct plan_step *steps, size_t count)
+{
+    struct run_kube_node node = {.step = RUN_NONE, .position = find_kube_start(steps, count)};
+    for (size_t i = 0; i < count; i++) {
+        struct kube_step object;
+        bool is_kube = is_in_kubernetes(&steps[i]);
+        if (step_kind_has(steps[i].kind, is_kube ? STEP_AFTER_STREAMS : STEP_CHANGES_DNS)) {
+            node.position = i + 1;
+            node.needs_streams = true;
+        }
+        if (is_kube) {
+            node.phase += node.step != RUN_NONE && steps[node.step].kind != steps[i].kind ? 1 : 0;
+            node.step = i;
+            node.is_optional = kube_step_read(&steps[i], &object) && object.is_optional;
+            graph->nodes[i].kube = graph->kube_count;
+            graph->kube[graph->kube_count++] = node;
+        }
+    }
+}
+
 bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t count)
 {
     *out = (struct run_graph){.nodes = calloc(count + 1, sizeof(*out->nodes)),
                               .lane_first = calloc(count + 1, sizeof(*out->lane_first)),
-                              .batches = calloc(count + 1, sizeof(*out->batches))};
+                              .batches = calloc(count + 1, sizeof(*out->batches)),
+                              .kube = calloc(count + 1, sizeof(*out->kube))};
     struct mention *mentions = calloc(2 * count + 1, sizeof(*mentions));
     size_t *scratch = calloc(count + 1, sizeof(*scratch));
     bool has_memory = out->nodes != NULL && out->lane_first != NULL && out->batches != NULL &&
-                      mentions != NULL && scratch != NULL;
+                      out->kube != NULL && mentions != NULL && scratch != NULL;
     if (has_memory) {
         join_steps(steps, count, mentions, scratch);
         make_lanes(out, steps, count, scratch);
         make_batches(out, steps, count, scratch);
+        make_phases(out, steps, count);
     }
     free(mentions);
     free(scratch);
@@ -158,5 +213,6 @@ void run_graph_end(struct run_graph *graph)
     free(graph->nodes);
     free(graph->lane_first);
     free(graph->batches);
+    free(graph->kube);
     *graph = (struct run_graph){0};
 }

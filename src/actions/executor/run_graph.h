@@ -8,6 +8,8 @@
  *           a plan keeps a fence beside its promotion, and a delete beside its create.
  *   stage   batches that may run in parallel. A stage begins when the one before it has ended. A step of the whole
  *           run, such as a rescue or a DNS flip, is a stage of its own.
+ *   phase   Kubernetes steps of one kind that follow each other. They are in no lane, batch or stage: their phases
+ *           run in order, beside the stages.
  */
 #ifndef FARSHORE_ACTIONS_RUN_GRAPH_H
 #define FARSHORE_ACTIONS_RUN_GRAPH_H
@@ -22,8 +24,16 @@
 #define RUN_NONE SIZE_MAX
 
 struct run_node {
-    size_t lane;
+    size_t lane; /* RUN_NONE: a Kubernetes step */
     size_t next; /* the lane's next step */
+    size_t kube; /* of a Kubernetes step: its index in run_graph.kube */
+};
+
+struct run_kube_node {
+    size_t step, phase;
+    size_t position;    /* it may start once all stages before this step have ended */
+    bool needs_streams; /* it is left for --resume if a stream or the DNS flip was */
+    bool is_optional;   /* DNS does not wait for it */
 };
 
 struct run_batch {
@@ -38,6 +48,8 @@ struct run_graph {
     size_t lane_count;
     struct run_batch *batches;
     size_t batch_count;
+    struct run_kube_node *kube; /* in the plan's order */
+    size_t kube_count;
 };
 
 /* Returns false without memory. run_graph_end() frees it in either case. */

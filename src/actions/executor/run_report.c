@@ -20,6 +20,7 @@ struct summary {
     const struct run_lane *failed;  /* whose failure halted the run, or else the first */
     const struct run_lane *stopped; /* the first that was left on request, and not skipped */
     const struct run_lane *noted;   /* with the most urgent rollback */
+    const struct run_task *kube;    /* the Kubernetes step that is the cause, if no lane is */
 };
 
 static bool is_earlier(const struct run_lane *lane, const struct run_lane *than)
@@ -48,6 +49,12 @@ static struct summary summarize(const struct executor *exec)
             found.noted = lane;
         }
     }
+    const struct run_task *task = run_kube_find_unfinished(exec);
+    if (task != NULL && found.failed == NULL &&
+        (task->state == TASK_FAILED ||
+         (found.stopped == NULL && exec->skipped == 0 && exec->report->text[0] == '\0'))) {
+        found.kube = task;
+    }
     return found;
 }
 
@@ -67,6 +74,20 @@ static void put_skipped(const struct executor *exec, struct strbuf *out)
     strbuf_printf(out, "%s, skipped on request", names);
 }
 
+static void put_kube_cause(const struct executor *exec, const struct run_task *task,
+                           struct strbuf *out)
+{
+    exec->report->step = task->node->step;
+    if (task->state == TASK_FAILED) {
+        strbuf_put(out, task->reason != NULL ? task->reason : "out of memory");
+    } else {
+        strbuf_printf(out, "%s: stopped %s %s",
+                      exec->options->is_aborting ? "aborted" : "interrupted",
+                      task->state == TASK_INTERRUPTED ? "during" : "before",
+                      exec->options->steps[task->node->step].id);
+    }
+}
+
 static void put_cause(const struct executor *exec, const struct summary *summary,
                       struct strbuf *out)
 {
@@ -75,6 +96,8 @@ static void put_cause(const struct executor *exec, const struct summary *summary
         report->step = summary->failed->stopped;
         strbuf_put(out,
                    summary->failed->reason != NULL ? summary->failed->reason : "out of memory");
+    } else if (summary->kube != NULL) {
+        put_kube_cause(exec, summary->kube, out);
     } else if (report->text[0] != '\0') { /* refused before its first step */
         strbuf_put(out, report->text);
     } else if (summary->stopped != NULL) {
@@ -134,7 +157,10 @@ static void put_others(const struct executor *exec, const struct summary *summar
     }
     if (exec->has_left_dns && exec->has_sent) {
         strbuf_put(out, "; the DNS flip waits for --resume");
+        strbuf_put(out,
+                   summary->kube != NULL ? " (add --without-kubernetes to flip regardless)" : "");
     }
+    run_kube_put_notes(exec, summary->kube, out);
 }
 
 static void list_unfinished(const struct executor *exec)
@@ -160,8 +186,8 @@ bool run_report_unfinished(const struct executor *exec)
 {
     const struct summary summary = summarize(exec);
     char *text = exec->report->text;
-    if (summary.failed == NULL && summary.stopped == NULL && exec->postponed.count == 0 &&
-        exec->skipped == 0) {
+    if (summary.failed == NULL && summary.stopped == NULL && summary.kube == NULL &&
+        exec->postponed.count == 0 && exec->skipped == 0) {
         return false;
     }
     struct strbuf cause, rest;
@@ -179,4 +205,18 @@ bool run_report_unfinished(const struct executor *exec)
     strbuf_destroy(&rest);
     list_unfinished(exec);
     return true;
+}
+
+void run_report_done(const struct executor *exec)
+{
+    struct strbuf text;
+    bool is_all = true;
+    for (size_t i = 0; i < exec->graph.kube_count; i++) {
+        is_all = is_all && exec->kube.tasks[i].state == TASK_DONE;
+    }
+    strbuf_init(&text, alloc_heap());
+    strbuf_put(&text, is_all ? "every step is done" : "every required step is done");
+    run_kube_put_notes(exec, NULL, &text);
+    text_copy(exec->report->text, sizeof(exec->report->text), text.text);
+    strbuf_destroy(&text);
 }

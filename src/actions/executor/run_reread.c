@@ -31,7 +31,9 @@ static bool reread_step(struct executor *exec, size_t index)
         text_copy(ctx.text, sizeof(ctx.text), err.text);
     } else {
         ctx.body = body.text;
-        bool is_so = run_look_for(&ctx, step_ops_of(ctx.step->kind), TOLD_NS, false) == TRUTH_YES;
+        /* Each read of an API server is a new connection, so there is only one. */
+        int64_t for_ns = step_kind_has(ctx.step->kind, STEP_IN_KUBERNETES) ? 0 : TOLD_NS;
+        bool is_so = run_look_for(&ctx, step_ops_of(ctx.step->kind), for_ns, false) == TRUTH_YES;
         outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     strbuf_destroy(&body);

@@ -6,6 +6,8 @@
  * Rules: a stream that fails ends its own lane only. A cause that is not in one stream halts the run: batches in
  *        progress go on while their guards hold, and no other one starts. Either way each lane that is left
  *        between a fence and a promotion gets its subjects back.
+ *        DNS also waits for the Kubernetes steps (run_kube.c). Stream steps that follow it in the plan go first
+ *        then, because pods that name their streams only become Ready after the reclaim.
  * See:   run_graph.h; docs/OPERATIONS.md "Parallel steps"; tests/unit/actions/executor/test_run_parallel.c
  */
 #include <stdlib.h>
@@ -21,9 +23,12 @@
 /* What a move counts as: a stream that moves has no quorum if either region fails, so only one may move. */
 #define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
 #define TIMEOUTS_LEAST 3 /* before the run halts; as many as it has workers, if those are more */
+/* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
+#define QUICK_RECLAIM_BYTES (1024 * MIB)
 
 struct batch_state {
     bool is_begun, is_over;
+    bool is_deferred; /* a DNS step that runs after all other stages */
     int64_t bytes;
 };
 
@@ -92,11 +97,21 @@ static bool lacks_streams(struct executor *exec, size_t index)
            exec->failed_lanes == exec->graph.lane_count - 1;
 }
 
+/* Under the mutex. Is it a DNS step that must wait for a Kubernetes step? */
+static bool lacks_kubernetes(struct executor *exec, size_t index)
+{
+    bool is_held = step_kind_has(exec->options->steps[index].kind, STEP_CHANGES_DNS) &&
+                   !exec->options->is_aborting && run_kube_holds_dns(exec, index);
+    exec->has_left_dns = exec->has_left_dns || is_held;
+    return is_held;
+}
+
 /* Is the step passed over, while its lane goes on? */
 static bool is_passed_over(struct executor *exec, size_t index)
 {
     pthread_mutex_lock(&exec->mutex);
-    bool is_it = lacks_streams(exec, index) || run_is_postponed(exec, index);
+    bool is_it = lacks_streams(exec, index) || lacks_kubernetes(exec, index) ||
+                 run_is_postponed(exec, index);
     pthread_mutex_unlock(&exec->mutex);
     return is_it;
 }
@@ -226,6 +241,80 @@ static void run_stage(struct stage *stage)
     }
 }
 
+static bool is_dns(const struct executor *exec, size_t batch)
+{
+    size_t index = exec->graph.batches[batch].first;
+    return step_kind_has(exec->options->steps[index].kind, STEP_CHANGES_DNS);
+}
+
+/* Is a reclaim left after this step, and will it be over soon? */
+static bool has_quick_reclaim(const struct executor *exec, size_t index)
+{
+    const struct run_options *options = exec->options;
+    const struct run_hooks *hooks = &options->hooks;
+    int64_t total = 0;
+    bool has_reclaim = false;
+    for (size_t i = index; i < options->step_count && total <= QUICK_RECLAIM_BYTES; i++) {
+        if (step_kind_has(options->steps[i].kind, STEP_DELETES_ORIGIN)) {
+            int64_t bytes = hooks->bytes != NULL ? hooks->bytes(hooks->context, i) : -1;
+            total += bytes < 0                         ? LARGE_BYTES
+                     : bytes < 2 * QUICK_RECLAIM_BYTES ? bytes
+                                                       : 2 * QUICK_RECLAIM_BYTES;
+            has_reclaim = true;
+        }
+    }
+    return has_reclaim && total <= QUICK_RECLAIM_BYTES;
+}
+
+static bool has_halted(struct executor *exec)
+{
+    pthread_mutex_lock(&exec->mutex);
+    bool is_it = exec->halted != RUN_NONE;
+    pthread_mutex_unlock(&exec->mutex);
+    return is_it;
+}
+
+/* Run one batch on this thread, as a stage of its own. */
+static void run_alone(struct executor *exec, size_t batch)
+{
+    if (is_dns(exec, batch)) {
+        run_kube_wait(exec);
+    }
+    run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
+}
+
+static void run_all_stages(struct stage *stage)
+{
+    struct executor *exec = stage->exec;
+    const struct run_graph *graph = &exec->graph;
+    bool is_deferring = false;
+    while (stage->end < graph->batch_count) {
+        size_t first = graph->batches[stage->end].first;
+        stage->next = stage->end++;
+        while (stage->end < graph->batch_count && !graph->batches[stage->end].begins_stage) {
+            stage->end++;
+        }
+        if (!is_deferring) {
+            run_kube_release(exec, first);
+        }
+        if (!is_dns(exec, stage->next)) {
+            run_stage(stage);
+            continue;
+        }
+        is_deferring = is_deferring || (run_kube_is_busy(exec) && has_quick_reclaim(exec, first));
+        stage->states[stage->next] =
+            (struct batch_state){.is_begun = true, .is_over = true, .is_deferred = is_deferring};
+        if (!is_deferring) {
+            run_alone(exec, stage->next);
+        }
+    }
+    for (size_t i = 0; i < graph->batch_count; i++) {
+        if (stage->states[i].is_deferred) {
+            run_alone(exec, i);
+        }
+    }
+}
+
 void run_stages(struct executor *exec)
 {
     const struct run_graph *graph = &exec->graph;
@@ -233,18 +322,14 @@ void run_stages(struct executor *exec)
                           .states = calloc(graph->batch_count + 1, sizeof(*stage.states))};
     if (stage.states == NULL) {
         for (size_t i = 0; i < graph->batch_count; i++) {
-            run_batch(exec, &graph->batches[i], exec->halted != RUN_NONE);
+            run_kube_release(exec, graph->batches[i].first);
+            run_alone(exec, i);
         }
-        return;
+    } else {
+        pthread_cond_init(&stage.changed, NULL);
+        run_all_stages(&stage);
+        pthread_cond_destroy(&stage.changed);
+        free(stage.states);
     }
-    pthread_cond_init(&stage.changed, NULL);
-    while (stage.end < graph->batch_count) {
-        stage.next = stage.end++;
-        while (stage.end < graph->batch_count && !graph->batches[stage.end].begins_stage) {
-            stage.end++;
-        }
-        run_stage(&stage);
-    }
-    pthread_cond_destroy(&stage.changed);
-    free(stage.states);
+    run_kube_join(exec);
 }

@@ -181,7 +181,8 @@ static const struct plan_step *find_proof(const struct executor *exec, size_t in
 {
     const struct run_graph *graph = &exec->graph;
     const struct plan_step *proof = NULL;
-    for (size_t i = graph->lane_first[graph->nodes[index].lane]; i <= index;
+    size_t lane = graph->nodes[index].lane;
+    for (size_t i = lane != RUN_NONE ? graph->lane_first[lane] : RUN_NONE; i <= index;
          i = graph->nodes[i].next) {
         proof = exec->options->steps[i].kind == DO_PROVE ? &exec->options->steps[i] : proof;
     }
@@ -202,7 +203,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                                        .context = options->hooks.context},
                              .step = step,
                              .proof = find_proof(exec, index),
-                             .values = &exec->lanes[exec->graph.nodes[index].lane].values,
+                             .values = executor_values_of(exec, index),
                              .is_stopping = options->is_stopping,
                              .options = options,
                              .asks_origins = &exec->asks_origins};
@@ -441,6 +442,17 @@ static enum run_step_end classify(struct attempt *attempt)
     return end;
 }
 
+void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
+                          const struct err *err, char out[ERR_TEXT_BYTES])
+{
+    char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
+    text_copy(id, sizeof(id), ctx->step->id);
+    (void)snprintf(out, ERR_TEXT_BYTES, "%s: %s%.380s", id,
+                   outcome->outcome == OUTCOME_UNKNOWN ? "outcome unknown, may still take effect: "
+                                                       : "",
+                   outcome->outcome != OUTCOME_OK ? ctx->text : err->text);
+}
+
 void run_step(struct executor *exec, size_t index, struct run_step_result *out)
 {
     const struct run_options *options = exec->options;
@@ -452,7 +464,6 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     struct step_ctx *ctx = &attempt.ctx;
     struct journal_answer *outcome = &attempt.outcome;
     struct err err = {0};
-    char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
     ctx->tell = run_tell_progress;
     ctx->listener = &attempt;
     ctx->was_sent = options->story != NULL && options->story->steps[index].state == STEP_UNSURE;
@@ -474,9 +485,5 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     run_tell(exec, index, outcome);
     out->end = status == ST_OK ? classify(&attempt) : STEP_END_RUN_FAILED;
     out->was_sent = ctx->was_sent;
-    text_copy(id, sizeof(id), step->id);
-    (void)snprintf(out->text, sizeof(out->text), "%s: %s%.380s", id,
-                   outcome->outcome == OUTCOME_UNKNOWN ? "outcome unknown, may still take effect: "
-                                                       : "",
-                   outcome->outcome != OUTCOME_OK ? ctx->text : err.text);
+    run_describe_failure(ctx, outcome, &err, out->text);
 }

@@ -28,6 +28,7 @@ enum step_truth {
 struct step_value;
 
 struct run_options;
+struct step_kube;
 
 /* What two reads of a fenced origin and its mirror must agree on. */
 struct step_drain {
@@ -78,6 +79,7 @@ struct step_ctx {
     bool is_late;              /* nobody could say or take it: time may mend that */
     char text[ERR_TEXT_BYTES]; /* what was seen last, for people */
     struct step_flip flip;
+    struct step_kube *kube;            /* actions/kube/step_kube.h */
     const struct run_options *options; /* the run's: its DNS providers */
     struct copying *copying;           /* a copy: what was compared so far */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */

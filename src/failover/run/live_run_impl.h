@@ -46,11 +46,12 @@ struct live_run {
     char user[64], host[64];
     struct operator_link *link;
     struct api *api;
-    const char *lock_region;     /* NULL any */
-    struct plan_here here;       /* read once, as the plan borrows of it */
-    struct plan_heard heard;     /* for the plan */
-    struct dns_records *records; /* NULL: none is configured, or concerned */
-    struct dns_told told;        /* before the plan was made */
+    const char *lock_region;          /* NULL any */
+    struct plan_here here;            /* read once, as the plan borrows of it */
+    struct plan_heard heard;          /* for the plan */
+    struct dns_records *records;      /* NULL: none is configured, or concerned */
+    struct dns_told told;             /* before the plan was made */
+    struct run_kubernetes kubernetes; /* from the confirmation on */
     struct plan_facts facts;
     struct plan_waiver
         waivers[OPTIONS_LIST];      /* of an interrupted run: those it was confirmed with */
@@ -113,6 +114,12 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report);
 /* Pass on every obstacle but the first, which is the text of the run's end. */
 void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);
+
+/* ---- live_run_kube.c: on the run's thread ---- */
+
+/* Fill in live->kubernetes for the steps that are run. Fails only without memory. */
+enum fs_status live_run_open_clusters(struct live_run *live, struct err *err);
+void live_run_close_clusters(struct live_run *live);
 
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
 

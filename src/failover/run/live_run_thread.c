@@ -185,6 +185,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .is_stopping = &live->is_stopping,
         .providers = providers,
         .provider_count = provider_count,
+        .kubernetes = live->kubernetes,
         .has_no_system_account = live->order.config->has_no_system_account,
         .hooks = {.context = live, .told = live_run_tell_step, .served = live_run_served}};
     live_run_tell_begin(live);
@@ -233,6 +234,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
         .patience_ns = live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
         .providers = providers,
         .provider_count = provider_count,
+        .kubernetes = live->kubernetes,
         .operator_ = live->user,
         .hooks = {.context = live,
                   .judge = live_run_judge,
@@ -348,6 +350,7 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? live_run_plan(live, &err) : status;
     status = status == ST_OK ? take_steps(live, &steps, &err) : status;
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
+    status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
         live->story = journal_taken_up(journal);
@@ -364,6 +367,7 @@ void live_run_work(struct live_run *live)
     dns_told_end(&live->told);
     dns_records_close(live->records);
     live->records = NULL;
+    live_run_close_clusters(live);
     operator_close(live->link);
     strbuf_destroy(&sentence);
     if (steps != NULL) {

@@ -92,6 +92,58 @@ static void every_comparison_ends_before_the_first_fence(void **state)
     assert_graph(steps, 0, "");
 }
 
+#define KUBE(of_kind, more)                                                                        \
+    {                                                                                              \
+        .kind = (of_kind), .id = "kube-step.shop/web",                                             \
+        .body =                                                                                    \
+            "{\"api\":\"a/v1\",\"resource\":\"r\",\"namespace\":\"shop\",\"name\":\"web\"" more    \
+            "}"                                                                                    \
+    }
+
+/* PHASE@POSITION of each Kubernetes step; "?" marks an optional one, and "!" one that needs the streams. */
+static void assert_phases(const struct plan_step *steps, size_t count, const char *expected)
+{
+    struct run_graph graph;
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    assert_true(run_graph_make(&graph, steps, count));
+    for (size_t i = 0; i < graph.kube_count; i++) {
+        const struct run_kube_node *node = &graph.kube[i];
+        assert_int_equal(graph.nodes[node->step].kube, i);
+        strbuf_printf(&text, "%s%zu@%zu%s%s", i > 0 ? " " : "", node->phase, node->position,
+                      node->is_optional ? "?" : "", node->needs_streams ? "!" : "");
+    }
+    assert_string_equal(text.text, expected);
+    strbuf_destroy(&text);
+    run_graph_end(&graph);
+}
+
+static void kubernetes_steps_start_after_the_rescue_and_add_no_barrier(void **state)
+{
+    const struct plan_step steps[] = {
+        STEP(DO_RESCUE, "rescue", NULL), KUBE(DO_KUBE_FREEZE, ",\"optional\":true"),
+        KUBE(DO_KUBE_FREEZE, ""),        STEP(DO_FENCE, "fence.A", "A"),
+        KUBE(DO_KUBE_REFRESH, ""),       STEP(DO_FENCE, "fence.B", "B"),
+        STEP(DO_KEEP, "keep", NULL),     STEP(DO_PROMOTE, "promote.A", "MA"),
+        KUBE(DO_KUBE_SCALE, ""),         KUBE(DO_KUBE_SCALE, ""),
+        KUBE(DO_KUBE_READY, ""),         STEP(DO_FLIP, "flip.route53", NULL),
+        KUBE(DO_KUBE_UNFREEZE, ""),      STEP(DO_ERASE, "erase.A", "A")};
+    (void)state;
+    ASSERT_GRAPH(steps, "0|1 2|0|1|0|1");
+    assert_phases(steps, 14, "0@1? 0@1 1@1 2@1 2@1 3@1 4@13!");
+}
+
+static void a_freeze_waits_for_the_comparisons_and_an_unfreeze_for_the_streams(void **state)
+{
+    struct plan_step steps[] = {KUBE(DO_KUBE_FREEZE, ""), STEP(DO_DRAIN, "compare.A", "A"),
+                                STEP(DO_FENCE, "fence.A", "A"), KUBE(DO_KUBE_UNFREEZE, ""),
+                                STEP(DO_ERASE, "erase.A", "A")};
+    (void)state;
+    steps[1].values[steps[1].value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
+    ASSERT_GRAPH(steps, "1|1|1");
+    assert_phases(steps, 5, "0@2 1@4!");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -99,6 +151,8 @@ int main(void)
         cmocka_unit_test(a_pair_stays_one_lane_when_its_roles_are_reversed),
         cmocka_unit_test(one_name_in_two_accounts_is_two_lanes),
         cmocka_unit_test(every_comparison_ends_before_the_first_fence),
+        cmocka_unit_test(kubernetes_steps_start_after_the_rescue_and_add_no_barrier),
+        cmocka_unit_test(a_freeze_waits_for_the_comparisons_and_an_unfreeze_for_the_streams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,315 @@
+/*
+ * kube_goal.c - decide from an object whether a step's goal is reached, and what is missing.
+ *
+ * Rules: no timestamp of the cluster is compared with this machine's clock.
+ * See:   core/plan_kube.h has the goals; tests/unit/actions/kube/test_kube_goal.c
+ */
+#include "kube_goal.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+
+#define PHASE_BYTES 64
+
+__attribute__((format(printf, 3, 4))) static void
+conclude(struct kube_goal *goal, enum kube_goal_state state, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(goal->text, sizeof(goal->text), format, arguments);
+    va_end(arguments);
+    (void)text_drop_partial(goal->text);
+    goal->state = state;
+}
+
+static struct json_span find_annotation(struct json_span object, const char *name)
+{
+    return json_member(json_get(object, "metadata.annotations"), name);
+}
+
+struct json_span kube_find_condition(struct json_span object, const char *type)
+{
+    for (struct json_list list = json_list(object, "status.conditions"); json_list_object(&list);) {
+        if (json_is_text(list.item, "type", type)) {
+            return list.item;
+        }
+    }
+    return json_span(NULL, 0);
+}
+
+/* ---- Argo CD ---- */
+
+static bool is_policy(const char *text)
+{
+    return json_is_valid(json_span_text(text)) &&
+           json_type(json_span_text(text), "") == JSON_OBJECT;
+}
+
+static void read_freeze(struct json_span application, struct kube_goal *goal)
+{
+    struct json_span policy = json_get(application, "spec.syncPolicy.automated");
+    if (json_type(policy, "") != JSON_OBJECT || json_type(policy, "enabled") == JSON_FALSE) {
+        conclude(goal, KUBE_GOAL_REACHED, "automated sync is off");
+    } else if (policy.length >= sizeof(goal->policy)) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "spec.syncPolicy.automated is too long to be saved; turn it off in Argo CD");
+    } else {
+        memcpy(goal->policy, policy.text, policy.length);
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "automated sync is on");
+    }
+}
+
+static void read_unfreeze(struct json_span application, struct kube_goal *goal)
+{
+    struct json_span saved = find_annotation(application, KUBE_PAUSED_POLICY);
+    bool has_policy = json_type(application, "spec.syncPolicy.automated") == JSON_OBJECT;
+    if (saved.text == NULL) {
+        bool is_on =
+            has_policy && json_type(application, "spec.syncPolicy.automated.enabled") != JSON_FALSE;
+        conclude(goal, KUBE_GOAL_REACHED, "%s",
+                 is_on ? "automated sync is on"
+                       : "automated sync is off, and farshore did not pause it");
+    } else if (has_policy || /* a policy that was set since is not overwritten */
+               (json_get_text(saved, "", goal->policy, sizeof(goal->policy)) &&
+                is_policy(goal->policy))) {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the Application is marked as paused");
+    } else {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "the annotation " KUBE_PAUSED_POLICY " holds no sync policy; turn automated sync "
+                 "on in Argo CD");
+    }
+}
+
+static bool is_own_operation(struct json_span operation, const char *token)
+{
+    for (struct json_list list = json_list(operation, "info"); json_list_object(&list);) {
+        if (json_is_text(list.item, "name", KUBE_SYNC_INFO)) {
+            return json_is_text(list.item, "value", token);
+        }
+    }
+    return false;
+}
+
+static void read_sync(struct json_span application, const struct kube_history *history,
+                      struct kube_goal *goal)
+{
+    char phase[PHASE_BYTES] = "", message[KUBE_CAUSE_BYTES] = "no message", revision[41] = "";
+    struct json_span state = json_get(application, "status.operationState");
+    bool is_requested = json_type(application, "operation") == JSON_OBJECT;
+    bool is_own =
+        is_own_operation(json_get(is_requested ? application : state, "operation"), history->token);
+    (void)json_get_text(state, "phase", phase, sizeof(phase));
+    (void)json_get_text(state, "message", message, sizeof(message));
+    (void)json_get_text(state, "syncResult.revision", revision, sizeof(revision));
+    bool is_running = strcmp(phase, "Running") == 0 || strcmp(phase, "Terminating") == 0;
+    if ((is_requested || is_running) && !is_own) {
+        conclude(goal, KUBE_GOAL_PENDING, "another Argo CD operation has to end first");
+    } else if (is_running) {
+        conclude(goal, KUBE_GOAL_PENDING, "the sync is %s: %s", phase, message);
+    } else if (is_requested) {
+        conclude(goal, KUBE_GOAL_PENDING, "the Argo CD controller has not started the sync");
+    } else if (is_own && strcmp(phase, "Succeeded") == 0) {
+        conclude(goal, KUBE_GOAL_REACHED, "the sync succeeded%s%s",
+                 revision[0] != '\0' ? " at revision " : "", revision);
+    } else if (is_own && history->has_sent) {
+        conclude(goal, KUBE_GOAL_FAILED, "the sync ended as %s: %s", phase, message);
+    } else if (history->is_accepted && strcmp(phase, "Succeeded") == 0 &&
+               json_is_text(application, "status.sync.status", "Synced")) {
+        conclude(goal, KUBE_GOAL_REACHED, "another sync has replaced this one, and succeeded");
+    } else { /* a resumed run repeats a sync that failed */
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the last operation is not this run's sync");
+    }
+}
+
+/* ---- Velero ---- */
+
+static void read_location(struct json_span location, struct kube_goal *goal)
+{
+    if (json_is_text(location, "spec.accessMode", "ReadOnly")) {
+        conclude(goal, KUBE_GOAL_REACHED,
+                 "the storage location is ReadOnly, and takes no backups until you set ReadWrite");
+    } else {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the storage location is writable");
+    }
+}
+
+static void read_failed_restore(struct json_span status, const char *phase, struct kube_goal *goal)
+{
+    char cause[KUBE_CAUSE_BYTES] = "";
+    struct json_list errors = json_list(status, "validationErrors");
+    (void)json_get_text(json_list_string(&errors) ? errors.item : json_get(status, "failureReason"),
+                        "", cause, sizeof(cause));
+    if (cause[0] == '\0') {
+        uint64_t count = json_u64(status, "errors");
+        (void)snprintf(cause, sizeof(cause), "%" PRIu64 " error%s", count, count == 1 ? "" : "s");
+    }
+    conclude(goal, KUBE_GOAL_FAILED,
+             "the restore ended as %s: %s. See `velero restore describe`; to try again, delete the "
+             "Restore and resume the run",
+             phase, cause);
+}
+
+static void read_restore(const struct kube_step *step, struct json_span restore,
+                         struct kube_goal *goal)
+{
+    char phase[PHASE_BYTES] = "New";
+    struct json_span status = json_get(restore, "status");
+    uint64_t warnings = json_u64(status, "warnings");
+    (void)json_get_text(status, "phase", phase, sizeof(phase));
+    goal->progress = json_u64(status, "progress.itemsRestored");
+    if (!json_is_text(restore, "spec.backupName", step->backup)) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "a Restore of another backup has this name; delete it and resume the run");
+    } else if (strcmp(phase, "Completed") == 0) {
+        conclude(goal, KUBE_GOAL_REACHED,
+                 "the restore is Completed: %" PRIu64 " item%s, %" PRIu64 " warning%s",
+                 goal->progress, goal->progress == 1 ? "" : "s", warnings,
+                 warnings == 1 ? "" : "s");
+    } else if (strcmp(phase, "Failed") == 0 || strcmp(phase, "PartiallyFailed") == 0 ||
+               strcmp(phase, "FailedValidation") == 0) {
+        read_failed_restore(status, phase, goal);
+    } else if (phase[0] == '\0' || strcmp(phase, "New") == 0) {
+        conclude(goal, KUBE_GOAL_PENDING, "Velero has not started the restore");
+    } else {
+        conclude(goal, KUBE_GOAL_PENDING, "the restore is %s: %" PRIu64 " of %" PRIu64 " items",
+                 phase, goal->progress, json_u64(status, "progress.totalItems"));
+    }
+}
+
+/* ---- External Secrets ---- */
+
+/* With these settings the controller ignores a forced refresh. */
+static bool is_synced_once(struct json_span spec)
+{
+    char text[DURATION_TEXT_BYTES] = "";
+    int64_t interval_ns = -1;
+    (void)json_get_text(spec, "refreshInterval", text, sizeof(text));
+    bool is_zero = strcmp(text, "0") == 0 ||
+                   (duration_parse(text, strlen(text), &interval_ns) && interval_ns == 0);
+    return json_is_text(spec, "refreshPolicy", "CreatedOnce") ||
+           (is_zero && !json_is_text(spec, "refreshPolicy", "OnChange"));
+}
+
+/*
+ * syncedResourceVersion holds a hash of the annotations that the last successful refresh saw. So a periodic
+ * refresh that began before the request does not change it, although it does change refreshTime.
+ */
+static void read_refresh(struct json_span secret, const struct kube_history *history,
+                         struct kube_goal *goal)
+{
+    char message[KUBE_CAUSE_BYTES] = "its controller gives no reason";
+    struct json_span ready = kube_find_condition(secret, "Ready");
+    bool is_once = is_synced_once(json_get(secret, "spec"));
+    (void)json_get_text(ready, "message", message, sizeof(message));
+    (void)json_get_text(secret, "status.syncedResourceVersion", goal->marker, sizeof(goal->marker));
+    if (goal->marker[0] == '\0') {
+        (void)json_get_text(secret, "status.refreshTime", goal->marker, sizeof(goal->marker));
+    }
+    bool is_requested = history->marker != NULL &&
+                        json_is_text(find_annotation(secret, KUBE_FORCE_SYNC), "", history->token);
+    if (!is_once && !is_requested) {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the refresh is not requested");
+    } else if (ready.text != NULL && !json_is_text(ready, "status", "True")) {
+        conclude(goal, KUBE_GOAL_PENDING, "the ExternalSecret is not Ready: %s", message);
+    } else if (ready.text != NULL && is_once) {
+        conclude(
+            goal, KUBE_GOAL_REACHED,
+            "the ExternalSecret is Ready, but was not refreshed: its spec turns refreshes off");
+    } else if (ready.text != NULL && goal->marker[0] != '\0' &&
+               strcmp(goal->marker, history->marker) != 0) {
+        conclude(goal, KUBE_GOAL_REACHED, "the ExternalSecret was refreshed, and is Ready");
+    } else {
+        conclude(goal, KUBE_GOAL_PENDING,
+                 "the External Secrets controller has not refreshed the ExternalSecret");
+    }
+}
+
+/* ---- workloads ---- */
+
+static void read_scale(const struct kube_step *step, struct json_span workload,
+                       struct kube_goal *goal)
+{
+    uint64_t replicas = json_u64(workload, "spec.replicas");
+    conclude(goal,
+             replicas >= (uint64_t)step->replicas ? KUBE_GOAL_REACHED : KUBE_GOAL_NEEDS_REQUEST,
+             "spec.replicas is %" PRIu64, replicas);
+}
+
+static void read_ready(const struct kube_step *step, struct json_span workload,
+                       struct kube_goal *goal)
+{
+    char message[KUBE_CAUSE_BYTES] = "";
+    uint64_t wanted = (uint64_t)step->replicas, replicas = json_u64(workload, "spec.replicas");
+    uint64_t ready = json_u64(workload, "status.readyReplicas");
+    struct json_span failure = kube_find_condition(workload, "ReplicaFailure");
+    struct json_span progressing = kube_find_condition(workload, "Progressing");
+    if (json_is_text(failure, "status", "True")) {
+        (void)json_get_text(failure, "message", message, sizeof(message));
+    } else if (json_is_text(progressing, "status", "False")) {
+        (void)json_get_text(progressing, "message", message, sizeof(message));
+    }
+    if (replicas < wanted) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "the workload was scaled back to %" PRIu64 " of %" PRIu64 " replicas. Pause what "
+                 "manages it, such as Argo CD or an autoscaler, and resume the run",
+                 replicas, wanted);
+    } else if (json_u64(workload, "status.observedGeneration") <
+               json_u64(workload, "metadata.generation")) {
+        conclude(goal, KUBE_GOAL_PENDING, "the workload's controller has not seen its new spec");
+    } else {
+        bool is_explained = ready < wanted && message[0] != '\0';
+        conclude(goal, ready >= wanted ? KUBE_GOAL_REACHED : KUBE_GOAL_PENDING,
+                 "%" PRIu64 " of %" PRIu64 " pods are Ready%s%s", ready,
+                 ready < wanted ? wanted : replicas, is_explained ? ": " : "",
+                 is_explained ? message : "");
+    }
+}
+
+bool kube_goal_read(const struct kube_step *step, const struct kube_history *history,
+                    struct json_span object, struct kube_goal *out)
+{
+    *out = (struct kube_goal){.state = KUBE_GOAL_FAILED};
+    if (!json_is_valid(object) || !json_is_text(object, "metadata.name", step->name) ||
+        !json_get_text(object, "metadata.resourceVersion", out->resource_version,
+                       sizeof(out->resource_version)) ||
+        out->resource_version[0] == '\0') {
+        return false;
+    }
+    if (step->kind == DO_KUBE_FREEZE) {
+        read_freeze(object, out);
+    } else if (step->kind == DO_KUBE_UNFREEZE) {
+        read_unfreeze(object, out);
+    } else if (step->kind == DO_KUBE_READ_ONLY) {
+        read_location(object, out);
+    } else if (step->kind == DO_KUBE_RESTORE) {
+        read_restore(step, object, out);
+    } else if (step->kind == DO_KUBE_SYNC) {
+        read_sync(object, history, out);
+    } else if (step->kind == DO_KUBE_REFRESH) {
+        read_refresh(object, history, out);
+    } else if (step->kind == DO_KUBE_SCALE) {
+        read_scale(step, object, out);
+    } else {
+        read_ready(step, object, out);
+    }
+    return true;
+}
+
+void kube_goal_of_missing(const struct kube_step *step, struct kube_goal *out)
+{
+    *out = (struct kube_goal){0};
+    if (step->kind == DO_KUBE_RESTORE) {
+        conclude(out, KUBE_GOAL_NEEDS_REQUEST, "the Restore does not exist");
+    } else if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_UNFREEZE) {
+        conclude(out, KUBE_GOAL_REACHED, "the Application no longer exists");
+    } else {
+        conclude(out, KUBE_GOAL_FAILED,
+                 "%s/%s does not exist in the namespace %s. Create it, and try again",
+                 step->resource, step->name, step->namespace);
+    }
+}

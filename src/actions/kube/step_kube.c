@@ -1,0 +1,326 @@
+/*
+ * step_kube.c - the operations of all Kubernetes steps: read the object, and change it through the gate.
+ *
+ * Rules: a patch carries the resourceVersion that was read, and a Restore has a fixed name. So a request that is
+ *        sent again after an unknown outcome cannot take effect twice.
+ * See:   step_kube.h; tests/integration/kubernetes/steps.py
+ */
+#include "step_kube.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/net/kube.h"
+
+#define MARKER_VALUE "before_refresh" /* in the journal: kube_goal.marker */
+#define PODS_FIRST_NS NS_PER_S        /* most waits are over by then, and need no explanation */
+#define PODS_AGAIN_NS (5 * NS_PER_S)
+
+bool step_kube_begin(struct step_ctx *ctx)
+{
+    const struct run_kubernetes *kubernetes = &ctx->options->kubernetes;
+    const struct run_cluster *cluster = NULL;
+    struct kube_step step;
+    if (ctx->kube != NULL) {
+        return true;
+    }
+    for (size_t i = 0; i < kubernetes->cluster_count; i++) {
+        if (text_equal(kubernetes->clusters[i].region, ctx->step->region)) {
+            cluster = &kubernetes->clusters[i];
+        }
+    }
+    if (!kube_step_read(ctx->step, &step)) {
+        text_copy(ctx->text, sizeof(ctx->text), "the step names no valid Kubernetes object");
+        return false;
+    }
+    if (cluster == NULL || cluster->client == NULL) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "cannot load the operator's context: %.400s",
+                       cluster != NULL ? cluster->error.text
+                                       : "kubernetes.clusters has no entry for the region");
+        return false;
+    }
+    ctx->kube = malloc(sizeof(*ctx->kube));
+    if (ctx->kube == NULL) {
+        text_copy(ctx->text, sizeof(ctx->text), "out of memory");
+        return false;
+    }
+    *ctx->kube = (struct step_kube){.step = step, .client = cluster->client};
+    return true;
+}
+
+static void clean_up(struct step_ctx *ctx)
+{
+    free(ctx->kube);
+    ctx->kube = NULL;
+}
+
+/* ---- responses ---- */
+
+static enum kube_setback setback_of(const struct kube_response *response)
+{
+    switch (response->outcome) {
+    case KUBE_OK:
+        return KUBE_SETBACK_NONE;
+    case KUBE_NOT_SENT:
+    case KUBE_NO_RESPONSE:
+    case KUBE_SERVER_ERROR:
+        return KUBE_SETBACK_UNAVAILABLE;
+    case KUBE_REJECTED:
+        break;
+    }
+    return response->status == 409   ? KUBE_SETBACK_CONFLICT
+           : response->status == 429 ? KUBE_SETBACK_THROTTLED
+                                     : KUBE_SETBACK_FINAL;
+}
+
+/* Take a response that is not KUBE_OK. The remedy comes first, because the server's message may be cut. */
+static void take_setback(struct step_kube *kube, const struct kube_response *response,
+                         char text[ERR_TEXT_BYTES])
+{
+    const char *context = kube_context(kube->client);
+    kube->setback = setback_of(response);
+    kube->retry_after_ns = response->retry_after_ns;
+    if (response->status == 401) {
+        (void)snprintf(text, ERR_TEXT_BYTES,
+                       "the API server rejected the credentials of the context %.100s (HTTP 401). "
+                       "Renew them, and try again",
+                       context);
+    } else if (response->status == 403) {
+        (void)snprintf(text, ERR_TEXT_BYTES,
+                       "the context %.100s is not allowed to do this: grant it the roles that "
+                       "`farshore config rbac` prints (%.280s)",
+                       context, response->message);
+    } else {
+        (void)snprintf(text, ERR_TEXT_BYTES, "the API server %.100s: %s", kube_server(kube->client),
+                       response->message);
+    }
+    (void)text_drop_partial(text);
+}
+
+static void get(const struct step_ctx *ctx, const char *path, struct kube_response *response)
+{
+    const struct kube_request request = {.method = KUBE_GET,
+                                         .path = path,
+                                         .timeout_ns = ctx->options->kubernetes.timeout_ns,
+                                         .is_stopping = ctx->is_stopping};
+    (void)kube_call(ctx->kube->client, &request, response);
+}
+
+/* ---- reading ---- */
+
+static void update_cause(struct step_ctx *ctx, struct json_span workload)
+{
+    struct step_kube *kube = ctx->kube;
+    struct kube_response response = {0};
+    struct strbuf path;
+    strbuf_init(&path, alloc_heap());
+    if (kube_pods_put_path(&kube->step, workload, &path)) {
+        get(ctx, path.text, &response);
+        if (response.outcome == KUBE_OK) {
+            kube_pods_explain(json_span_buf(&response.body), kube->cause);
+        } else {
+            (void)snprintf(kube->cause, sizeof(kube->cause), "cannot list its pods: %.200s",
+                           response.message);
+            (void)text_drop_partial(kube->cause);
+        }
+    }
+    kube_response_end(&response);
+    strbuf_destroy(&path);
+}
+
+static void explain_wait(struct step_ctx *ctx, struct json_span workload)
+{
+    struct step_kube *kube = ctx->kube;
+    size_t length = strlen(ctx->text);
+    if (kube->pods_due_ns == 0) {
+        kube->pods_due_ns = clock_mono_ns() + PODS_FIRST_NS;
+    } else if (clock_mono_ns() >= kube->pods_due_ns) {
+        update_cause(ctx, workload);
+        kube->pods_due_ns = clock_mono_ns() + PODS_AGAIN_NS;
+    }
+    if (kube->cause[0] != '\0') {
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "; %s", kube->cause);
+        (void)text_drop_partial(ctx->text);
+    }
+}
+
+static enum step_truth evaluate(struct step_ctx *ctx, const struct kube_response *response)
+{
+    struct step_kube *kube = ctx->kube;
+    char marker[KUBE_VERSION_BYTES];
+    bool has_marker = json_get_text(json_span_text(step_own_value(ctx, MARKER_VALUE)), "", marker,
+                                    sizeof(marker));
+    const struct kube_history history = {.token = ctx->options->kubernetes.run,
+                                         .marker = has_marker ? marker : NULL,
+                                         .has_sent = kube->has_sent,
+                                         .is_accepted = kube->is_accepted};
+    /* A proxy's page for an unknown path has no reason, and says nothing about the object. */
+    if (response->status == 404 && strcmp(response->reason, "NotFound") == 0) {
+        kube_goal_of_missing(&kube->step, &kube->goal);
+    } else if (response->outcome != KUBE_OK) {
+        take_setback(kube, response, ctx->text);
+        return TRUTH_UNTOLD;
+    } else if (!kube_goal_read(&kube->step, &history, json_span_buf(&response->body),
+                               &kube->goal)) {
+        kube->setback = KUBE_SETBACK_UNAVAILABLE;
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "the response of the API server %.100s is not the object that was requested",
+                       kube_server(kube->client));
+        return TRUTH_UNTOLD;
+    }
+    text_copy(ctx->text, sizeof(ctx->text), kube->goal.text);
+    ctx->progress = kube->goal.progress > ctx->progress ? kube->goal.progress : ctx->progress;
+    if (kube->step.kind == DO_KUBE_READY && kube->goal.state == KUBE_GOAL_PENDING) {
+        explain_wait(ctx, json_span_buf(&response->body));
+    }
+    return kube->goal.state == KUBE_GOAL_REACHED ? TRUTH_YES : TRUTH_NO;
+}
+
+static void get_object(const struct step_ctx *ctx, const struct kube_step *step,
+                       struct kube_response *response)
+{
+    struct strbuf path;
+    strbuf_init(&path, alloc_heap());
+    kube_step_put_path(step, &path);
+    if (path.has_failed) {
+        response->outcome = KUBE_NOT_SENT;
+        text_copy(response->message, sizeof(response->message), "out of memory");
+    } else {
+        get(ctx, path.text, response);
+    }
+    strbuf_destroy(&path);
+}
+
+/* Plans name the API version v1, which External Secrets serves only since 0.16. */
+static void try_beta_version(struct step_ctx *ctx, struct kube_response *response)
+{
+    struct kube_step beta = ctx->kube->step;
+    struct kube_response second = {0};
+    text_copy(beta.api, sizeof(beta.api), "external-secrets.io/v1beta1");
+    get_object(ctx, &beta, &second);
+    if (second.outcome == KUBE_OK) {
+        ctx->kube->step = beta;
+    }
+    if (second.status != 404 || second.reason[0] != '\0') {
+        kube_response_end(response);
+        *response = second;
+    } else {
+        kube_response_end(&second);
+    }
+}
+
+static enum step_truth check(struct step_ctx *ctx)
+{
+    struct kube_response response = {0};
+    if (!step_kube_begin(ctx)) {
+        return TRUTH_UNTOLD;
+    }
+    ctx->kube->setback = KUBE_SETBACK_NONE;
+    ctx->kube->retry_after_ns = 0;
+    get_object(ctx, &ctx->kube->step, &response);
+    if (response.status == 404 && ctx->step->kind == DO_KUBE_REFRESH) {
+        try_beta_version(ctx, &response);
+    }
+    enum step_truth truth = evaluate(ctx, &response);
+    kube_response_end(&response);
+    return truth;
+}
+
+/* ---- changing ---- */
+
+struct change {
+    struct step_kube *kube;
+    struct kube_request request;
+};
+
+static enum fs_status send_change(void *context, struct api_reply *reply, struct err *err)
+{
+    struct change *change = context;
+    struct kube_response response = {0};
+    enum kube_outcome outcome = kube_call(change->kube->client, &change->request, &response);
+    (void)err;
+    reply->is_unsent = outcome == KUBE_NOT_SENT;
+    reply->outcome = outcome == KUBE_OK                             ? OUTCOME_OK
+                     : outcome == KUBE_REJECTED || reply->is_unsent ? OUTCOME_REFUSED
+                                                                    : OUTCOME_UNKNOWN;
+    reply->status = response.status;
+    reply->took_ns = response.elapsed_ns;
+    if (outcome != KUBE_OK) {
+        take_setback(change->kube, &response, reply->text);
+    }
+    change->kube->has_sent = change->kube->has_sent || reply->outcome != OUTCOME_REFUSED;
+    change->kube->is_accepted = outcome == KUBE_OK;
+    kube_response_end(&response);
+    return ST_OK;
+}
+
+/* The patch is conditional, so this is the marker at the moment when the request takes effect. */
+static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
+{
+    struct strbuf json;
+    strbuf_init(&json, alloc_heap());
+    struct json_out out = json_out(&json);
+    json_text(&out, NULL, ctx->kube->goal.marker);
+    enum fs_status status = json.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : step_keep(ctx, MARKER_VALUE, json.text, err);
+    strbuf_destroy(&json);
+    return status;
+}
+
+static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct step_kube *kube = ctx->kube;
+    const struct kube_goal *goal = &kube->goal;
+    const struct kube_step_input input = {.resource_version = goal->resource_version,
+                                          .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
+                                          .token = ctx->options->kubernetes.run,
+                                          .user = ctx->options->operator_};
+    struct strbuf path, body, subject;
+    strbuf_init(&path, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    strbuf_init(&subject, alloc_heap());
+    const char *method = kube_step_put_request(&kube->step, &input, &path, &body);
+    strbuf_printf(&subject, "%s %s", method, path.text);
+    struct change change = {
+        .kube = kube,
+        .request = {.method = strcmp(method, "POST") == 0 ? KUBE_POST : KUBE_PATCH,
+                    .path = path.text,
+                    .body = body.text,
+                    .timeout_ns = ctx->options->kubernetes.timeout_ns}};
+    const struct api_passing passing = {.region = ctx->step->region,
+                                        .subject = subject.text,
+                                        .body = body.text,
+                                        .send = send_change,
+                                        .context = &change};
+    enum fs_status status = path.has_failed || body.has_failed || subject.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                            : kube->step.kind == DO_KUBE_REFRESH ? journal_marker(ctx, err)
+                                                                 : ST_OK;
+    status = status == ST_OK ? api_pass(&ctx->right, &passing, reply, err) : status;
+    strbuf_destroy(&path);
+    strbuf_destroy(&body);
+    strbuf_destroy(&subject);
+    return status;
+}
+
+#define KUBE_OPS(id, send)                                                                         \
+    const struct step_ops step_ops_##id = {.check = check,                                         \
+                                           .execute = (send),                                      \
+                                           .render = step_fill_later,                              \
+                                           .cleanup = clean_up,                                    \
+                                           .is_interruptible = true}
+
+KUBE_OPS(kube_freeze, execute);
+KUBE_OPS(kube_unfreeze, execute);
+KUBE_OPS(kube_read_only, execute);
+KUBE_OPS(kube_restore, execute);
+KUBE_OPS(kube_sync, execute);
+KUBE_OPS(kube_refresh, execute);
+KUBE_OPS(kube_scale, execute);
+KUBE_OPS(kube_ready, NULL);

@@ -1,0 +1,36 @@
+/*
+ * step_kube.h - the state of a Kubernetes step, for the executor that drives its operations.
+ *
+ * All kinds share their operations. check() reads the object once and evaluates it. execute() sends one request
+ * that is conditional on the resourceVersion of that read. Neither waits or repeats: executor/run_kube_step.c does.
+ */
+#ifndef FARSHORE_ACTIONS_STEP_KUBE_H
+#define FARSHORE_ACTIONS_STEP_KUBE_H
+
+#include "actions/steps/step.h"
+#include "kube_goal.h"
+
+/* Why the last read or request did not succeed. */
+enum kube_setback {
+    KUBE_SETBACK_NONE,
+    KUBE_SETBACK_CONFLICT,    /* HTTP 409: the object changed after it was read */
+    KUBE_SETBACK_THROTTLED,   /* HTTP 429 */
+    KUBE_SETBACK_UNAVAILABLE, /* no response, or HTTP 5xx */
+    KUBE_SETBACK_FINAL,       /* repeating it is useless */
+};
+
+struct step_kube {
+    struct kube_step step;
+    struct kube_client *client;
+    struct kube_goal goal; /* of the last read that succeeded */
+    enum kube_setback setback;
+    int64_t retry_after_ns;       /* that the API server asked for; 0 none */
+    bool has_sent, is_accepted;   /* as in struct kube_history */
+    int64_t pods_due_ns;          /* when the pods are listed next; 0: the wait has not begun */
+    char cause[KUBE_CAUSE_BYTES]; /* why they are not Ready */
+};
+
+/* Create ctx->kube unless it exists; cleanup() frees it. False: ctx->text says why the step cannot run. */
+bool step_kube_begin(struct step_ctx *ctx);
+
+#endif
