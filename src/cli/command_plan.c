@@ -19,6 +19,7 @@
 #include "commands.h"
 #include "connect/dns_records.h"
 #include "connect/operator.h"
+#include "failover/prepare/plan_kube_query.h"
 #include "failover/prepare/plan_query.h"
 #include "failover/prepare/plan_request.h"
 #include "failover/prepare/plan_tails.h"
@@ -85,12 +86,14 @@ static void *open_entry(void *context)
 static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_heard *heard,
                  struct plan_facts *facts)
 {
+    struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
     if (cmd->link != NULL) {
         plan_hear(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, heard);
         plan_take_heard(heard, facts);
     } else {
         facts->lock.why = cmd->err.text[0] != '\0' ? cmd->err.text : NULL;
     }
+    facts->kube = heard->kube = plan_kube_finish(kube);
 }
 
 /* With all that the servers say of it; NULL without memory. */
@@ -331,6 +334,12 @@ static const struct option_spec plan_table[] = {
      SHARED(unknown_floors)},
     {"--without-dns", NULL, "failover, switchover, failback: leave the DNS records as they are",
      SHARED(without_dns)},
+    {"--without-kubernetes", NULL,
+     "failover, switchover, failback: leave out the Kubernetes steps, so that DNS does not wait "
+     "for them; also with --resume",
+     SHARED(without_kubernetes)},
+    {"--backup", "NAME", "the Velero backup to restore (default: the newest completed one)",
+     SHARED(backup)},
     {"--keep-names", NULL,
      "streams keep their names; a failover deletes the dead origins for that (failover.keep_names)",
      SHARED(keep_names)},

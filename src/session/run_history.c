@@ -119,7 +119,7 @@ void plan_past_end(struct plan_past *past)
     memset(past, 0, sizeof(*past));
 }
 
-/* Who was refused, or only changed who leads, neither went anywhere nor left anything half done. */
+/* Who was refused, or only changed who leads or Kubernetes objects, neither went anywhere nor left anything half done. */
 static bool has_moved(const struct journal_story *story)
 {
     bool has_sent = story->state != RUN_STOPPED;
@@ -127,7 +127,7 @@ static bool has_moved(const struct journal_story *story)
         has_sent =
             story->steps[i].plan.kind != DO_SETUP && story->steps[i].sent > story->steps[i].refused;
     }
-    return has_sent && !verb_name_has(story->head.verb, VERB_ONLY_ELECTS);
+    return has_sent && !verb_name_has(story->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
 }
 
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts)

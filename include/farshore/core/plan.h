@@ -32,12 +32,31 @@
 
 #define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* after it was made */
 
+#define PLAN_CLUSTERS_MOST 16
+
+/* The entries of kubernetes.steps. */
+enum {
+    KUBE_DO_FREEZE = 1 << 0,
+    KUBE_DO_RESTORE = 1 << 1,
+    KUBE_DO_SYNC = 1 << 2,
+    KUBE_DO_SECRETS = 1 << 3,
+    KUBE_DO_SCALE = 1 << 4,
+};
+
+/* What the model does not know of the `kubernetes` section. */
+struct plan_kube_settings {
+    unsigned steps;
+    int64_t ready_timeout_ns;
+    const char *operable[PLAN_CLUSTERS_MOST]; /* regions whose cluster has an operate_context */
+    size_t operable_count;
+};
+
 struct plan_request {
     enum plan_verb verb;
     const char *from,
         *to; /* regions; NULL: from where the streams are to where their mirrors are */
     const char *const *streams; /* origins, "NAME" or "ACCOUNT/NAME"; a nudge takes mirrors, too, a
-                                   flip names of records; none: all with a mirror in to */
+                                   flip names of records, a Kubernetes verb names of objects; none: all with a mirror in to */
     size_t stream_count;
     const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
     size_t mirror_count;
@@ -49,7 +68,7 @@ struct plan_request {
     enum plan_floors floors;
     struct stream_priority priority;
     const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
-    const struct kube_settings *kube; /* plan_kube_facts.h; NULL: no cluster is configured */
+    struct plan_kube_settings kube;
     bool is_without_kubernetes;
     const char *backup; /* --backup; NULL: the newest completed one */
 };

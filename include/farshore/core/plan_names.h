@@ -24,7 +24,13 @@
     VERB(VERB_NUDGE, nudge)                                                                        \
     VERB(VERB_LEADER, leader)                                                                      \
     VERB(VERB_FLIP, flip)                                                                          \
-    VERB(VERB_RECLAIM, reclaim)
+    VERB(VERB_RECLAIM, reclaim)                                                                    \
+    VERB(VERB_FREEZE, freeze)                                                                      \
+    VERB(VERB_UNFREEZE, unfreeze)                                                                  \
+    VERB(VERB_RESTORE, restore)                                                                    \
+    VERB(VERB_SYNC, sync)                                                                          \
+    VERB(VERB_SCALE, scale)                                                                        \
+    VERB(VERB_SECRETS, secrets)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),

@@ -134,6 +134,7 @@ struct hearing {
     struct dns_records *records; /* the worker's, while there is one; opened by the first form */
     struct dns_told told, next_told;
     atomic_bool is_over;   /* the console ends: no provider is waited for */
+    bool wants_kube;       /* the worker asks the Kubernetes API servers, too */
     bool wants_records;    /* the worker asks their providers, too */
     int64_t made_mono_ns;  /* of the form that asked; another one has no use for it */
     int64_t heard_mono_ns; /* the last answer */

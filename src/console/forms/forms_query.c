@@ -10,10 +10,13 @@
  */
 #include <string.h>
 
+#include "failover/prepare/plan_kube_query.h"
 #include "farshore/base/clock.h"
 #include "farshore/net/worker.h"
 #include "forms_impl.h"
 #include "session/session_state.h"
+
+#define KUBE_AGAIN_NS (15 * INT64_C(1000000000)) /* between two rounds of dry runs */
 
 static void hear(void *context)
 {
@@ -23,6 +26,8 @@ static void hear(void *context)
     struct forms *forms = context;
     struct hearing *hearing = &forms->hearing;
     const struct config_region *region = session_lock_region(forms->host.config);
+    struct plan_kube_query *kube =
+        hearing->wants_kube ? plan_kube_begin(forms->host.config, hearing->plan) : NULL;
 
     plan_take_facts(&none, &nothing, clock_wall_ns(), &hearing->next_here, &hearing->next_facts);
     plan_hear(operator_api(forms->arming.link), hearing->plan, region != NULL ? region->name : NULL,
@@ -38,6 +43,7 @@ static void hear(void *context)
             dns_records_doubt(hearing->records, &hearing->next_told);
         }
     }
+    hearing->next.kube = plan_kube_finish(kube);
 }
 
 /* Providers have limits that all tools of an account share. While one of them is silent nobody hears of the lock, and the
@@ -63,6 +69,10 @@ static void take(struct hearing *hearing)
 {
     if (hearing->facts.consumer_count > 0) { /* of the same form */
         plan_heard_pass(&hearing->heard, &hearing->next);
+    }
+    if (!hearing->wants_kube) {
+        hearing->next.kube = hearing->heard.kube;
+        hearing->heard.kube = NULL;
     }
     forget_last(hearing);
     hearing->heard = hearing->next;
@@ -114,7 +124,10 @@ void hearing_go_on(struct forms *forms)
     if (hearing->made_mono_ns != forms->made_mono_ns) { /* another form: configs are read anew */
         hearing->facts.config_count = 0;
         hearing->facts.consumer_count = 0;
+        hearing->facts.kube = NULL;
     }
+    hearing->wants_kube = hearing->facts.kube == NULL ||
+                          clock_mono_ns() - hearing->facts.kube->read_mono_ns > KUBE_AGAIN_NS;
     hearing->wants_records = wants_records(forms);
     hearing->made_mono_ns = forms->made_mono_ns;
     plan_past_cluster(session_model(forms->host.session), hearing->next_here.cluster);

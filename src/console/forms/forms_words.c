@@ -1,7 +1,8 @@
 /*
  * forms_words.c - what is typed behind the word of a danger key.
  *
- * How:   [waive IDS] [REGION] [dead REASON | STREAMS]. The region is the one that the sentence names.
+ * How:   [waive IDS] [REGION] [without-kubernetes] [dead REASON | STREAMS | OBJECTS | BACKUP].
+ *        The region is the one that the sentence names.
  * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
@@ -49,6 +50,16 @@ static char *take_region(struct plan_request *request, const struct model *model
     return words;
 }
 
+/* Returns what follows the word, if it is there. */
+static char *take_without_kubernetes(struct plan_request *request, char *words)
+{
+    static const char word[] = "without-kubernetes";
+    size_t length = strcspn(words, " ");
+    request->is_without_kubernetes = verb_has(request->verb, VERB_MOVES_WORKLOADS) &&
+                                     length == strlen(word) && memcmp(words, word, length) == 0;
+    return request->is_without_kubernetes ? words + length + strspn(words + length, " ") : words;
+}
+
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words)
 {
     struct plan_request *request = &out->asked.request;
@@ -60,7 +71,11 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
     out->death = NULL;
     request->verb = verb;
     request->streams = out->asked.streams;
-    rest = take_region(request, model, rest);
+    rest = take_without_kubernetes(request, take_region(request, model, rest));
+    if (verb == VERB_RESTORE) {
+        request->backup = rest[0] != '\0' ? strsep(&rest, " ") : NULL;
+        return;
+    }
     if (strncmp(rest, "dead ", 5) == 0) {
         out->death = rest + 5;
         return;

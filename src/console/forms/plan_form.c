@@ -13,12 +13,14 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/stream_ref.h"
 #include "guard_lines.h"
 #include "report/plan/plan_out.h"
 
 #define STREAMS_SHOWN 24
 #define RECORDS_SHOWN 3 /* in the summary of a flip */
+#define OBJECTS_SHOWN 6 /* in the summary of a Kubernetes verb */
 #define REQUEST_BYTES 2048
 
 static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes)
@@ -89,6 +91,26 @@ static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *ou
         }
         ui_form_add(out, lead->lack != NULL || lead->has_restore_warning ? SEV_WARN : SEV_INFO,
                     "DNS", "", most == UINT32_MAX ? lead->age_ns : -1, text.text);
+    }
+    strbuf_destroy(&text);
+}
+
+/* What a Kubernetes verb changes. A scale's waits are on the page of steps. */
+static void add_objects(const struct plan *plan, struct ui_form *out)
+{
+    const struct kube_plan *kube = plan->kube;
+    uint32_t waits = kube_plan_count(plan, DO_KUBE_READY);
+    uint32_t count = kube->action_count - (waits < kube->action_count ? waits : 0);
+    struct strbuf text;
+
+    strbuf_init(&text, alloc_heap());
+    for (uint32_t i = 0; i < count && i < OBJECTS_SHOWN; i++) {
+        strbuf_reset(&text);
+        strbuf_printf(&text, "%s: %s", kube->actions[i].object, kube->actions[i].change);
+        if (i + 1 == OBJECTS_SHOWN && count > OBJECTS_SHOWN) {
+            strbuf_printf(&text, " (and %u more: ^R lists them)", count - OBJECTS_SHOWN);
+        }
+        ui_form_add(out, SEV_INFO, i == 0 ? "Changes" : "", "", -1, text.text);
     }
     strbuf_destroy(&text);
 }
@@ -181,7 +203,8 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
     strbuf_init(&text, alloc_heap());
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        const char *body = step->body != NULL ? step->body : "";
+        bool is_kube = step_kind_has(step->kind, STEP_IN_KUBERNETES) && step->request != NULL;
+        const char *body = is_kube ? step->request : step->body != NULL ? step->body : "";
         char mark[16];
         char clean[REQUEST_BYTES];
         (void)snprintf(mark, sizeof(mark), "Step %u", i + 1);
@@ -189,7 +212,7 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
         strbuf_printf(&text, "%s%s", step->title,
                       step_kind_has(step->kind, STEP_IRREVERSIBLE) ? " (irreversible)" : "");
         ui_form_add(out, SEV_INFO, mark, "", -1, text.text);
-        if (step->subject == NULL) {
+        if (step->subject == NULL && !is_kube) {
             continue;
         }
         size_t length = text_clean(clean, sizeof(clean), body, strlen(body));
@@ -197,7 +220,8 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
         bool is_whole = length < sizeof(clean);
         if (out->line_count + lines + plan->step_count - i < FORM_LINES) {
             strbuf_reset(&text);
-            strbuf_printf(&text, "%s %s%s", step->subject, clean, is_whole ? "" : "...");
+            strbuf_printf(&text, "%s%s%s%s", is_kube ? "" : step->subject, is_kube ? "" : " ",
+                          clean, is_whole ? "" : "...");
             ui_form_add(out, SEV_INFO, "", "", -1, text.text);
         }
     }
@@ -224,6 +248,9 @@ static void add_summary_row(void *context, const struct summary_row *row)
 
     if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
         add_leads(plan, RECORDS_SHOWN, summary->form);
+    }
+    if (is_check && !summary->has_checks && verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        add_objects(plan, summary->form);
     }
     if (is_check != summary->has_checks) {
         add_blank(summary->form);
@@ -288,7 +315,9 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     size_t room = sizeof(out->title) - (size_t)length;
     const char *to = plan->to != NULL ? plan->to : "?";
     const char *many = plan->stream_count == 1 ? "" : "s";
-    if (verb_of(plan->verb)->select == NULL) {
+    if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        (void)snprintf(rest, room, " in %.24s", to);
+    } else if (verb_of(plan->verb)->select == NULL) {
         (void)snprintf(rest, room, " -> %.24s", to);
     } else if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         (void)snprintf(rest, room, " %.24s  %u mirror%s", to, plan->stream_count, many);

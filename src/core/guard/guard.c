@@ -225,14 +225,14 @@ bool guard_applies_to(const struct guard *guard, enum plan_verb verb)
     return (guard->verbs == 0 || verb_has(verb, guard->verbs)) && !verb_has(verb, guard->except);
 }
 
-/* A failover of virtual streams has the guards of a flip, and those of the region's death and the loss. */
+/* A failover of virtual streams has the guards of a flip, and those of the region's death, the loss and Kubernetes. */
 static bool applies_to_plan(const struct guard *guard, const struct plan *plan)
 {
     if (!plan->is_virtual) {
         return guard_applies_to(guard, plan->verb);
     }
-    return guard_applies_to(guard, VERB_FLIP) || (guard->verbs & VERB_NEEDS_DEATH) != 0 ||
-           guard == &guard_loss;
+    return guard_applies_to(guard, VERB_FLIP) ||
+           (guard->verbs & (VERB_NEEDS_DEATH | VERB_MOVES_WORKLOADS)) != 0 || guard == &guard_loss;
 }
 
 bool guard_needs_owners(enum plan_kind kind)

@@ -86,7 +86,7 @@ const struct guard guard_configs = {
     .id = "G7",
     .title = "Stream configs",
     .judge = check_configs,
-    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
+    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",

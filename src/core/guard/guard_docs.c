@@ -93,7 +93,8 @@ void guard_print_docs(struct strbuf *out)
         put_row(out, guard_table[i]);
     }
     strbuf_put(out, "\nG19 (a second person agrees) is not implemented. G18 and G29 to G32 report "
-                    "nothing when the plan\nchanges no DNS record.\n\n## Results and remedies\n");
+                    "nothing when the plan\nchanges no DNS record, and G39 to G45 report nothing "
+                    "without `kubernetes.clusters`.\n\n## Results and remedies\n");
     for (size_t i = 0; i < guard_count; i++) {
         put_results(out, guard_table[i]);
     }

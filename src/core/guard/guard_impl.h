@@ -78,7 +78,14 @@ struct guard {
     GUARD(ahead)                                                                                   \
     GUARD(names)                                                                                   \
     GUARD(detached)                                                                                \
-    GUARD(permissions)
+    GUARD(permissions)                                                                             \
+    GUARD(kube_cluster)                                                                            \
+    GUARD(kube_access)                                                                             \
+    GUARD(kube_dry_run)                                                                            \
+    GUARD(kube_workloads)                                                                          \
+    GUARD(kube_backup)                                                                             \
+    GUARD(kube_argocd)                                                                             \
+    GUARD(controllers)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -301,7 +301,7 @@ const struct guard guard_cooldown = {
     .id = "G13",
     .title = "Earlier runs",
     .judge = check_cooldown,
-    .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES,
+    .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES | VERB_ONLY_KUBERNETES,
     .waiver = WAIVE_WARN,
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",

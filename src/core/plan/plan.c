@@ -166,7 +166,7 @@ size_t plan_find_step(const struct plan *plan, const char *id)
 /* A second failover would only find what the first one left, and be one more run that may stop. */
 static void find_all_moved(struct plan *plan)
 {
-    bool is_left = false, is_any_moved = false;
+    bool is_left = plan->kube != NULL && plan->kube->is_unfinished, is_any_moved = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_left = is_left ||
@@ -197,6 +197,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->alloc = alloc;
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
+    plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
@@ -214,6 +215,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         }
         plan_order_streams(&ctx);
         plan_take_leads(&ctx);
+        plan_take_kube(&ctx);
         find_all_moved(plan);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
@@ -257,6 +259,7 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->steps, plan->capacities[1] * sizeof(*plan->steps));
     alloc_release(plan->alloc, plan->leads, plan->capacities[2] * sizeof(*plan->leads));
     alloc_release(plan->alloc, plan->fates, plan->capacities[3] * sizeof(*plan->fates));
+    plan_end_kube(plan);
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));
 }

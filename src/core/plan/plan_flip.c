@@ -489,9 +489,10 @@ void plan_show_request(struct plan *plan, size_t step, const char *request)
     plan->steps[step].request = plan_keep(plan, request);
 }
 
-void plan_add_flips(struct plan_ctx *ctx)
+void plan_add_cutover(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
+    plan_add_kube_steps(ctx, STEP_BESIDE_STREAMS);
     for (size_t i = 0; i < plan->lead_count; i++) {
         size_t first = 0; /* of those that go along with it */
         while (first < i && !(is_moving(&plan->leads[first]) && is_together(ctx, first, i))) {
@@ -501,6 +502,7 @@ void plan_add_flips(struct plan_ctx *ctx)
             add_flip(ctx, i);
         }
     }
+    plan_add_kube_steps(ctx, STEP_AFTER_STREAMS);
 }
 
 /* ---- a flip by itself ---- */
@@ -534,12 +536,13 @@ static void add_flip_steps(struct plan_ctx *ctx)
     } else {
         plan->lack = lack_of_name(ctx);
     }
-    if (plan->lack == NULL && there == plan->lead_count) {
+    if (plan->lack == NULL && there == plan->lead_count &&
+        (plan->kube == NULL || !plan->kube->is_unfinished)) {
         plan->lack = JOIN(plan, "every DNS record already points to ", plan->to);
     }
     if (plan->lack == NULL) {
         plan_add_checks(ctx);
-        plan_add_flips(ctx);
+        plan_add_cutover(ctx);
     }
 }
 
@@ -575,9 +578,11 @@ void plan_take_virtual(struct plan_ctx *ctx)
 /* Without records it still states the loss and probes the streams, for those who move clients otherwise. */
 void plan_add_virtual(struct plan_ctx *ctx)
 {
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (ctx->plan->lead_count > 0) {
         add_flip_steps(ctx);
     } else {
         plan_add_checks(ctx);
+        plan_add_cutover(ctx);
     }
 }

@@ -16,6 +16,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/plan.h"
+#include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/view_kept.h"
 #include "plan_members.h"
 
@@ -173,7 +174,8 @@ void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
-void plan_add_flips(struct plan_ctx *ctx);
+/* Move the users: the Kubernetes steps that DNS waits for, the flips, and then the unfreezes. */
+void plan_add_cutover(struct plan_ctx *ctx);
 
 void plan_add_failover(struct plan_ctx *ctx);
 
@@ -199,6 +201,16 @@ struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct p
                                             uint64_t done_seq);
 /* The step that reconciles a stream from its held tail mirror, if it has one. */
 void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
+
+/* ---- Kubernetes: core/kube_plan/kube_plan.c ---- */
+
+/* Fill in plan->kube, if Kubernetes is a part of the plan; or the lack of a verb that has no other part. */
+void plan_take_kube(struct plan_ctx *whole);
+void plan_end_kube(struct plan *plan);
+/* Add the steps that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
+void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);
+/* The number in the confirmation phrase of a verb with VERB_ONLY_KUBERNETES. */
+uint32_t plan_count_kube_objects(const struct plan *plan);
 
 /* ---- DNS records: plan_flip.c ---- */
 

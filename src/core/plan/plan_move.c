@@ -339,13 +339,15 @@ static void add_returns(struct plan_ctx *ctx)
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     (ctx->plan->keeps_names ? plan_add_relocations : add_moves)(ctx);
-    plan_add_flips(ctx); /* clients do not wait for farshore's own streams */
+    plan_add_cutover(ctx); /* clients do not wait for farshore's own streams */
     plan_add_follows(ctx);
 }
 
 const struct verb verb_switchover = {
-    .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS | VERB_TAKES_KEEP_NAMES,
+    .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS | VERB_MOVES_WORKLOADS |
+              VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_switchover_steps,
     .help = "move writes to the mirrors without loss, while both regions are up",
@@ -403,17 +405,18 @@ const struct verb verb_demote = {
 
 static void add_failback_steps(struct plan_ctx *ctx)
 {
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     add_copies(ctx);
     add_demotions(ctx);
     add_returns(ctx);
     plan_add_relocations(ctx);
-    plan_add_flips(ctx);
+    plan_add_cutover(ctx);
     plan_add_follows(ctx);
 }
 
 const struct verb verb_failback = {
     .traits = VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_DEMOTES | VERB_RETURNS_HOME |
-              VERB_CHANGES_DNS | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
+              VERB_CHANGES_DNS | VERB_MOVES_WORKLOADS | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_failback_steps,
     .help = "reconcile, demote, then move writes back to the original region",

@@ -375,6 +375,7 @@ void plan_add_failover(struct plan_ctx *ctx)
         listed++;
     }
     plan_add_rescue(ctx);
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (listed > 0 && listed < plan->stream_count) {
         add_wave(ctx, (struct plan_wave){0, listed});
         add_wave(ctx, (struct plan_wave){listed, plan->stream_count});
@@ -382,13 +383,14 @@ void plan_add_failover(struct plan_ctx *ctx)
         add_wave(ctx, plan_all_streams(plan));
     }
     plan_add_checks(ctx);
-    plan_add_flips(ctx); /* publishers that follow DNS do not wait for a copy */
+    plan_add_cutover(ctx); /* publishers that follow DNS do not wait for a copy */
     plan_add_reclaims(ctx);
 }
 
 const struct verb verb_failover = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
-              VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG | VERB_TAKES_KEEP_NAMES,
+              VERB_CHANGES_DNS | VERB_MOVES_WORKLOADS | VERB_TAKES_STREAM_CONFIG |
+              VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = plan_add_failover,
     .help = "fence, promote, recreate consumers and flip DNS, in a safe order",

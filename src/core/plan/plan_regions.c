@@ -81,6 +81,10 @@ static void choose(struct plan_ctx *ctx)
         roles.primary = is_home ? standby : primary;
         roles.standby = is_home ? primary : standby;
     }
+    if (verb_has(ctx->request->verb,
+                 VERB_ONLY_KUBERNETES)) { /* the same before and after a failover */
+        roles = (struct role_pair){.primary = primary, .standby = standby};
+    }
     ctx->from = roles.primary;
     ctx->to = roles.standby;
 }
@@ -90,7 +94,7 @@ bool plan_take_regions(struct plan_ctx *ctx)
     const struct plan_request *request = ctx->request;
     struct plan *plan = ctx->plan;
     const char *refusal = view_topology_refusal(ctx->model);
-    if (refusal != NULL && !verb_has(request->verb, VERB_ONLY_DNS)) {
+    if (refusal != NULL && !verb_has(request->verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES)) {
         plan->lack = refusal;
         return false;
     }

@@ -231,6 +231,7 @@ void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_hear
 void plan_heard_end(struct plan_heard *heard)
 {
     api_permissions_end(&heard->permissions);
+    free(heard->kube);
     free(heard->keys);
     free(heard->usages);
     free(heard->origins);
@@ -256,7 +257,8 @@ void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
 
 bool plan_heard_more(const struct plan_heard *heard)
 {
-    return heard->config_count > 0 || heard->consumer_count > 0 || heard->logins.is_asked;
+    return heard->config_count > 0 || heard->consumer_count > 0 || heard->logins.is_asked ||
+           heard->kube != NULL;
 }
 
 void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
@@ -274,6 +276,7 @@ void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
     facts->owner_count = heard->owner_count;
     facts->logins = heard->logins;
     facts->room = heard->room;
+    facts->kube = heard->kube;
     facts->origins = heard->origins;
     facts->origin_count = heard->origin_count;
     facts->configs = heard->configs;

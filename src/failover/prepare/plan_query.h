@@ -23,6 +23,7 @@ struct plan_heard {
     struct plan_origin *origins; /* that the model never saw; made again with them, too */
     size_t origin_count;
     struct plan_room room;
+    struct kube_facts *kube; /* of plan_kube_finish(), set by the caller; made again with it, too */
     struct plan_usage *usages;          /* of room */
     const char *lock_region;            /* as it was given */
     struct plan_logins logins;          /* made again with them, too */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config_kube.h"
 #include "config/state_folder.h"
 #include "farshore/base/option.h"
 #include "farshore/core/stream_ref.h"
@@ -82,10 +83,35 @@ struct stream_priority plan_priority_of(const struct config *config)
                                     config->failover.priority.count};
 }
 
+struct plan_kube_settings plan_kube_settings_of(const struct config *config)
+{
+    const struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
+    struct plan_kube_settings out = {.ready_timeout_ns = config->kubernetes.ready_timeout_ns};
+    if (!config_kube_is_used(config)) {
+        return out;
+    }
+    out.steps = (config_kube_has_step(config, "freeze") ? KUBE_DO_FREEZE : 0U) |
+                (config_kube_has_step(config, "restore") ? KUBE_DO_RESTORE : 0U) |
+                (config_kube_has_step(config, "sync") ? KUBE_DO_SYNC : 0U) |
+                (config_kube_has_step(config, "secrets") ? KUBE_DO_SECRETS : 0U) |
+                (config_kube_has_step(config, "scale") ? KUBE_DO_SCALE : 0U);
+    for (size_t i = 0; i < config->kubernetes.clusters.count && i < PLAN_CLUSTERS_MOST; i++) {
+        if (clusters[i].operate_context != NULL) {
+            out.operable[out.operable_count++] = clusters[i].region;
+        }
+    }
+    return out;
+}
+
 enum fs_status plan_ask_config(const struct options *options, const struct config *config,
                                struct plan_asked *asked, struct err *err)
 {
     asked->request.priority = plan_priority_of(config);
+    asked->request.kube = plan_kube_settings_of(config);
+    if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&
+        (asked->request.kube.steps & KUBE_DO_RESTORE) == 0) {
+        return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");
+    }
     asked->request.keeps_names =
         verb_has(asked->request.verb, VERB_TAKES_KEEP_NAMES) &&
         (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));
@@ -118,6 +144,35 @@ static enum fs_status take_records(const struct options *options, struct plan_as
     return ST_OK;
 }
 
+/* `scale NAME…`, and the options about Kubernetes. */
+static enum fs_status take_kube(const struct options *options, enum plan_verb verb,
+                                struct plan_asked *out, struct err *err)
+{
+    bool is_move = verb_has(verb, VERB_MOVES_WORKLOADS);
+    bool is_alone = verb_has(verb, VERB_ONLY_KUBERNETES);
+    if (options->without_kubernetes && !is_move) {
+        return err_set(err, ST_INVALID,
+                       "--without-kubernetes is for failover, switchover and failback");
+    }
+    if (options->backup != NULL && verb != VERB_RESTORE &&
+        (!is_move || options->without_kubernetes)) {
+        return err_set(err, ST_INVALID, "--backup is for restore, and for a move that restores");
+    }
+    if (verb == VERB_RESTORE && options->operand_count > 1) {
+        return err_set(err, ST_INVALID, "restore takes the backup's name as --backup NAME");
+    }
+    if (is_alone && options->stream_names.count > 0) {
+        return err_set(err, ST_INVALID, "%s acts on Kubernetes objects, and takes no --streams",
+                       options->operands[0]);
+    }
+    for (size_t i = 1; is_alone && i < options->operand_count; i++) {
+        out->streams[out->request.stream_count++] = options->operands[i];
+    }
+    out->request.is_without_kubernetes = options->without_kubernetes;
+    out->request.backup = options->backup;
+    return ST_OK;
+}
+
 enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err)
 {
     unsigned verb = 0;
@@ -127,7 +182,8 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
         return needs_verb(options, err);
     }
     enum fs_status status = take_word("verb", options->operands[0], &names_plan_verb, &verb, err);
-    if (status == ST_OK && options->operand_count > 1) {
+    status = status == ST_OK ? take_kube(options, verb, out, err) : status;
+    if (status == ST_OK && options->operand_count > 1 && !verb_has(verb, VERB_ONLY_KUBERNETES)) {
         status = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out, err)
                                                : needs_verb(options, err);
     }

@@ -31,6 +31,9 @@ enum fs_status plan_ask_config(const struct options *options, const struct confi
                                struct plan_asked *asked, struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
+/* The `kubernetes` section; it borrows from the configuration. */
+struct plan_kube_settings plan_kube_settings_of(const struct config *config);
+
 /* failover.priority; it borrows from the configuration. */
 struct stream_priority plan_priority_of(const struct config *config);
 

@@ -18,6 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_pending.h"
 #include "session/run_history.h"
 
@@ -33,7 +34,8 @@ enum reason {
     FOR_LEADER = 4,
     FOR_CONFIGS = 8,
     FOR_STREAMS = 16,
-    FOR_RETURNED = 32
+    FOR_RETURNED = 32,
+    FOR_KUBERNETES = 64
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -102,6 +104,8 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
     } else if ((reasons & FOR_LEADER) != 0) {
         print_seconds(time, ELECTION_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
+    } else if ((reasons & FOR_KUBERNETES) != 0) {
+        strbuf_put(&text, "waiting for the Kubernetes API servers to list their objects");
     }
     if ((reasons & FOR_CONFIGS) != 0) {
         bool is_dated = pending->silent_ns > waited_ns && pending->silent_ns < FLAGGED_NS;
@@ -134,6 +138,9 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     }
     plan_find_pending(model, wait->plan, &pending);
     unsigned reasons = reasons_of(wait, &pending, now_ns - wait->begin_ns);
+    if (reasons == 0 && kube_plan_is_pending(model, wait->plan, now_ns - wait->begin_ns)) {
+        reasons = FOR_KUBERNETES;
+    }
     wait->is_over = reasons == 0;
     /* Before the first poll it is not known whether the servers list the configs already. */
     if (reasons != 0 && wait->polls > 0 &&

@@ -4,7 +4,8 @@
  * `plan` and `run` wait before they make their plan, unless --for says how long to observe:
  *   - until the servers that answer have reported the streams that the plan needs;
  *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
- *   - until the meta leader lists the origins whose configs farshore never saw.
+ *   - until the meta leader lists the origins whose configs farshore never saw;
+ *   - until the Kubernetes clusters have listed their objects.
  * A region that is alive is not waited for to die, and every wait has a deadline.
  *
  *   plan_wait_begin(); plan_wait_check(); while (!is_over) { plan_wait_poll(); plan_wait_check(); }

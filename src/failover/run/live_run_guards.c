@@ -11,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "failover/prepare/plan_kube_query.h"
 #include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
@@ -224,6 +225,7 @@ static void draft_first(struct live_run *live)
 static void hear_plan(struct live_run *live)
 {
     const struct plan *plan = live->plan;
+    struct plan_kube_query *kube = plan_kube_begin(live->order.config, plan);
     bool is_fencing = false;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         is_fencing = is_fencing || step_kind_has(plan->steps[i].kind, STEP_FENCES);
@@ -236,6 +238,7 @@ static void hear_plan(struct live_run *live)
     } else {
         plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->heard);
     }
+    live->heard.kube = plan_kube_finish(kube);
 }
 
 static void publish_heirs(struct live_run *live, void *context)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "config/options.h"
+#include "farshore/core/plan_kube_facts.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {
@@ -36,9 +37,12 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     if (verb_has(plan->verb, VERB_ONLY_DNS)) {
         put_records(plan, out);
     }
+    strbuf_put(out, plan->kube != NULL ? plan->kube->operands : "");
     put_option("--from", plan->from, out);
     put_option("--to", plan->to, out);
     strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
+    strbuf_put(out, plan->is_without_kubernetes ? " --without-kubernetes" : "");
+    put_option("--backup", plan->kube != NULL ? plan->kube->backup : NULL, out);
     strbuf_put(out, plan->keeps_names && verb_has(plan->verb, VERB_TAKES_KEEP_NAMES)
                         ? " --keep-names"
                         : "");

@@ -208,6 +208,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     put_inventory(&out, plan);
     put_leads(&out, plan);
+    plan_kube_json(plan, &out);
     put_guards(&out, report);
     put_steps(&out, plan);
     plan_tails_json(plan, &out);

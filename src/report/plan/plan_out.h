@@ -30,6 +30,11 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
 void plan_tails_json(const struct plan *plan, struct json_out *out);
 void plan_tails_text(const struct plan *plan, struct strbuf *out);
 
+/* ---- plan_kube_out.c: nothing unless Kubernetes is a part of the plan ---- */
+
+void plan_kube_text(const struct plan *plan, bool is_verbose, struct strbuf *out);
+void plan_kube_json(const struct plan *plan, struct json_out *out);
+
 /* ---- plan_naming_out.c ---- */
 
 /* Append what becomes of the stream's name and clients, in one line; nothing if all stays as it is. */

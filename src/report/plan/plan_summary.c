@@ -8,8 +8,10 @@
 
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_kube_facts.h"
 #include "guard_groups.h"
 #include "phase.h"
 #include "plan_out.h"
@@ -115,7 +117,9 @@ static bool is_means(const struct phases *phases, enum phase phase)
            phase == PHASE_OWN_STREAMS || phase == PHASE_SETUP ||
            (phase == PHASE_NAMES && is_moving) ||
            (phase == PHASE_FENCE && (is_moving || phases->objects[phase] == 0)) ||
-           (phase == PHASE_NUDGE && is_moving);
+           (phase == PHASE_NUDGE && is_moving) ||
+           (phase == PHASE_READY && phases->steps[PHASE_SCALE] > 0) ||
+           (phase == PHASE_UNFREEZE && phases->steps[PHASE_FREEZE] > 0);
 }
 
 static void put_effect(const struct summary *summary, enum phase phase, struct strbuf *out)
@@ -161,6 +165,9 @@ static void add_effects(struct summary *summary)
         }
     }
     strbuf_put(out, out->length == 0 ? "change no stream" : "");
+    if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        strbuf_printf(out, " in %s", plan->to);
+    }
     if (verb_has(plan->verb, VERB_CHANGES_DNS) && phases->steps[PHASE_DNS] == 0) {
         bool is_there = plan->lead_count > 0;
         for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -315,6 +322,44 @@ static void add_names(struct summary *summary)
     }
 }
 
+/* ---- Kubernetes ---- */
+
+static void add_backup(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct kube_plan *kube = plan->kube;
+    struct strbuf *out = &summary->text;
+    char age[DURATION_TEXT_BYTES];
+    duration_print_lag(age, kube->backup_age_ns);
+    strbuf_printf(out, "%s, %s old", kube->backup, kube->backup_age_ns >= 0 ? age : "unknown how");
+    strbuf_put(out, kube->was_restored ? "; its Restore exists already and is NOT repeated"
+                                       : "; objects that exist are not changed");
+    if (kube_plan_count(plan, DO_KUBE_READ_ONLY) > 0) {
+        strbuf_printf(out, "; its storage location stays read-only in %s", kube->target.region);
+    }
+    end_row(summary, SUMMARY_FACT, kube->was_restored ? SEV_WARN : SEV_INFO, "Backup");
+}
+
+static void add_kube(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct kube_plan *kube = plan->kube;
+    struct strbuf *out = &summary->text;
+    bool is_move = !verb_has(plan->verb, VERB_ONLY_KUBERNETES);
+    if (summary->phases.steps[PHASE_BACKUP] > 0) {
+        add_backup(summary);
+    }
+    if (kube_put_left_paused(plan->steps, plan->step_count, out)) {
+        strbuf_put(out, is_move ? ", because self-heal would undo the scale" : "");
+        end_row(summary, SUMMARY_FACT, is_move ? SEV_WARN : SEV_INFO, "Argo CD");
+    }
+    if (kube->paused != NULL) {
+        strbuf_printf(out, "paused earlier, and until `farshore run unfreeze --to %s`: %s",
+                      kube->target.region, kube->paused);
+        end_row(summary, SUMMARY_FACT, SEV_WARN, "Argo CD");
+    }
+}
+
 /* ---- guards ---- */
 
 bool plan_lists_finding(const struct guard_finding *finding)
@@ -407,9 +452,14 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
         (void)phases_add(&summary.phases, plan->steps[i].id);
     }
     add_effects(&summary);
-    add_loss(&summary);
+    if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        add_loss(&summary);
+    }
     if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {
         add_names(&summary);
+    }
+    if (plan->kube != NULL) {
+        add_kube(&summary);
     }
     strbuf_put(&summary.text, verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");

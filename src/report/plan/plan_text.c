@@ -308,7 +308,7 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
             strbuf_printf(out, "     %s%s%s\n", step->subject, step->body != NULL ? " " : "",
                           step->body != NULL ? step->body : "");
         }
-        bool has_own = step->request == NULL &&
+        bool has_own = step->request == NULL && !step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
                        !step_kind_has(step->kind, STEP_FENCES); /* else for its keeper */
         for (size_t v = 0; has_own && v < step->value_count; v++) {
             if (strlen(step->values[v].json) < 40 && is_worth_showing(step, v)) {
@@ -348,6 +348,10 @@ static void print_line(const struct plan *plan, const struct guard_report *repor
 void plan_way(const struct plan *plan, struct strbuf *out)
 {
     bool is_homing = verb_has(plan->verb, VERB_DEMOTES);
+    if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        strbuf_printf(out, "in %s", plan->to != NULL ? plan->to : "?");
+        return;
+    }
     strbuf_printf(out, is_homing ? "of %s, whose streams are in %s" : "%s -> %s",
                   plan->from != NULL ? plan->from : "?", plan->to != NULL ? plan->to : "?");
 }
@@ -379,6 +383,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     } else if (plan->stream_count > 0 && !plan_is_only_dns(plan)) {
         print_streams(plan, is_verbose, out);
     }
+    plan_kube_text(plan, is_verbose, out);
     if (plan->lead_count > 0) {
         print_leads(plan, out);
     }

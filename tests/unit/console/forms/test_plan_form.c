@@ -160,7 +160,14 @@ static void words_name_waivers_a_death_and_streams(void **state)
     assert_string_equal(ask.death, "it burnt down");
     ask_words(&ask, VERB_FAILOVER, NULL, "waive G23:JOBS");
     assert_int_equal(ask.asked.request.stream_count, 0);
+    ask_words(&ask, VERB_FAILOVER, NULL, "waive G39 without-kubernetes dead it burnt down");
+    assert_true(ask.asked.request.is_without_kubernetes);
+    assert_string_equal(ask.death, "it burnt down");
+    ask_words(&ask, VERB_RESTORE, NULL, "nightly");
+    assert_string_equal(ask.asked.request.backup, "nightly");
+    assert_int_equal(ask.asked.request.stream_count, 0);
     ask_words(&ask, VERB_FAILOVER, NULL, "");
+    assert_false(ask.asked.request.is_without_kubernetes);
     assert_int_equal(ask.waived_count, 0);
 }
 

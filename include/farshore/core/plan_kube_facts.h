@@ -1,0 +1,112 @@
+/*
+ * plan_kube_facts.h - the Kubernetes part of a plan, and what the API servers say about its requests.
+ *
+ * The part is chosen from the model, which the read-only context fills. The operator's context only adds
+ * access reviews and dry runs (struct kube_facts), after which the plan is made again.
+ */
+#ifndef FARSHORE_CORE_PLAN_KUBE_FACTS_H
+#define FARSHORE_CORE_PLAN_KUBE_FACTS_H
+
+#include "farshore/core/plan.h"
+#include "farshore/core/plan_kube.h"
+
+/* ---- the plan's part; all texts are the plan's own ---- */
+
+/* One action on one object. */
+struct kube_action {
+    struct plan_step step;
+    const char *object; /* "shop/api"; for a restore, the backup's name */
+    const char *change; /* "1 -> 3 replicas" */
+    bool is_left_out;   /* its cluster cannot be used, so it is no step of the plan */
+    bool is_new;        /* an earlier step creates the object, so it can have no dry run */
+};
+
+/* What the guards report. */
+enum kube_issue {
+    KUBE_ISSUE_NOT_LISTED,
+    KUBE_ISSUE_MISSING,
+    KUBE_ISSUE_OTHER_IMAGE,
+    KUBE_ISSUE_NO_COUNT,
+    KUBE_ISSUE_NO_BASELINE,
+    KUBE_ISSUE_NO_BACKUP,
+    KUBE_ISSUE_OLD_BACKUP,
+    KUBE_ISSUE_NEWER_BACKUP,
+    KUBE_ISSUE_LOCATION,
+    KUBE_ISSUE_SYNCING,
+    KUBE_ISSUE_SELF_HEAL,
+    KUBE_ISSUE_OWNED,
+    KUBE_ISSUES,
+};
+
+struct kube_note {
+    enum kube_issue issue;
+    const char *region;
+    const char *text; /* the object, and its details */
+};
+
+struct kube_side {
+    const char *region;   /* NULL: the plan has no such side */
+    const char *unusable; /* why nothing is changed there; NULL: it can be */
+    bool is_unresponsive; /* that is because of its API server */
+    bool has_cluster;
+};
+
+struct kube_plan {
+    const char *operands;        /* the objects that were named, quoted for a shell; "" all */
+    unsigned steps;              /* KUBE_DO_*: what was asked for */
+    struct kube_side target;     /* the region that gets the users */
+    struct kube_side former;     /* the one that loses them; only in a move */
+    struct kube_action *actions; /* in the order of their steps */
+    struct kube_note *notes;
+    uint32_t action_count, action_capacity, note_count, note_capacity;
+    const char *backup;    /* that is restored; NULL none */
+    int64_t backup_age_ns; /* since it started; -1 unknown */
+    bool was_restored;     /* an earlier run's Restore of it exists, and has not failed */
+    bool is_unfinished;    /* a workload or a secret of the target is not ready */
+    const char
+        *paused; /* Applications of the target that were paused before and stay so; NULL none */
+};
+
+/* The actions of one kind that are steps of the plan. */
+uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind);
+
+/* Append which Applications these steps pause and do not resume, and how to resume them. False: none. */
+bool kube_put_left_paused(const struct plan_step *steps, size_t count, struct strbuf *out);
+
+/*
+ * Is a cluster of the plan still due to report, and worth waiting for? A silent one in a region that is
+ * being failed over from is waited for only for a moment.
+ */
+bool kube_plan_is_pending(const struct model *model, const struct plan *plan, int64_t waited_ns);
+
+/* ---- what the operator's context found ---- */
+
+#define KUBE_PROBES_MOST 64
+#define KUBE_PROBE_ID_BYTES 512
+#define KUBE_PROBE_TEXT_BYTES 384
+
+/* The access review and the dry run of one action. TRI_UNKNOWN: there is no result. */
+struct kube_probe {
+    char id[KUBE_PROBE_ID_BYTES]; /* of the step */
+    enum tri is_allowed;          /* TRI_NO also if the operator's context cannot be used at all */
+    enum tri is_accepted;
+    char text[KUBE_PROBE_TEXT_BYTES]; /* why either is not TRI_YES */
+    bool self_heals;                  /* KUBE_UNFREEZE: the saved policy does */
+    bool was_restored;                /* KUBE_RESTORE: as in struct kube_plan */
+    unsigned failed_restores;         /* KUBE_RESTORE: names that earlier attempts have used up */
+};
+
+/* A large plan has only a sample of its actions probed, from each kind, region and namespace. */
+struct kube_facts {
+    struct kube_probe probes[KUBE_PROBES_MOST];
+    size_t count;
+    int64_t read_mono_ns;
+};
+
+/* NULL: that step was not probed. facts may be NULL. */
+const struct kube_probe *kube_find_probe(const struct kube_facts *facts, const char *id);
+
+/* The name of a backup's Restore. It is the same in every plan until an attempt has failed. */
+void kube_restore_name(const char *backup, unsigned failed, char out[KUBE_STEP_NAME_BYTES]);
+
+#endif

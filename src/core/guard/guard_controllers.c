@@ -1,0 +1,115 @@
+/*
+ * guard_controllers.c - would a controller in Kubernetes undo what the plan does to streams or DNS?
+ *
+ * See: include/farshore/core/view_kube.h; tests/unit/core/kube_plan/test_kube_guards.c
+ */
+#include <string.h>
+
+#include "farshore/core/view_kube.h"
+#include "guard_impl.h"
+
+/* Is the name among the words? A DNS name may end with a dot on either side. */
+static bool is_listed(const char *words, const char *name)
+{
+    size_t wanted = name != NULL ? strlen(name) : 0;
+    wanted -= wanted > 0 && name[wanted - 1] == '.' ? 1 : 0;
+    while (wanted > 0 && words[0] != '\0') {
+        size_t length = strcspn(words, " ");
+        size_t bare = length - (length > 0 && words[length - 1] == '.' ? 1 : 0);
+        if (bare == wanted && memcmp(words, name, wanted) == 0) {
+            return true;
+        }
+        words += length + strspn(words + length, " ");
+    }
+    return false;
+}
+
+static bool changes_dns(const struct guard_ctx *ctx)
+{
+    return guard_will(ctx, STEP_CHANGES_DNS);
+}
+
+static bool changes_streams(const struct guard_ctx *ctx)
+{
+    return guard_will(ctx, STEP_CHANGES_META) && !plan_is_only_dns(ctx->plan);
+}
+
+/* The plan's record or stream that the controller manages; NULL none. */
+static const char *find_managed(const struct plan *plan, bool is_dns, const char *targets)
+{
+    for (uint32_t i = 0; is_dns && i < plan->lead_count; i++) {
+        if (!plan->leads[i].is_there && is_listed(targets, plan->leads[i].name)) {
+            return plan->leads[i].name;
+        }
+    }
+    for (uint32_t i = 0; !is_dns && i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (is_listed(targets, stream->origin) || is_listed(targets, stream->mirror)) {
+            return is_listed(targets, stream->origin) ? stream->origin : stream->mirror;
+        }
+    }
+    return NULL;
+}
+
+static void check_region(struct guard_ctx *ctx, const char *name)
+{
+    size_t region = view_kube_region(ctx->model, name);
+    bool has_dns = changes_dns(ctx), has_streams = changes_streams(ctx);
+    struct kube_controller_view view;
+    if (region == KUBE_NO_REGION) {
+        return;
+    }
+    for (size_t cursor = 0; view_kube_next_controller(ctx->model, region, &cursor, &view);) {
+        bool is_dns = view.controller == KUBE_CONTROLLER_EXTERNAL_DNS;
+        if (view.controller == KUBE_CONTROLLER_ARGOCD || !(is_dns ? has_dns : has_streams)) {
+            continue;
+        }
+        const char *who = is_dns ? "external-dns" : "NACK";
+        const char *managed =
+            view.targets != NULL ? find_managed(ctx->plan, is_dns, view.targets) : NULL;
+        if (managed != NULL) {
+            FIND_REASON(ctx, is_dns ? "external-dns" : "nack", NULL, managed, GUARD_WARN,
+                        view_kube_list(ctx->model, region, view.ref->kind).age_ns, name, ": ", who,
+                        " manages ", managed, " through ", view.ref->namespace, "/", view.ref->name,
+                        ", and would undo ", view.undoes);
+        } else if (view.targets == NULL && is_dns) {
+            NOT_CHECKED(ctx, name, ": external-dns runs as ", view.ref->namespace, "/",
+                        view.ref->name, "; unknown whether it manages these records");
+        }
+    }
+    enum kube_list_state dns = view_kube_list(ctx->model, region, KUBE_DNS_ENDPOINT).state;
+    enum kube_list_state nack = view_kube_list(ctx->model, region, KUBE_NACK_STREAM).state;
+    if ((has_dns && dns != KUBE_LIST_OK && dns != KUBE_LIST_NOT_INSTALLED) ||
+        (has_streams && nack != KUBE_LIST_OK && nack != KUBE_LIST_NOT_INSTALLED)) {
+        NOT_CHECKED(ctx, name, ": the objects of NACK and external-dns cannot be listed");
+    }
+}
+
+static void check_controllers(struct guard_ctx *ctx)
+{
+    if (view_kube_config(ctx->model) == NULL || (!changes_dns(ctx) && !changes_streams(ctx))) {
+        return;
+    }
+    check_region(ctx, ctx->plan->from);
+    check_region(ctx, ctx->plan->to);
+    if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, 0,
+             "no Stream of NACK and no DNSEndpoint of external-dns names what the plan changes");
+    }
+}
+
+const struct guard guard_controllers = {
+    .id = "G45",
+    .title = "NACK and external-dns",
+    .judge = check_controllers,
+    .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Stop the controller, or set spec.preventUpdate on the Stream, or change the "
+              "DNSEndpoint. In a dead region, accept it with --waive G45, and do that before the "
+              "controller starts again.",
+    .go = "No Stream object of NACK names a stream of the plan, and no DNSEndpoint one of its "
+          "records.",
+    .warn = "One does, so its controller would put the old configuration or values back.",
+    .not_checked = "These objects cannot be listed; or external-dns runs in a watched namespace, "
+                   "and may take its records from Services or Ingresses.",
+};

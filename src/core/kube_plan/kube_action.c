@@ -1,0 +1,166 @@
+/*
+ * kube_action.c - turn an action on a Kubernetes object into a step.
+ *
+ * See: kube_plan_impl.h; tests/unit/core/kube_plan/test_kube_plan.c
+ */
+#include <string.h>
+
+#include "core/util/store.h"
+#include "farshore/base/text.h"
+#include "kube_plan_impl.h"
+
+const char *kube_name_of(struct kube_ctx *ctx, const struct kube_ref *ref)
+{
+    return JOIN(ctx->plan, ref->namespace, "/", ref->name);
+}
+
+bool kube_matches(const char *operand, const struct kube_ref *ref)
+{
+    const char *slash = strchr(operand, '/');
+    if (slash == NULL) {
+        return text_equal(operand, ref->name);
+    }
+    size_t length = (size_t)(slash - operand);
+    return ref->namespace != NULL && strlen(ref->namespace) == length &&
+           memcmp(ref->namespace, operand, length) == 0 && text_equal(slash + 1, ref->name);
+}
+
+bool kube_is_named(const struct kube_ctx *ctx, const struct kube_ref *ref)
+{
+    for (size_t i = 0; i < ctx->request->stream_count; i++) {
+        if (kube_matches(ctx->request->streams[i], ref)) {
+            return true;
+        }
+    }
+    return ctx->request->stream_count == 0;
+}
+
+void kube_add_note(struct kube_ctx *ctx, enum kube_issue issue, const char *region,
+                   const char *text)
+{
+    struct kube_plan *kube = ctx->kube;
+    struct kube_note *note = table_add(ctx->plan->alloc, (void **)&kube->notes, &kube->note_count,
+                                       &kube->note_capacity, sizeof(*note));
+    if (note == NULL) {
+        ctx->plan->has_failed = true;
+        return;
+    }
+    *note = (struct kube_note){issue, region, text};
+}
+
+bool kube_has_list(struct kube_ctx *ctx, enum kube_kind kind)
+{
+    const struct kube_side *target = &ctx->kube->target;
+    struct kube_list_view list = view_kube_list(ctx->model, ctx->pair.standby, kind);
+    bool is_current = list.state == KUBE_LIST_OK && list.skipped == 0;
+    if (!is_current && list.state != KUBE_LIST_NOT_INSTALLED && !target->is_unresponsive) {
+        kube_add_note(ctx, KUBE_ISSUE_NOT_LISTED, target->region,
+                      JOIN(ctx->plan, name_of(&names_kube_kind, kind), " (",
+                           list.detail != NULL          ? list.detail
+                           : list.state == KUBE_LIST_OK ? "some objects could not be read"
+                                                        : "no list has arrived yet",
+                           ")"));
+    }
+    return list.age_ns >= 0 && list.state != KUBE_LIST_NOT_INSTALLED;
+}
+
+static void put_namespaces(const char *names, struct json_out *out)
+{
+    json_open(out, "namespaces", '[');
+    while (names[0] != '\0') {
+        char name[KUBE_STEP_NAME_BYTES];
+        size_t length = strcspn(names, " ");
+        text_copy(name, length < sizeof(name) ? length + 1 : sizeof(name), names);
+        json_text(out, NULL, name);
+        names += length + strspn(names + length, " ");
+    }
+    json_close(out, ']');
+}
+
+static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
+                              const struct kube_object *object, bool is_optional)
+{
+    struct strbuf text;
+    strbuf_init(&text, ctx->plan->alloc);
+    struct json_out out = json_out_object(&text);
+    json_text(&out, "api", object->api);
+    json_text(&out, "resource", object->resource);
+    json_text(&out, "namespace", object->namespace);
+    json_text(&out, "name", object->name);
+    if (object->replicas > 0) {
+        json_int(&out, "replicas", object->replicas);
+    }
+    json_text_if_any(&out, "backup", object->backup);
+    if (kind == DO_KUBE_RESTORE && ctx->config->namespaces != NULL) {
+        put_namespaces(ctx->config->namespaces, &out);
+    }
+    if (kind == DO_KUBE_FREEZE) {
+        json_text(&out, "verb", name_of(&names_plan_verb, ctx->plan->verb));
+    }
+    if (is_optional) {
+        json_bool(&out, "optional", true);
+    }
+    json_close(&out, '}');
+    return plan_keep_end(ctx->plan, &text);
+}
+
+/* For people, with placeholders for what the step reads. NULL: it sends nothing. */
+static const char *print_request(struct plan *plan, const struct plan_step *step)
+{
+    static const struct kube_step_input input = {
+        .resource_version = "{as read}", .policy = "{policy}", .token = "{run}", .user = "{user}"};
+    struct kube_step decoded;
+    struct strbuf path, body;
+    strbuf_init(&path, plan->alloc);
+    strbuf_init(&body, plan->alloc);
+    const char *method = kube_step_read(step, &decoded)
+                             ? kube_step_put_request(&decoded, &input, &path, &body)
+                             : NULL;
+    const char *request =
+        method != NULL ? JOIN(plan, method, " ", path.text, " ", body.text) : NULL;
+    plan->has_failed = plan->has_failed || path.has_failed || body.has_failed;
+    strbuf_destroy(&path);
+    strbuf_destroy(&body);
+    return request;
+}
+
+/* "kube-scale.rg2/shop/api", and "kube-scale.rg2/shop/statefulset/cache". */
+static const char *print_id(struct plan *plan, const char *region, enum plan_kind kind,
+                            const struct kube_object *object)
+{
+    static const char *const words[PLAN_KINDS] = {
+        [DO_KUBE_FREEZE] = "freeze",       [DO_KUBE_UNFREEZE] = "unfreeze",
+        [DO_KUBE_READ_ONLY] = "read-only", [DO_KUBE_RESTORE] = "restore",
+        [DO_KUBE_SYNC] = "sync",           [DO_KUBE_REFRESH] = "refresh",
+        [DO_KUBE_SCALE] = "scale",         [DO_KUBE_READY] = "ready"};
+    return JOIN(plan, KUBE_STEP_PREFIX, words[kind], ".", region, "/", object->namespace, "/",
+                strcmp(object->resource, "statefulsets") == 0 ? "statefulset/" : "",
+                object->backup != NULL ? object->backup : object->name);
+}
+
+struct kube_action *kube_add_action(struct kube_ctx *ctx, const struct kube_side *side,
+                                    enum plan_kind kind, const struct kube_object *object)
+{
+    struct plan *plan = ctx->plan;
+    struct kube_plan *kube = ctx->kube;
+    struct kube_action *action =
+        table_add(plan->alloc, (void **)&kube->actions, &kube->action_count, &kube->action_capacity,
+                  sizeof(*action));
+    if (action == NULL) {
+        plan->has_failed = true;
+        action = &ctx->nowhere;
+    }
+    *action = (struct kube_action){
+        .step = {.kind = kind,
+                 .is_read = !step_kind_has(kind, STEP_SENDS),
+                 .id = print_id(plan, side->region, kind, object),
+                 .region = side->region,
+                 .body = print_body(ctx, kind, object, side == &kube->former)},
+        .object = object->backup != NULL ? plan_keep(plan, object->backup)
+                                         : JOIN(plan, object->namespace, "/", object->name),
+        .is_left_out = side->unusable != NULL};
+    plan_add_number(plan, &action->step, KUBE_STEP_TIMEOUT,
+                    (uint64_t)(ctx->request->kube.ready_timeout_ns / NS_PER_MS));
+    action->step.request = print_request(plan, &action->step);
+    return action;
+}
