@@ -268,6 +268,82 @@ groups:
           description: 'Run "farshore status" for the answers of each server.'
           runbook: docs/CONCEPTS.md#dns
 
+  - name: farshore-kubernetes
+    rules:
+      # 1 is a warning, 2 is critical, and 3 is unknown.
+      - alert: FarshoreKubernetesApiDown
+        expr: farshore_kubernetes_status{part="api"} == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The Kubernetes API server of region {{ $labels.region }} is not ready or does not respond.'
+          description: 'Repair the control plane. A failover cannot scale the workloads of this region.'
+          runbook: docs/KUBERNETES.md#the-api-server-in-the-verdict
+
+      - alert: FarshoreKubernetesNodesNotReady
+        expr: farshore_kubernetes_status{part="nodes"} == 1 or farshore_kubernetes_status{part="nodes"} == 2
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Region {{ $labels.region }} has nodes that are not ready, or only cordoned nodes.'
+          description: 'Run "kubectl get nodes" in that cluster.'
+          runbook: docs/KUBERNETES.md#findings
+
+      - alert: FarshoreKubernetesWorkloadsUnhealthy
+        expr: farshore_kubernetes_status{part=~"workloads|gateways"} == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Workloads or gateways in region {{ $labels.region }} are not ready, or differ from those of the primary.'
+          description: 'Run "farshore check" for the details.'
+          runbook: docs/KUBERNETES.md#workloads
+
+      - alert: FarshoreKubernetesBackupUnhealthy
+        expr: farshore_kubernetes_status{part="velero"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'In region {{ $labels.region }}, the last Velero backup is too old, has failed or is not visible.'
+          description: 'Run "farshore check" for the details.'
+          runbook: docs/KUBERNETES.md#velero
+
+      - alert: FarshoreKubernetesArgoCdUnhealthy
+        expr: farshore_kubernetes_status{part="argocd"} == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Argo CD in region {{ $labels.region }} is out of sync, unhealthy, paused or at another revision.'
+          description: 'Run "farshore check" for the details.'
+          runbook: docs/KUBERNETES.md#argo-cd
+
+      - alert: FarshoreKubernetesSecretsUnhealthy
+        expr: farshore_kubernetes_status{part="external_secrets"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'ExternalSecrets in region {{ $labels.region }} are not ready, stale or missing.'
+          description: 'Run "farshore check" for the details.'
+          runbook: docs/KUBERNETES.md#external-secrets
+
+      # One alert for each cluster, and none while FarshoreKubernetesApiDown explains it.
+      - alert: FarshoreKubernetesUnknown
+        expr: |
+          count without (part) (farshore_kubernetes_status == 3)
+          unless ignoring (part) farshore_kubernetes_status{part="api"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer cannot read all of the Kubernetes cluster of region {{ $labels.region }}.'
+          description: 'Run "farshore status" for the reason, and compare the roles with "farshore config rbac".'
+          runbook: docs/KUBERNETES.md#ages-and-failed-lists
+
   - name: farshore-observer
     rules:
       # A deployment that reported within the last day has stopped, or none reports at all.

@@ -95,7 +95,9 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                         .model = env->options->is_observer ? env->model : NULL,
                                         .host = env->host,
                                         .version = FARSHORE_VERSION,
-                                        .is_view = is_view};
+                                        .is_view = is_view,
+                                        .has_kubernetes =
+                                            env->config->kubernetes.clusters.count > 0};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,
                                     .config = env->config,

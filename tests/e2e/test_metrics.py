@@ -89,8 +89,9 @@ class Metrics(Nowhere):
 
     def test_the_rules_and_the_dashboard_use_only_exported_metrics(self) -> None:
         exported = set(help_lines(self.request("GET /metrics")[1]))
-        # These appear only with leaf nodes or in a stretch cluster.
-        exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / "src/report/status/status_topology.c").read_text()))
+        # These appear only with leaf nodes, in a stretch cluster, or with Kubernetes.
+        for section in ("topology", "kube"):
+            exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / f"src/report/status/status_{section}.c").read_text()))
         for text in (RULES, DASHBOARD):
             used = set(METRIC.findall(text))
             self.assertGreater(len(used), 10)

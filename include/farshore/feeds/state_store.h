@@ -39,6 +39,7 @@ struct state_store_options {
     const char *host, *version;
     /* The login is `view`: it reads through farshore.told.state.KEY, which the servers map to direct gets. */
     bool is_view;
+    bool has_kubernetes; /* the clusters' workloads are read and written too */
 };
 
 /*

@@ -7,11 +7,8 @@
  * See: docs/KUBERNETES.md; tests/unit/core/kube/test_kube_view.c
  */
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "kube_impl.h"
-
-#define BACKUP_SYNC_NS (3 * NS_PER_MINUTE) /* Velero syncs a location once a minute by default */
 
 struct number_text {
     char text[DURATION_TEXT_BYTES > NUMBER_TEXT_BYTES ? DURATION_TEXT_BYTES : NUMBER_TEXT_BYTES];
@@ -124,15 +121,6 @@ static void judge_workloads(const struct model *model, const struct kube_view *v
     }
 }
 
-/* Has the standby had time to sync the primary's newest backups? */
-static bool is_sync_overdue(const struct model *model, const struct kube_velero_view *standby)
-{
-    const struct kube_pair roles = view_kube_roles(model);
-    const struct evt_kube_backup *backup = kube_last_good_backup(model, roles.primary);
-    return standby->list.state == KUBE_LIST_NOT_INSTALLED || backup == NULL ||
-           wide_add(model->at_ns, -wide_count(backup->completed_at_ns)) > BACKUP_SYNC_NS;
-}
-
 static void judge_velero(const struct model *model, const struct kube_view *view,
                          struct kube_finding *out)
 {
@@ -146,7 +134,8 @@ static void judge_velero(const struct model *model, const struct kube_view *view
              DETAIL(velero->location->message));
     }
     if (is_standby && velero->is_seen_by_standby == TRI_NO) {
-        bool is_overdue = is_sync_overdue(model, velero);
+        bool is_overdue =
+            velero->list.state == KUBE_LIST_NOT_INSTALLED || kube_is_backup_sync_overdue(model);
         FIND(out, is_overdue ? SEV_WARN : SEV_INFO,
              "the primary's last good backup is not visible here", is_overdue ? "" : " yet");
         return;

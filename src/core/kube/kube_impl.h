@@ -48,8 +48,8 @@ enum severity kube_severity_of_missing(const struct model *model);
 
 /* ---- kube_velero.c ---- */
 
-/* NULL none. */
-const struct evt_kube_backup *kube_last_good_backup(const struct model *model, size_t region);
+/* Has the primary a good backup that is newer than the standby's, and old enough to have been synced? */
+bool kube_is_backup_sync_overdue(const struct model *model);
 
 struct kube_velero_view kube_read_velero(const struct kube_summary_ctx *ctx);
 

@@ -2,8 +2,11 @@
  * kube_velero.c - a region's last good backup, its location, and whether the standby sees it.
  */
 #include "core/util/wide.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "kube_impl.h"
+
+#define BACKUP_SYNC_NS (3 * NS_PER_MINUTE) /* Velero syncs a location once a minute by default */
 
 /* A backup has the state of its start, however long it then takes. */
 static int64_t taken_at(const struct evt_kube_backup *backup)
@@ -43,9 +46,17 @@ static const struct evt_kube_backup *newest_backup(const struct model *model, si
     return newest;
 }
 
-const struct evt_kube_backup *kube_last_good_backup(const struct model *model, size_t region)
+static bool had_time_to_sync(const struct model *model, const struct evt_kube_backup *backup)
 {
-    return newest_backup(model, region, is_good);
+    return is_good(model, backup) &&
+           wide_add(model->at_ns, -wide_count(backup->completed_at_ns)) > BACKUP_SYNC_NS;
+}
+
+bool kube_is_backup_sync_overdue(const struct model *model)
+{
+    const struct kube_pair roles = view_kube_roles(model);
+    return taken_at(newest_backup(model, roles.primary, had_time_to_sync)) >
+           taken_at(newest_backup(model, roles.standby, is_good));
 }
 
 static const struct evt_kube_location *find_location(const struct kube_summary_ctx *ctx,

@@ -8,9 +8,9 @@
 
 #include "readiness_impl.h"
 
-static bool uses_route53(const struct ready_facts *facts)
+static bool uses_route53(const struct ready_ctx *ctx)
 {
-    return facts->control_plane.provider != NULL;
+    return ctx->facts->control_plane.provider != NULL;
 }
 
 static void check_control_plane(struct ready_ctx *ctx)

@@ -7,9 +7,9 @@
 #include "farshore/core/priority.h"
 #include "readiness_impl.h"
 
-static bool is_configured(const struct ready_facts *facts)
+static bool is_configured(const struct ready_ctx *ctx)
 {
-    return facts->priority.count > 0;
+    return ctx->facts->priority.count > 0;
 }
 
 static void check_priority(struct ready_ctx *ctx)

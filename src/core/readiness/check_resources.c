@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "count_limits.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"

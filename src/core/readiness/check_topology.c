@@ -175,6 +175,10 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
     const char *refusal = view_topology_refusal(ctx->model);
     bool is_stretched = topology == TOPOLOGY_STRETCH_CLUSTER;
     bool is_single = topology == TOPOLOGY_SINGLE_CLUSTER;
+    if (check->is_of_any_topology) {
+        check->run(ctx);
+        return;
+    }
     if (refusal == NULL && sourcing_is_virtual(ctx->model)) {
         run_virtual(ctx, check);
     } else if (is(check, "coverage") && is_stretched) {

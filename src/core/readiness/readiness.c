@@ -44,7 +44,13 @@
     X(ready_check_observer)                                                                        \
     X(ready_check_places)                                                                          \
     X(ready_check_control_plane)                                                                   \
-    X(ready_check_dns)
+    X(ready_check_dns)                                                                             \
+    X(ready_check_kubernetes)                                                                      \
+    X(ready_check_workloads)                                                                       \
+    X(ready_check_velero)                                                                          \
+    X(ready_check_argocd)                                                                          \
+    X(ready_check_secrets)                                                                         \
+    X(ready_check_controllers)
 
 #define DECLARE(check) extern const struct ready_check_def check;
 READY_CHECKS(DECLARE)
@@ -358,7 +364,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
     ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
     for (size_t i = 0; i < CHECKS; i++) {
-        if (checks[i]->applies != NULL && !checks[i]->applies(facts)) {
+        if (checks[i]->applies != NULL && !checks[i]->applies(&ctx)) {
             continue;
         }
         ctx.check = &out->checks[out->count++];

@@ -56,11 +56,12 @@ struct ready_ctx {
 
 /* One check. Define it beside its code, and add it to READY_CHECKS in readiness.c. */
 struct ready_check_def {
-    const char *id;         /* in text, JSON and metrics; never renamed */
-    const char *title;      /* what GO means */
-    bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
+    const char *id;          /* in text, JSON and metrics; never renamed */
+    const char *title;       /* what GO means */
+    bool affects_promotion;  /* a plan's guards repeat its WARN or STOP */
+    bool is_of_any_topology; /* it does not depend on how the NATS servers are joined */
     /* False: the report leaves the check out. NULL: it always applies. */
-    bool (*applies)(const struct ready_facts *facts);
+    bool (*applies)(const struct ready_ctx *ctx);
     /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
     void (*run)(struct ready_ctx *ctx);
 };
@@ -236,6 +237,15 @@ const char *ready_lock_region(const struct ready_ctx *ctx);
  * NULL: unknown.
  */
 const char *ready_own_account(const struct ready_ctx *ctx);
+
+/* ---- count_limits.c: the part of the check `limits` that counts streams, consumers and Raft groups ---- */
+
+/* Add an item with that name for each limit of the account that a failover would reach. */
+void ready_judge_account_counts(struct ready_ctx *ctx, const struct ready_account *account,
+                                const char *name);
+
+/* Add an item if the re-created consumers may not fit within the server's max_ha_assets. */
+void ready_judge_ha_assets(struct ready_ctx *ctx, const struct ready_server *server);
 
 /* ---- versions ---- */
 

@@ -20,6 +20,7 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/witness.h"
+#include "handover_kube.h"
 #include "handover_sourcing.h"
 
 #define BARE_NS NS_PER_MINUTE
@@ -221,6 +222,9 @@ void hand_over_tell(const struct model *model, enum hand_over_part part,
     case HAND_OVER_SERVERS:
         tell_servers(model, out);
         return;
+    case HAND_OVER_WORKLOADS:
+        hand_over_workloads(model, out);
+        return;
     case HAND_OVER_PARTS:
         return;
     }
@@ -241,6 +245,8 @@ static const struct {
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},
     {EVT_STREAM_END, {0}},
+    {EVT_KUBE_LIST, {AGE(kube_list, age_ns)}},
+    {EVT_KUBE_WORKLOAD, {0}},
 };
 
 static void add_age(struct event *event, size_t offset, int64_t passed_ns)
@@ -260,6 +266,10 @@ bool hand_over_age(struct event *event, int64_t passed_ns)
 {
     if (event->type == EVT_PAST && passed_ns < -AHEAD_NS) {
         return false;
+    }
+    if ((event->type == EVT_KUBE_LIST && !event->u.kube_list.is_inherited) ||
+        (event->type == EVT_KUBE_WORKLOAD && !event->u.kube_workload.is_inherited)) {
+        return false; /* it would pass for this process's own observation */
     }
     for (size_t i = 0; i < sizeof(handed_on) / sizeof(handed_on[0]); i++) {
         if (handed_on[i].type == event->type) {

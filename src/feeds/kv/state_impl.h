@@ -35,8 +35,9 @@ enum state_key {
     STATE_STREAMS,
     STATE_CONSUMERS,
     STATE_SERVERS,
-    STATE_VERDICTS, /* the history */
-    STATE_STANDBY,  /* the word of another observer that stands by */
+    STATE_KUBERNETES, /* the workloads; only where Kubernetes is configured */
+    STATE_VERDICTS,   /* the history */
+    STATE_STANDBY,    /* the word of another observer that stands by */
     STATE_KEYS,
 };
 
@@ -95,6 +96,7 @@ struct state_store {
     char host[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
     bool is_view;       /* it reads through the subject mapping */
+    bool has_kubernetes;
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_told;
@@ -120,9 +122,10 @@ struct state_store {
     bool has_lost;            /* lines had no room; it was said */
     struct state_head head;   /* of this round */
     int64_t round_ns, bulk_ns, pause_ns;
-    int64_t made_ns;    /* from then on it is known what a run has made; 0: none ended */
-    int64_t away_ns;    /* when it had a connection last */
-    int64_t bulk_bytes; /* of the last round */
+    int64_t made_ns;     /* from then on it is known what a run has made; 0: none ended */
+    int64_t away_ns;     /* when it had a connection last */
+    int64_t bulk_bytes;  /* of the last round */
+    int64_t kube_due_ns; /* when the workloads may be written again */
     uint64_t changes, bulk_changes; /* of the model, when they were written */
     uint64_t own_seq;               /* that the observer's word must have when it is replaced */
     int64_t own_at_ns;              /* UTC: when ours was taken last; 0 never */

@@ -27,6 +27,9 @@
 /* Who stands by is the observer's own affair, and so is the history: it goes on with it. */
 static bool is_wanted(const struct state_store *store, enum state_key key)
 {
+    if (key == STATE_KUBERNETES) {
+        return store->has_kubernetes;
+    }
     return key < STATE_VERDICTS ||
            (key == STATE_VERDICTS && store->model != NULL && !store->has_history);
 }

@@ -38,9 +38,10 @@
 static const char *state_key_name(enum state_key key)
 {
     static const char *const names[STATE_KEYS] = {
-        [STATE_OBSERVER] = "observer",   [STATE_STREAMS] = "streams",
-        [STATE_CONSUMERS] = "consumers", [STATE_SERVERS] = "servers",
-        [STATE_VERDICTS] = "verdicts",   [STATE_STANDBY] = "standby",
+        [STATE_OBSERVER] = "observer",     [STATE_STREAMS] = "streams",
+        [STATE_CONSUMERS] = "consumers",   [STATE_SERVERS] = "servers",
+        [STATE_VERDICTS] = "verdicts",     [STATE_STANDBY] = "standby",
+        [STATE_KUBERNETES] = "kubernetes",
     };
     return names[key];
 }
@@ -152,6 +153,7 @@ static void put_own(void *context, const struct event *event)
         [STATE_STREAMS] = {EVT_PAST_STREAM, EVT_PAST_SOURCE},
         [STATE_CONSUMERS] = {EVT_CONSUMER, EVT_CONSUMER},
         [STATE_SERVERS] = {EVT_PAST_SERVER, EVT_PAST_SERVER},
+        [STATE_KUBERNETES] = {EVT_KUBE_LIST, EVT_KUBE_WORKLOAD},
     };
     const struct speaking *speaking = context;
     const enum event_type *own = types[speaking->key];

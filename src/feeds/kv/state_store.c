@@ -73,6 +73,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     store->context = options->context;
     store->model = options->model;
     store->is_view = options->is_view;
+    store->has_kubernetes = options->has_kubernetes;
     text_copy(store->host, sizeof(store->host), options->host);
     text_copy(store->version, sizeof(store->version), options->version);
     store->started_ns = clock_wall_ns();

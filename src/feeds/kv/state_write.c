@@ -25,6 +25,7 @@
 #define NEWS_NS (NS_PER_S / 4)    /* the same, when something changed */
 #define CHANGE_NS (2 * NS_PER_S)  /* between writings of all the rest, when something changed */
 #define RATE ((int64_t)256 << 10) /* bytes a second */
+#define KUBE_RATE (RATE / 8)      /* the workloads change rarely, and must not delay the streams */
 #define LIMIT_LEAST ((size_t)8 << 10)
 #define LINE_BYTES 256
 #define DENIED "the observe login may not write to bucket FARSHORE_STATE"
@@ -109,6 +110,10 @@ static void make_parts(struct state_store *store, enum state_key key)
     case STATE_SERVERS:
         hand_over_tell(store->model, HAND_OVER_SERVERS, &sink);
         break;
+    case STATE_KUBERNETES:
+        hand_over_tell(store->model, HAND_OVER_WORKLOADS, &sink);
+        store->kube_due_ns = store->round_ns;
+        break;
     case STATE_VERDICTS:
         store->has_new_history = false;
         put_history(store);
@@ -132,7 +137,12 @@ static bool put_part(struct state_store *store)
     int64_t expected = store->next_key == STATE_OBSERVER ? (int64_t)store->own_seq : -1;
     bool is_sent = !text.has_failed && state_put(store, store->next_key, (int)store->next_part + 1,
                                                  text.text, expected);
-    store->bulk_bytes += is_sent ? (int64_t)text.length : 0;
+    int64_t sent_bytes = is_sent ? (int64_t)text.length : 0;
+    if (store->next_key == STATE_KUBERNETES) {
+        store->kube_due_ns += sent_bytes * NS_PER_S / KUBE_RATE;
+    } else {
+        store->bulk_bytes += sent_bytes;
+    }
     strbuf_destroy(&text);
     return is_sent;
 }
@@ -242,7 +252,11 @@ static void next_value(struct state_store *store)
 {
     store->next_part++;
     bool is_key_done = store->next_part >= store->parts.count;
-    if (is_key_done && store->next_key == STATE_SERVERS && !store->has_new_history) {
+    if (is_key_done && store->next_key == STATE_SERVERS &&
+        (!store->has_kubernetes || store->round_ns < store->kube_due_ns)) {
+        store->next_key = STATE_KUBERNETES;
+    }
+    if (is_key_done && store->next_key == STATE_KUBERNETES && !store->has_new_history) {
         store->next_key = STATE_VERDICTS;
     }
     if (is_key_done && store->next_key >= STATE_VERDICTS) {

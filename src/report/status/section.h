@@ -75,6 +75,7 @@ struct status_section {
     SECTION(observer, 120,  40,   120,    0) \
     SECTION(runs,     140,  20,   130,    0) \
     SECTION(dns,      150, 120,   140,   70) \
+    SECTION(kube,     180, 125,   180,  120) \
     SECTION(overflow,  80, 130,   150,   80)
 /* clang-format on */
 

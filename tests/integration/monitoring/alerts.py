@@ -21,6 +21,8 @@ POINTS_TO = f'farshore_dns_points_to{{{RECORD},region="rg1"}}'
 WRITE_1, WRITE_2 = (f'farshore_write_result{{via="{via}",subject="orders.probe",stream="ORDERS"}}' for via in ("rg1", "rg2"))
 WRITE_1_AGE = WRITE_1.replace("_result", "_age_seconds")
 SOURCE = 'farshore_source_state{account="APP",stream="ALL",origin="EAST"}'
+KUBE = {part: f'farshore_kubernetes_status{{region="rg2",role="standby",part="{part}"}}'
+        for part in ("api", "nodes", "workloads", "velero", "argocd", "external_secrets", "gateways")}
 STOPS = "1+0x9 stale"  # the series ends after ten minutes
 
 HEALTHY = {
@@ -31,6 +33,7 @@ HEALTHY = {
     "farshore_streams_without_mirror": "0", "farshore_loss_unknown_mirrors": "0", "farshore_streams_without_quorum": "0",
     f"farshore_dns_verdict{{{RECORD}}}": "1", f"farshore_dns_status{{{RECORD}}}": "0", POINTS_TO: "1",
     "farshore_observer_state": "3", "farshore_observer_recording": "2", "farshore_dropped_events": "0", "farshore_overflow_rows": "0",
+    **dict.fromkeys(KUBE.values(), "0"),
 }
 
 # The alerts without their prefix, and the series that differ. None removes a series.
@@ -71,6 +74,14 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("FencedNotPromoted", {MOVED: "4"}),
     ("DnsRecordMissing", {f"farshore_dns_verdict{{{RECORD}}}": "4", f"farshore_dns_status{{{RECORD}}}": "2"}),
     ("DnsRecordUnhealthy", {f"farshore_dns_status{{{RECORD}}}": "1"}),
+    ("KubernetesApiDown", {**dict.fromkeys(KUBE.values(), "3"), KUBE["api"]: "1"}),
+    ("KubernetesUnknown", {KUBE["nodes"]: "3", KUBE["velero"]: "3"}),
+    ("KubernetesNodesNotReady", {KUBE["nodes"]: "2"}),
+    ("KubernetesWorkloadsUnhealthy", {KUBE["workloads"]: "1"}),
+    ("", {KUBE["workloads"]: "0+0x30 1+0x10"}),  # a rollout
+    ("KubernetesBackupUnhealthy", {KUBE["velero"]: "1"}),
+    ("KubernetesArgoCdUnhealthy", {KUBE["argocd"]: "1"}),
+    ("KubernetesSecretsUnhealthy", {KUBE["external_secrets"]: "1"}),
     ("ObserverAbsent", dict.fromkeys(HEALTHY)),
     ("ObserverAbsent", {INFO: STOPS, 'farshore_info{version="1",config="staging"}': "1"}),
     ("ObserverBlind", {"farshore_own_link": "7", VERDICT: "8"}),

@@ -202,6 +202,49 @@ static void an_unsaved_change_is_written_within_two_seconds(void **state)
     assert_true(store->is_bulk);
 }
 
+#define KUBERNETES "$KV.FARSHORE_STATE.kubernetes"
+
+/* Acknowledge every value of one round. */
+static void write_round(void)
+{
+    pass(STATE_EVERY_NS);
+    assert_true(store->is_writing);
+    while (store->is_writing) {
+        state_write_answered(
+            store, &(struct state_answer){.request = {.key = store->next_key, .is_put = true}});
+    }
+}
+
+static void the_workloads_are_written_and_read_only_where_kubernetes_is_configured(void **state)
+{
+    (void)state;
+    write_round();
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.servers"), 1);
+    assert_int_equal(count_requests(KUBERNETES), 0);
+    state_read_begin(store);
+    assert_int_equal(store->wants[STATE_KUBERNETES].parts, 0);
+    store->has_kubernetes = true;
+    state_read_begin(store);
+    assert_int_equal(store->wants[STATE_KUBERNETES].parts, 1);
+}
+
+static void the_workloads_skip_rounds_until_they_are_due(void **state)
+{
+    (void)state;
+    store->has_kubernetes = true;
+    store->has_new_history = true;
+    store->kube_due_ns = clock_mono_ns() + 100 * STATE_EVERY_NS;
+    write_round();
+    assert_int_equal(count_requests(KUBERNETES), 0);
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.verdicts"), 1);
+    nats_client_expire_all(store->route.client);
+    passed_ns += 100 * STATE_EVERY_NS;
+    store->is_unsure = false;
+    write_round();
+    assert_int_equal(count_requests(KUBERNETES), 1);
+    assert_true(store->kube_due_ns > store->round_ns);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -214,6 +257,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_a_run_made_is_written_soon, begin, end),
         cmocka_unit_test_setup_teardown(who_stood_by_without_a_connection_goes_on_standing_by,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(
+            the_workloads_are_written_and_read_only_where_kubernetes_is_configured, begin, end),
+        cmocka_unit_test_setup_teardown(the_workloads_skip_rounds_until_they_are_due, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,380 @@
+/*
+ * check_kube.c - could the standby's Kubernetes cluster take the users?
+ *
+ * Each check reports the findings of both regions' views, then names the objects behind them. The lists
+ * come from the read-only context: a plan tests the operator's permissions.
+ *
+ * See: docs/KUBERNETES.md; tests/unit/core/readiness/test_readiness_kube.c
+ */
+#include "core/util/line.h"
+#include "farshore/core/view_kube.h"
+#include "readiness_impl.h"
+
+#define NAMED_MOST 20 /* objects that one check lists; its findings have the full counts */
+
+static bool has_clusters(const struct ready_ctx *ctx)
+{
+    return view_kube_config(ctx->model) != NULL;
+}
+
+static enum ready_result result_of(enum severity severity)
+{
+    return severity >= SEV_WARN ? READY_WARN : severity == SEV_UNKNOWN ? READY_UNKNOWN : READY_GO;
+}
+
+static const char *name_object(char room[READY_NAME_BYTES], const struct kube_ref *ref)
+{
+    return ready_stream_name(room, ref->namespace, ref->name);
+}
+
+static bool has_room(const struct ready_ctx *ctx)
+{
+    return ctx->check->item_count < NAMED_MOST;
+}
+
+static void begin_evidence(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", view->region, ": ");
+}
+
+/* Add "rg1: 3 of 4 ready" to the evidence, or why there are no numbers. */
+static void report_counts(struct ready_ctx *ctx, const struct kube_view *view,
+                          const struct kube_list_view *list, const int64_t count_of[2],
+                          const char *what)
+{
+    struct ready_number count;
+    struct ready_number of;
+    begin_evidence(ctx, view);
+    ready_rests_on(ctx, list->age_ns);
+    if (list->trust != TRUST_OK) {
+        EVIDENCE(ctx, "unknown");
+    } else if (list->state == KUBE_LIST_NOT_INSTALLED) {
+        EVIDENCE(ctx, "not installed");
+    } else {
+        EVIDENCE(ctx, ready_print(&count, count_of[0]), " of ", ready_print(&of, count_of[1]),
+                 what);
+    }
+}
+
+static void report_finding(struct ready_ctx *ctx, const struct kube_view *view, enum kube_part part)
+{
+    const struct kube_finding *finding = &view->findings[part];
+    /* Without its API server or any node, the standby cannot start pods. */
+    bool is_fatal =
+        view->role == ROLE_STANDBY &&
+        (finding->severity == SEV_CRIT || (part == KUBE_PART_API && finding->severity == SEV_WARN));
+    if (finding->text[0] != '\0') {
+        ITEM(ctx, is_fatal ? READY_STOP : result_of(finding->severity), view->region,
+             finding->text);
+    }
+}
+
+static void each_cluster(struct ready_ctx *ctx,
+                         void (*report)(struct ready_ctx *ctx, const struct kube_view *view))
+{
+    struct kube_view view;
+    for (size_t region = 0; region < view_regions(ctx->model); region++) {
+        if (view_kube(ctx->model, region, &view)) {
+            report(ctx, &view);
+        }
+    }
+}
+
+static void advise(struct ready_ctx *ctx, const char *remedy)
+{
+    if (ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0) {
+        ADD_REMEDY(ctx, remedy);
+    }
+}
+
+/* ---- API servers and nodes ---- */
+
+static void report_cluster(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    report_counts(ctx, view, &view->nodes.list, (int64_t[]){view->nodes.ready, view->nodes.of},
+                  " nodes ready");
+    report_finding(ctx, view, KUBE_PART_API);
+    if (view->api.severity == SEV_OK) {
+        report_finding(ctx, view, KUBE_PART_NODES);
+    }
+}
+
+static void check_clusters(struct ready_ctx *ctx)
+{
+    each_cluster(ctx, report_cluster);
+    advise(ctx, "repair the cluster, or this machine's route to its API server; `kubectl --context "
+                "CONTEXT get nodes` shows its state");
+    if (ready_count(ctx, READY_UNKNOWN) > 0) {
+        ADD_REMEDY(ctx, "check the kubeconfig context and its credentials, and grant the roles "
+                        "that `farshore config rbac` prints");
+    }
+}
+
+const struct ready_check_def ready_check_kubernetes = {
+    .id = "kubernetes",
+    .title = "each region's API server and nodes are ready",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_clusters,
+};
+
+/* ---- workloads ---- */
+
+static void report_workloads(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    struct ready_number count;
+    report_counts(ctx, view, &view->workloads.list,
+                  (int64_t[]){view->workloads.ready, view->workloads.of}, " ready");
+    report_finding(ctx, view, KUBE_PART_WORKLOADS);
+    report_finding(ctx, view, KUBE_PART_GATEWAYS);
+    if (view->role != ROLE_STANDBY || view->workloads.to_start <= 0) {
+        return;
+    }
+    EVIDENCE(ctx,
+             ", replicas for a failover to start: ", ready_print(&count, view->workloads.to_start));
+    if (!view_kube_config(ctx->model)->failover_scales) {
+        ITEM(ctx, READY_WARN, view->region,
+             "workloads are scaled down, and `kubernetes.steps` does not include scale");
+    }
+}
+
+static void name_workload(struct ready_ctx *ctx, const struct kube_workload_view *row)
+{
+    char name[READY_NAME_BYTES];
+    name_object(name, row->ref);
+    if (row->state == KUBE_WORKLOAD_MISSING) {
+        ITEM(ctx, READY_WARN, name, "is missing in the standby");
+    } else if (row->has_other_image) {
+        ITEM(ctx, READY_WARN, name, "has ",
+             row->standby->images != NULL ? row->standby->images : "no image",
+             " in the standby, and ",
+             row->primary->images != NULL ? row->primary->images : "no image", " in the primary");
+    } else {
+        bool is_standby = row->standby != NULL && row->standby->ready < row->standby->replicas;
+        const struct evt_kube_workload *workload = is_standby ? row->standby : row->primary;
+        struct ready_number ready;
+        struct ready_number replicas;
+        ITEM(ctx, READY_WARN, name, "has ", ready_print(&ready, workload->ready), " of ",
+             ready_print(&replicas, workload->replicas), " replicas ready in ",
+             workload->ref.region);
+    }
+}
+
+static void check_workloads(struct ready_ctx *ctx)
+{
+    const struct kube_pair roles = view_kube_roles(ctx->model);
+    struct kube_workload_view row;
+    if (view_kube_config(ctx->model)->namespaces == NULL ||
+        view_kube_config(ctx->model)->namespaces[0] == '\0') {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, "`kubernetes.namespaces` names no namespace");
+        return;
+    }
+    each_cluster(ctx, report_workloads);
+    for (size_t at = 0; has_room(ctx) && view_kube_next_workload(ctx->model, roles, &at, &row);) {
+        if (row.severity == SEV_WARN) {
+            name_workload(ctx, &row);
+        }
+    }
+    advise(ctx, "deploy the same workloads and images to both regions, and repair those that are "
+                "not ready");
+}
+
+const struct ready_check_def ready_check_workloads = {
+    .id = "workloads",
+    .title = "the standby has the primary's workloads and images",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_workloads,
+};
+
+/* ---- Velero ---- */
+
+static void report_velero(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    const struct kube_velero_view *velero = &view->velero;
+    struct ready_number age;
+    begin_evidence(ctx, view);
+    ready_rests_on(ctx, velero->list.age_ns);
+    if (velero->list.trust == TRUST_OK && velero->last_good != NULL) {
+        EVIDENCE(ctx, "last good backup ", ready_print_time(&age, velero->last_good_age_ns),
+                 " ago");
+    } else {
+        EVIDENCE(ctx, velero->list.trust != TRUST_OK                  ? "unknown"
+                      : velero->list.state == KUBE_LIST_NOT_INSTALLED ? "not installed"
+                                                                      : "no good backup");
+    }
+    report_finding(ctx, view, KUBE_PART_VELERO);
+    if (view->role == ROLE_STANDBY && velero->list.trust == TRUST_OK && velero->last_good == NULL &&
+        view_kube_config(ctx->model)->failover_restores) {
+        ITEM(ctx, READY_STOP, view->region,
+             "`kubernetes.steps` includes restore, but there is no good backup to restore");
+    }
+}
+
+static void check_velero(struct ready_ctx *ctx)
+{
+    each_cluster(ctx, report_velero);
+    advise(ctx, "see `velero backup get` and `velero backup-location get` in both clusters, which "
+                "must share a location");
+}
+
+const struct ready_check_def ready_check_velero = {
+    .id = "velero",
+    .title = "the last good backup is recent, and the standby sees it",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_velero,
+};
+
+/* ---- Argo CD ---- */
+
+static void report_argocd(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    report_counts(ctx, view, &view->argocd.list, (int64_t[]){view->argocd.synced, view->argocd.of},
+                  " synced");
+    report_finding(ctx, view, KUBE_PART_ARGOCD);
+}
+
+static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *app)
+{
+    char revision[13]; /* enough of a commit's hash */
+    if (app == NULL) {
+        return;
+    }
+    line_set(revision, sizeof(revision), app->revision != NULL ? app->revision : "no revision");
+    const char *const parts[] = {out[0] != '\0' ? "; " : "",
+                                 app->ref.region,
+                                 ": ",
+                                 app->sync != NULL ? app->sync : "Unknown",
+                                 ", ",
+                                 app->health != NULL ? app->health : "Unknown",
+                                 ", ",
+                                 revision,
+                                 app->is_paused ? ", paused" : ""};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        line_add(out, KUBE_TEXT_BYTES, parts[i]);
+    }
+}
+
+static void check_argocd(struct ready_ctx *ctx)
+{
+    const struct kube_pair roles = view_kube_roles(ctx->model);
+    struct kube_app_view row;
+    each_cluster(ctx, report_argocd);
+    for (size_t at = 0; has_room(ctx) && view_kube_next_app(ctx->model, roles, &at, &row);) {
+        char text[KUBE_TEXT_BYTES] = "";
+        if (row.severity == SEV_WARN) {
+            describe_app(text, row.primary);
+            describe_app(text, row.standby);
+            ITEM(ctx, READY_WARN, row.ref->name, text);
+        }
+    }
+    advise(ctx, "sync both regions' Applications to the same revision");
+}
+
+const struct ready_check_def ready_check_argocd = {
+    .id = "argocd",
+    .title = "both regions' Applications are synced, healthy and at one revision",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_argocd,
+};
+
+/* ---- External Secrets ---- */
+
+static void report_secrets(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    report_counts(ctx, view, &view->secrets.list,
+                  (int64_t[]){view->secrets.ready, view->secrets.of}, " ready");
+    report_finding(ctx, view, KUBE_PART_SECRETS);
+}
+
+static void name_secret(struct ready_ctx *ctx, const struct kube_secret_side *side)
+{
+    const struct evt_kube_secret *secret = side->secret;
+    char name[READY_NAME_BYTES];
+    struct ready_number age;
+    if (secret != NULL && !secret->is_ready) {
+        ITEM(ctx, READY_WARN, name_object(name, &secret->ref), "is not ready in ",
+             secret->ref.region, secret->reason != NULL ? ": " : NULL, secret->reason);
+    } else if (secret != NULL && (side->is_stale || side->is_behind)) {
+        ITEM(ctx, READY_WARN, name_object(name, &secret->ref), "was last refreshed ",
+             ready_print_time(&age, side->refresh_age_ns), " ago in ", secret->ref.region);
+    }
+}
+
+static void check_secrets(struct ready_ctx *ctx)
+{
+    const struct kube_pair roles = view_kube_roles(ctx->model);
+    struct kube_secret_view row;
+    each_cluster(ctx, report_secrets);
+    for (size_t at = 0; has_room(ctx) && view_kube_next_secret(ctx->model, roles, &at, &row);) {
+        name_secret(ctx, &row.primary);
+        name_secret(ctx, &row.standby);
+    }
+    advise(ctx, "see `kubectl describe externalsecret` for the error, and check that region's "
+                "secret store");
+}
+
+const struct ready_check_def ready_check_secrets = {
+    .id = "secrets",
+    .title = "both regions' ExternalSecrets are ready and refreshed in time",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_secrets,
+};
+
+/* ---- controllers ---- */
+
+/* Are all lists in which a controller can show current? */
+static bool are_controllers_known(const struct model *model, size_t region)
+{
+    static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_NACK_STREAM, KUBE_DNS_ENDPOINT,
+                                           KUBE_DEPLOYMENT};
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (view_kube_list(model, region, kinds[i]).trust != TRUST_OK) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A plan pauses self-heal, and external-dns may manage other records than ours: only NACK is sure to conflict. */
+static void report_controllers(struct ready_ctx *ctx, const struct kube_view *view)
+{
+    size_t region = view_kube_region(ctx->model, view->region);
+    struct kube_controller_view row;
+    char name[READY_NAME_BYTES];
+    struct ready_number found;
+    int64_t count = 0;
+    for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row); count++) {
+        enum ready_result result = row.ref->kind == KUBE_NACK_STREAM ? READY_WARN : READY_GO;
+        if (has_room(ctx) || result > ctx->check->result) {
+            ITEM(ctx, result, name_object(name, row.ref),
+                 name_of(&names_kube_controller, row.controller), " in ", view->region,
+                 " can undo ", row.undoes, row.targets != NULL ? " of " : NULL, row.targets);
+        }
+    }
+    begin_evidence(ctx, view);
+    EVIDENCE(ctx, count > 0 ? ready_print(&found, count) : "none", " found");
+    if (!are_controllers_known(ctx->model, region)) {
+        ITEM(ctx, READY_UNKNOWN, view->region,
+             "Applications, Deployments, NACK's Streams or DNSEndpoints could not be listed");
+    }
+}
+
+static void check_controllers(struct ready_ctx *ctx)
+{
+    each_cluster(ctx, report_controllers);
+    advise(ctx,
+           "set `spec.preventUpdate` on NACK's Stream objects, or stop NACK before a failover");
+}
+
+const struct ready_check_def ready_check_controllers = {
+    .id = "controllers",
+    .title = "NACK would not undo a failover",
+    .is_of_any_topology = true,
+    .applies = has_clusters,
+    .run = check_controllers,
+};
