@@ -81,7 +81,7 @@ static int run_lab(const struct options *options)
 
 const struct command cmd_lab = {
     .name = "lab",
-    .arguments = "[up|down|status|fault|audit]",
+    .arguments = "[up|down|status|fault|audit|secrets]",
     .summary = "run two real NATS regions on this machine",
     .details = "Runs real nats-servers on loopback, joined by gateways through a WAN proxy that "
                "can be cut,\n"

@@ -164,6 +164,8 @@ fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)
+fs_lab_test(kube_operators kubernetes/operators.py 400 RUNS farshore real PARTS FULL_ONLY HEAVY * TIMEOUT 3600)
+fs_lab_test(kube_secrets_stand_in kubernetes/operators.py 60 RUNS farshore stand-in)
 fs_lab_test(lab_kubernetes lab/test_kubernetes.py 60 RUNS farshore PARTS DEFAULT release:region release:script EXTENDED asan:region)
 
 # Installation does not depend on the sanitizers, so these tests exist only in the plain builds.

@@ -23,6 +23,7 @@
 #include "farshore/lab/lab.h"
 #include "lab/env/disk.h"
 #include "lab/env/layout.h"
+#include "lab/kube/addon_secrets.h"
 #include "lab/kube/clusters.h"
 #include "lab/kube/launch.h"
 #include "lab/wan/fault.h"
@@ -30,6 +31,7 @@
 #include "lab/workload/worker.h"
 #include "status_text.h"
 #include "supervisor.h"
+#include "up.h"
 
 #define EXIT_USAGE 64
 #define SETTLE_MS 10000
@@ -38,6 +40,7 @@
 struct args {
     struct lab_options lab; /* all subcommands use its dir */
     bool is_json, is_help;
+    const char *rotate;
     const char *operands[OPERANDS_MAX];
     int operand_count;
 };
@@ -357,6 +360,49 @@ static const struct subcommand audit_subcommand = {
     .run = run_audit,
 };
 
+static int run_secrets(const struct args *args)
+{
+    struct lab_layout layout = {.dir = ""};
+    struct err err = {.status = ST_OK};
+    char dir[LAB_PATH_BYTES];
+    char *status = NULL;
+    bool is_running = lab_status(args->lab.dir, &status, &err) == ST_OK;
+
+    free(status);
+    if (!is_running || up_resolve_dir(args->lab.dir, dir, sizeof(dir), &err) != ST_OK ||
+        layout_load(dir, &layout, &err) != ST_OK ||
+        lab_secrets_command(&layout, args->rotate, args->is_json, &err) != ST_OK) {
+        return exit_code(&err);
+    }
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+static const struct option_spec secrets_options[] = {
+    {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
+    {"--rotate", "REGION",
+     "first write the next version into both regions' stores, and refresh\n"
+     "only REGION, which leaves the other region stale",
+     ARG(rotate)},
+    {"--json", NULL, "print one JSON object: regions, each with region, controller, source, held",
+     ARG(is_json)},
+    {0},
+};
+
+static const struct subcommand secrets_subcommand = {
+    .name = "secrets",
+    .help = "usage: farshore lab secrets [--dir DIR] [--rotate REGION] [--json]\n"
+            "\n"
+            "In a lab with --secrets, show the version of the sample secrets in each region's "
+            "store, and\n"
+            "the version that its Secrets hold.\n"
+            "\n",
+    .options = secrets_options,
+    .option_column = 16,
+    .epilogue = "\n"
+                "Exit codes: 0 success; 1 no such lab, or the rotation failed; 64 usage error\n",
+    .run = run_secrets,
+};
+
 static int run_down(const struct args *args)
 {
     const char *dir = args->lab.dir;
@@ -393,7 +439,8 @@ static const struct subcommand down_subcommand = {
 };
 
 static const struct subcommand *const subcommands[] = {
-    &up_subcommand, &status_subcommand, &fault_subcommand, &audit_subcommand, &down_subcommand,
+    &up_subcommand,    &status_subcommand,  &fault_subcommand,
+    &audit_subcommand, &secrets_subcommand, &down_subcommand,
 };
 #define SUBCOMMAND_COUNT (sizeof(subcommands) / sizeof(subcommands[0]))
 
@@ -407,6 +454,7 @@ static const char overview[] =
     "  status   show the processes, the injected faults and the workload's counts\n"
     "  fault    inject a fault, or repair one\n"
     "  audit    check that every acknowledged message is stored exactly once\n"
+    "  secrets  show or rotate the sample secrets of a lab with --secrets\n"
     "  down     stop the lab; only its logs remain\n"
     "\n"
     "Every subcommand takes --dir DIR: the lab's directory, $XDG_RUNTIME_DIR/farshore-lab by "
@@ -521,7 +569,7 @@ int lab_command(int argc, char **argv)
 {
     const char *names[SUBCOMMAND_COUNT];
     if (argc < 2) {
-        return usage_error("", "a subcommand is needed: up, status, fault, audit or down");
+        return usage_error("", "a subcommand is needed: up, status, fault, audit, secrets or down");
     }
     const char *word = argv[1];
     if (is_help(word)) {
@@ -549,7 +597,8 @@ int lab_command(int argc, char **argv)
     const char *near = suggest_nearest(word, names, SUBCOMMAND_COUNT);
     return near != NULL
                ? usage_error("", "unknown subcommand \"%.64s\"; did you mean \"%s\"?", word, near)
-               : usage_error(
-                     "", "unknown subcommand \"%.64s\"; expected up, status, fault, audit or down",
-                     word);
+               : usage_error("",
+                             "unknown subcommand \"%.64s\"; expected up, status, fault, audit, "
+                             "secrets or down",
+                             word);
 }

@@ -1,0 +1,187 @@
+/*
+ * addon_secrets_command.c - `farshore lab secrets`: show and rotate the versions of the sample secrets.
+ *
+ * This is the only code in farshore that reads a Secret, and it reads only the lab's own samples.
+ */
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "addon_secrets.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/core/json_decode.h"
+
+#define NAMESPACE_API LAB_SECRETS_API "/namespaces/" LAB_KUBE_NAMESPACE
+#define STORE_PATH NAMESPACE_API "/secretstores/" LAB_SECRETS_STORE
+#define REFRESH_TIMEOUT_MS 60000
+#define VALUE_BYTES 64
+
+/* A version of 0 is unknown. */
+struct secret_versions {
+    uint64_t source; /* in the region's store */
+    uint64_t held;   /* the oldest in its Secrets */
+};
+
+static uint64_t version_of(const char *value)
+{
+    static const char prefix[] = "version-";
+    size_t skipped = sizeof(prefix) - 1;
+    uint64_t version = 0;
+
+    bool is_version = strncmp(value, prefix, skipped) == 0 &&
+                      number_parse_u64(value + skipped, strlen(value + skipped), &version);
+    return is_version ? version : 0;
+}
+
+static uint64_t read_source(const struct lab_kube_site *site)
+{
+    char value[VALUE_BYTES] = "";
+    struct strbuf store;
+
+    strbuf_init(&store, alloc_heap());
+    (void)lab_kube_request(site, KUBE_GET, STORE_PATH, NULL, &store, NULL);
+    struct json_list data = json_list(json_span_buf(&store), "spec.provider.fake.data");
+    if (json_list_object(&data)) {
+        (void)json_get_text(data.item, "value", value, sizeof(value));
+    }
+    strbuf_destroy(&store);
+    return version_of(value);
+}
+
+static uint64_t read_held(const struct lab_kube_site *site)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (int i = 0; i < LAB_SECRETS_COUNT && oldest > 0; i++) {
+        char path[128];
+        char encoded[VALUE_BYTES] = "";
+        unsigned char value[VALUE_BYTES] = "";
+        struct strbuf secret;
+        (void)snprintf(path, sizeof(path), "/api/v1/namespaces/" LAB_KUBE_NAMESPACE "/secrets/%s",
+                       lab_secrets_name(i));
+        strbuf_init(&secret, alloc_heap());
+        (void)lab_kube_request(site, KUBE_GET, path, NULL, &secret, NULL);
+        (void)json_get_text(json_span_buf(&secret), "data.password", encoded, sizeof(encoded));
+        strbuf_destroy(&secret);
+        int length = EVP_DecodeBlock(value, (const unsigned char *)encoded, (int)strlen(encoded));
+        uint64_t version = length > 0 ? version_of((const char *)value) : 0;
+        oldest = version < oldest ? version : oldest;
+    }
+    return oldest;
+}
+
+/* The operator may refresh from its cached copy of the store, so the request is repeated. */
+static enum fs_status refresh_region(const struct lab_kube_site *site, uint64_t version,
+                                     struct err *err)
+{
+    int64_t deadline_ms = clock_mono_ms() + REFRESH_TIMEOUT_MS;
+    enum fs_status status = ST_OK;
+
+    while (status == ST_OK && read_held(site) != version) {
+        if (clock_mono_ms() > deadline_ms) {
+            return err_set(err, ST_TIMEOUT,
+                           "the stores are rotated, but %s has not refreshed its secrets within %d "
+                           "s; see `farshore lab status`",
+                           site->region_name, REFRESH_TIMEOUT_MS / 1000);
+        }
+        for (int i = 0; i < LAB_SECRETS_COUNT && status == ST_OK; i++) {
+            char path[128];
+            char patch[128];
+            (void)snprintf(path, sizeof(path), NAMESPACE_API "/externalsecrets/%s",
+                           lab_secrets_name(i));
+            (void)snprintf(patch, sizeof(patch),
+                           "{\"metadata\":{\"annotations\":{\"force-sync\":\"%" PRId64 "\"}}}",
+                           clock_wall_ns());
+            status = lab_kube_request(site, KUBE_PATCH, path, patch, NULL, err);
+        }
+        (void)sleep(1);
+    }
+    return status;
+}
+
+static enum fs_status rotate_stores(const struct lab_kube_site *sites,
+                                    struct secret_versions *versions, int refreshed,
+                                    struct err *err)
+{
+    uint64_t next = 0;
+    enum fs_status status = ST_OK;
+    struct strbuf patch;
+
+    if (versions[refreshed].source == 0) {
+        return err_set(err, ST_IO, "cannot read the secret store of %s; see `farshore lab status`",
+                       sites[refreshed].region_name);
+    }
+    for (int region = 0; region < LAB_ENDPOINTS; region++) {
+        next = versions[region].source >= next ? versions[region].source + 1 : next;
+    }
+    strbuf_init(&patch, alloc_heap());
+    strbuf_put(&patch, "{\"spec\":");
+    lab_secrets_put_store_spec(&patch, next);
+    strbuf_put_char(&patch, '}');
+    for (int region = 0; region < LAB_ENDPOINTS && status == ST_OK; region++) {
+        if (versions[region].source > 0) {
+            status =
+                lab_kube_request(&sites[region], KUBE_PATCH, STORE_PATH, patch.text, NULL, err);
+            versions[region].source = next;
+        }
+    }
+    strbuf_destroy(&patch);
+    return status == ST_OK ? refresh_region(&sites[refreshed], next, err) : status;
+}
+
+static void print_versions(const struct lab_kube_site *site, struct secret_versions versions,
+                           bool is_json)
+{
+    const char *controller = lab_secrets_has_stand_in(site) ? "stand-in" : "external-secrets";
+    const char *unknown = is_json ? "null" : "unknown";
+    char source[24];
+    char held[24];
+
+    (void)snprintf(source, sizeof(source), "%" PRIu64, versions.source);
+    (void)snprintf(held, sizeof(held), "%" PRIu64, versions.held);
+    if (is_json) {
+        (void)printf("%s{\"region\":\"%s\",\"controller\":\"%s\",\"source\":%s,\"held\":%s}%s",
+                     site->region == 0 ? "{\"regions\":[" : ",", site->region_name, controller,
+                     versions.source > 0 ? source : unknown, versions.held > 0 ? held : unknown,
+                     site->region == LAB_ENDPOINTS - 1 ? "]}\n" : "");
+        return;
+    }
+    (void)printf("%s: source version %s, held version %s%s (%s)\n", site->region_name,
+                 versions.source > 0 ? source : unknown, versions.held > 0 ? held : unknown,
+                 versions.held > 0 && versions.held < versions.source ? ", STALE" : "", controller);
+}
+
+enum fs_status lab_secrets_command(const struct lab_layout *layout, const char *rotate,
+                                   bool is_json, struct err *err)
+{
+    struct lab_kube_site sites[LAB_ENDPOINTS] = {0};
+    struct secret_versions versions[LAB_ENDPOINTS] = {0};
+    int refreshed = rotate != NULL ? layout_find_region(layout, rotate) : 0;
+    enum fs_status status = ST_OK;
+
+    if (!layout->has_addon[LAB_ADDON_SECRETS]) {
+        return err_set(err, ST_UNSUPPORTED,
+                       "this lab has no secrets; start one with `farshore lab up --secrets`");
+    }
+    if (refreshed < 0 || refreshed >= LAB_ENDPOINTS) {
+        return err_set(err, ST_INVALID, "--rotate: expected rg1 or rg2, not \"%.32s\"", rotate);
+    }
+    for (int region = 0; region < LAB_ENDPOINTS && status == ST_OK; region++) {
+        status = lab_kube_site_open(&sites[region], layout, region, err);
+        versions[region].source = status == ST_OK ? read_source(&sites[region]) : 0;
+    }
+    if (status == ST_OK && rotate != NULL) {
+        status = rotate_stores(sites, versions, refreshed, err);
+    }
+    for (int region = 0; region < LAB_ENDPOINTS; region++) {
+        if (status == ST_OK) {
+            versions[region].held = versions[region].source > 0 ? read_held(&sites[region]) : 0;
+            print_versions(&sites[region], versions[region], is_json);
+        }
+        lab_kube_site_close(&sites[region]);
+    }
+    return status;
+}
