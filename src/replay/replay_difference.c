@@ -16,7 +16,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/kube_overview.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_topology.h"
 
@@ -245,6 +247,49 @@ static void tell_mirrors(const struct model *before, const struct model *after,
     }
 }
 
+/* ---- Kubernetes ---- */
+
+/* The topics whose texts hold an age always differ, so they count only when their severity does. */
+static void tell_cluster(const struct model *before, const struct kube_overview *then,
+                         const struct model *after, const struct kube_overview *now,
+                         enum kube_side side, struct replay_list *out)
+{
+    struct kube_topic_view left[KUBE_TOPICS];
+    struct kube_topic_view right[KUBE_TOPICS];
+    char label[VALUE_BYTES];
+    enum kube_side was =
+        text_equal(then->name[KUBE_PRIMARY], now->name[side]) ? KUBE_PRIMARY : KUBE_STANDBY;
+
+    if (!now->has_cluster[side] || !text_equal(then->name[was], now->name[side])) {
+        return;
+    }
+    kube_topics_read(before, then, was, left);
+    kube_topics_read(after, now, side, right);
+    for (enum kube_topic topic = 0; topic < KUBE_TOPICS; topic++) {
+        bool has_age = topic == KUBE_TOPIC_API || topic == KUBE_TOPIC_VELERO;
+        if (!has_age || left[topic].severity != right[topic].severity) {
+            (void)snprintf(label, sizeof(label), "%s %s", now->name[side],
+                           name_of(&names_kube_topic, topic));
+            tell(out, right[topic].severity, label, left[topic].text, right[topic].text);
+        }
+    }
+}
+
+static void tell_kubernetes(const struct model *before, const struct model *after,
+                            struct replay_list *out)
+{
+    struct kube_overview then;
+    struct kube_overview now;
+
+    if (kube_overview_read(before, &then) && kube_overview_read(after, &now)) {
+        tell(out, now.severity, "Kubernetes standby",
+             name_of(&names_kube_readiness, then.readiness),
+             name_of(&names_kube_readiness, now.readiness));
+        tell_cluster(before, &then, after, &now, KUBE_PRIMARY, out);
+        tell_cluster(before, &then, after, &now, KUBE_STANDBY, out);
+    }
+}
+
 void replay_difference(const struct model *before, const struct model *after,
                        struct replay_list *out)
 {
@@ -262,6 +307,7 @@ void replay_difference(const struct model *before, const struct model *after,
     (void)snprintf(out->title, sizeof(out->title), "WHAT CHANGED  %s to %s", from, to);
     tell_regions(before, after, out);
     tell_whole(before, after, out);
+    tell_kubernetes(before, after, out);
     tell_mirrors(before, after, out);
     tell_servers(before, after, out);
     tell_links(before, after, out);

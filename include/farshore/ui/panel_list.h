@@ -20,13 +20,15 @@
     X(STREAMS, panel_streams)                                                                      \
     X(CONSUMERS, panel_consumers)                                                                  \
     X(RAFT, panel_raft)                                                                            \
-    X(CONNECTIONS, panel_connections)
+    X(CONNECTIONS, panel_connections)                                                              \
+    X(KUBERNETES, panel_kubernetes)
 
 /* In the order of the key bar and the help. */
 #define UI_PAGE_LIST(X)                                                                            \
     X(EVIDENCE, page_evidence)                                                                     \
     X(LINKS, page_links)                                                                           \
     X(DNS, page_dns)                                                                               \
+    X(KUBERNETES, page_kubernetes)                                                                 \
     X(LOG, page_log)                                                                               \
     X(STREAMS, page_streams)                                                                       \
     X(CONSUMERS, page_consumers)                                                                   \

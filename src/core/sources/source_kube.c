@@ -10,6 +10,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "kube_log.h"
 #include "kube_tables.h"
 
 #define AGE_STEP_NS (100 * NS_PER_MS)
@@ -200,6 +201,10 @@ static void apply_list(struct model *model, const struct event *any)
         CHANGE(model, SEV_WARN, event->region, ": listing ", name_of(&names_kube_kind, event->kind),
                " objects is forbidden; see \"farshore config rbac\"");
     }
+    if (event->state == KUBE_LIST_FAILED && list->state == KUBE_LIST_NOT_INSTALLED &&
+        cluster->api != KUBE_API_OK) {
+        return; /* "not installed" stays the last known state, and ages like any other */
+    }
     list->state = event->state;
     model_set_text(model, &list->detail, event->detail);
     if (event->state != KUBE_LIST_OK && event->state != KUBE_LIST_NOT_INSTALLED) {
@@ -224,7 +229,9 @@ static void apply_gone(struct model *model, const struct event *any)
     if (list == NULL) {
         return;
     }
-    if (kube_search(cluster, ref, &at) != NULL) {
+    const struct kube_ref *known = kube_search(cluster, ref, &at);
+    if (known != NULL) {
+        kube_log_change(model, list, known, NULL);
         remove_one(model, cluster, kube_store_of(ref->kind), at);
     } else if (list->dropped > 0) {
         list->dropped--;
@@ -260,6 +267,7 @@ static void apply_object(struct model *model, const struct event *any)
     if (is_inherited(ref) && (!list->accepts_inherited || known != NULL)) {
         return;
     }
+    kube_log_change(model, list, known, ref);
     struct kube_ref *row = known != NULL ? state_row(model, table, number_of(model, cluster), at)
                                          : insert_row(model, cluster, store, at);
     if (row != NULL) {

@@ -15,6 +15,7 @@
 #include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/kube_overview.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_account_api.h"
@@ -208,6 +209,67 @@ static void put_dns(struct csv *csv, const struct model *model)
     }
 }
 
+/* A count of a list's objects has the list's trust. It is unknown below 0, and without the CRD. */
+static void put_listed(struct csv *csv, const char *field, const struct kube_list_view *list,
+                       int64_t count)
+{
+    bool is_known = count >= 0 && list->state != KUBE_LIST_NOT_INSTALLED;
+    put_value(csv, field,
+              (struct value){.number = count, .trust = is_known ? list->trust : TRUST_UNKNOWN});
+}
+
+static void put_cluster(struct csv *csv, const struct kube_view *view, bool is_standby)
+{
+    const struct kube_workloads_view *workloads = &view->workloads;
+    int64_t backup_ns = view->velero.last_good_age_ns;
+    begin_row(csv, "api");
+    if (view->api.state != KUBE_API_UNKNOWN) {
+        csv_text(csv->out, name_of(&names_kube_api_state, view->api.state));
+    }
+    end_row(csv, view->api.state != KUBE_API_UNKNOWN ? view->api.trust : TRUST_UNKNOWN);
+    put_count(csv, "age_ms", view->age_ns / NS_PER_MS, view->age_ns >= 0);
+    put_listed(csv, "nodes_ready", &view->nodes.list, view->nodes.ready);
+    put_listed(csv, "nodes", &view->nodes.list, view->nodes.of);
+    put_listed(csv, "workloads_ready", &workloads->list, workloads->ready);
+    put_listed(csv, "workloads", &workloads->list, workloads->of);
+    put_listed(csv, "pods_ready", &workloads->list, workloads->pods_ready);
+    put_listed(csv, "pods", &workloads->list, workloads->pods);
+    if (is_standby) {
+        put_listed(csv, "workloads_missing", &workloads->list, workloads->missing_in_standby);
+        put_listed(csv, "pods_to_start", &workloads->list, workloads->to_start);
+    }
+    put_listed(csv, "backup_age_ms", &view->velero.list,
+               backup_ns < 0 ? -1 : backup_ns / NS_PER_MS);
+    put_listed(csv, "apps_synced", &view->argocd.list, view->argocd.synced);
+    put_listed(csv, "apps_healthy", &view->argocd.list, view->argocd.healthy);
+    put_listed(csv, "apps", &view->argocd.list, view->argocd.of);
+    put_listed(csv, "secrets_ready", &view->secrets.list, view->secrets.ready);
+    put_listed(csv, "secrets_stale", &view->secrets.list, view->secrets.stale);
+    put_listed(csv, "secrets", &view->secrets.list, view->secrets.of);
+}
+
+static void put_kubernetes(struct csv *csv, const struct model *model)
+{
+    struct kube_overview overview;
+    struct kube_view view;
+    if (!kube_overview_read(model, &overview)) {
+        return;
+    }
+    for (size_t i = 0; i < view_regions(model); i++) {
+        if (!view_kube(model, i, &view)) {
+            continue;
+        }
+        SUBJECT(csv, "kubernetes ", view.region);
+        put_cluster(csv, &view, i == overview.pair.standby);
+        if (i == overview.pair.standby) {
+            put_word(csv, "readiness",
+                     overview.readiness != KUBE_STANDBY_UNKNOWN
+                         ? name_of(&names_kube_readiness, overview.readiness)
+                         : NULL);
+        }
+    }
+}
+
 static void put_meta(struct csv *csv, const struct model *model)
 {
     struct meta_view meta;
@@ -241,6 +303,7 @@ void csv_sample(const struct model *model, struct strbuf *out)
     put_mirrors(&csv, model);
     put_writes(&csv, model);
     put_dns(&csv, model);
+    put_kubernetes(&csv, model);
     put_meta(&csv, model);
     out->has_failed = out->has_failed || csv.subject.has_failed;
     strbuf_destroy(&csv.subject);

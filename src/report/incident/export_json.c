@@ -302,6 +302,8 @@ static void put_incident(struct json_out *out, const struct review *review,
     put_regions(out, incident);
     put_outages(out, incident);
     put_loss(out, review, incident);
+    review_kube_json(incident->kube_begin, "kubernetes_begin", out);
+    review_kube_json(incident->kube_end, "kubernetes_end", out);
     put_actions(review, incident, out);
     json_open(out, "guards", '[');
     json_close(out, ']');
@@ -325,6 +327,7 @@ void export_json(const struct export_source *source, const struct review *review
         put_incident(out, review, &review->incidents[i]);
     }
     json_close(out, ']');
+    review_kube_json(review->kube_end, "kubernetes", out);
     put_actions(review, NULL, out);
     put_lines(out, "marks", review->marks, review->mark_tally.count);
     json_int(out, "more", (int64_t)(review->incident_tally.more + review->mark_tally.more));

@@ -364,6 +364,25 @@ static void put_losses(const struct review *review, const struct review_incident
     markdown_strays(incident, out);
 }
 
+/* ---- Kubernetes ---- */
+
+static void put_kubernetes(const struct review *review, const struct review_incident *incident,
+                           struct strbuf *out)
+{
+    if (review->kube_end == NULL) {
+        return;
+    }
+    strbuf_put(out, "## Kubernetes\n\n");
+    if (incident != NULL) {
+        review_kube_markdown(incident->kube_begin, "the start of the incident", out);
+    }
+    if (incident != NULL && is_set(incident->end) && incident->kube_end != NULL) {
+        review_kube_markdown(incident->kube_end, "the close of the incident", out);
+    } else {
+        review_kube_markdown(review->kube_end, "the end of the time range", out);
+    }
+}
+
 /* ---- what people did, and what only they can write ---- */
 
 static void put_marks(const struct review *review, const struct review_incident *incident,
@@ -483,6 +502,7 @@ void export_markdown(const struct export_source *source, const struct review *re
                             : "No region was unhealthy in this time range.\n"
                               "\n");
     }
+    put_kubernetes(review, incident, out);
     markdown_actions(review, incident, out);
     put_marks(review, incident, out);
     if (incident != NULL) {

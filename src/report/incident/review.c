@@ -80,13 +80,13 @@ static void free_lines(struct review_line *lines, size_t count)
 /* ---- lines ---- */
 
 /*
- * Single servers, gateways, mirrors and ways of a write probe: the full log has them, a timeline
+ * Single servers, gateways, mirrors, Kubernetes objects and ways of a write probe: the full log has them, a timeline
  * would drown in them.
  */
 static bool is_minor(const char *text)
 {
-    static const char *const words[] = {"server ", "gateway ", "leaf ",
-                                        "route ",  "mirror ",  "streams of "};
+    static const char *const words[] = {"server ", "gateway ",    "leaf ",      "route ",
+                                        "mirror ", "streams of ", "kubernetes "};
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         if (strncmp(text, words[i], strlen(words[i])) == 0) {
             return true;
@@ -198,7 +198,7 @@ void review_take_note(struct review *review, const struct model *model, const ch
 
 /* ---- incidents ---- */
 
-static void open_incident(struct review *review, struct instant now)
+static void open_incident(struct review *review, const struct model *model, struct instant now)
 {
     struct review_incident *incident =
         tally_add(&review->incidents, &review->incident_tally, sizeof(*incident), REVIEW_INCIDENTS);
@@ -207,6 +207,7 @@ static void open_incident(struct review *review, struct instant now)
         return;
     }
     incident->begin = now;
+    incident->kube_begin = review_kube_take(model);
     for (size_t i = 0; i < review->calm_tally.count; i++) {
         if (instant_after(now, review->calm[i].when) <= REVIEW_LEAD_NS) {
             add_line(incident, review->calm[i]);
@@ -227,6 +228,7 @@ static void close_incident(struct review *review, const struct model *model)
     watch_end_services(watch, instant_of(model));
     review_end_losses(incident, model);
     review_choose_main(watch, incident);
+    incident->kube_end = review_kube_take(model);
     incident->end = watch->calm;
     watch->open = NULL;
 }
@@ -267,7 +269,7 @@ static void take_region(struct review *review, const struct model *model, size_t
     watch->was_alive[index] = watch->was_alive[index] || review_is_life(verdict);
     if (doubt_of(verdict) > 0) {
         if (watch->open == NULL && is_calm(watch)) {
-            open_incident(review, since);
+            open_incident(review, model, since);
         }
         watch->is_doubted[index] = true;
     } else if (verdict == VERDICT_OK) {
@@ -431,6 +433,7 @@ void review_end(struct review *review, const struct model *model)
         review->end = review->missing_to; /* the rest could not be read */
     }
     close_incident(review, model);
+    review->kube_end = review_kube_take(model);
     for (size_t i = 0; i < review->watch->service_count; i++) {
         review->has_writes = review->has_writes || review->watch->services[i].is_write;
         review->has_probes = review->has_probes || !review->watch->services[i].is_write;
@@ -451,6 +454,8 @@ static void free_incident(struct review_incident *incident)
     }
     free(incident->changes);
     free_lines(incident->lines, incident->line_tally.count);
+    review_kube_free(incident->kube_begin);
+    review_kube_free(incident->kube_end);
     review_free_losses(incident);
     review_free_outages(incident);
 }
@@ -467,6 +472,7 @@ void review_destroy(struct review *review)
     }
     free(review->incidents);
     review_free_actions(review);
+    review_kube_free(review->kube_end);
     free_lines(review->marks, review->mark_tally.count);
     free_lines(review->calm, review->calm_tally.count);
     watch_destroy(review->watch);

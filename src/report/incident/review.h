@@ -20,6 +20,7 @@
 #include "farshore/core/event.h"
 #include "farshore/core/view.h"
 #include "review_action.h"
+#include "review_kube.h"
 
 #define REVIEW_LEAD_NS (2 * NS_PER_MINUTE) /* of lines before the first doubt */
 #define REVIEW_REGIONS 16
@@ -108,6 +109,7 @@ struct review_incident {
     struct review_outage *outages;
     struct tally line_tally, main_tally, minor_tally; /* lines: all, and those of each rank */
     bool has_accounts;                                /* several: streams are named with theirs */
+    struct review_kube *kube_begin, *kube_end;        /* NULL without Kubernetes */
     struct tally change_tally, loss_tally, outage_tally, stray_tally;
 };
 
@@ -124,8 +126,9 @@ struct review {
     struct tally incident_tally, mark_tally, calm_tally;
     struct review_action *actions; /* of the whole span */
     struct tally action_tally;
-    bool has_writes, has_probes; /* write probes, and probes of regions, were there at all */
-    struct watch *watch;         /* what is remembered while it collects */
+    bool has_writes, has_probes;  /* write probes, and probes of regions, were there at all */
+    struct review_kube *kube_end; /* at the end of the span; NULL without Kubernetes */
+    struct watch *watch;          /* what is remembered while it collects */
 };
 
 /* The model as it is before the first event of the span. ST_NO_MEMORY. */

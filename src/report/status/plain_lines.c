@@ -115,9 +115,22 @@ static void print_dns(const struct model *model, int64_t at_ns, struct strbuf *o
     }
 }
 
+static void print_kubernetes(const struct model *model, int64_t at_ns, struct strbuf *out)
+{
+    char text[KUBE_TEXT_BYTES + 128];
+    struct kube_view view;
+    for (size_t i = 0; i < view_regions(model); i++) {
+        if (view_kube(model, i, &view)) {
+            snprintf(text, sizeof(text), "kubernetes %.64s: %s", view.region, view.summary);
+            plain_line_print(out, at_ns, view.severity, text);
+        }
+    }
+}
+
 void plain_state_print(const struct model *model, struct strbuf *out)
 {
     print_regions(model, model_at_ns(model), out);
     print_mirrors(model, model_at_ns(model), out);
     print_dns(model, model_at_ns(model), out);
+    print_kubernetes(model, model_at_ns(model), out);
 }

@@ -24,7 +24,7 @@ void plain_line_print(struct strbuf *out, int64_t at_ns, enum severity severity,
 /* Add the log's new lines, then what is concluded from them. */
 void plain_lines_print(struct plain_lines *lines, const struct model *model, struct strbuf *out);
 
-/* What is so, whether it is new or not: regions, links, mirrors by state, DNS. */
+/* What is so, whether it is new or not: regions, links, mirrors by state, DNS, Kubernetes. */
 void plain_state_print(const struct model *model, struct strbuf *out);
 
 #endif

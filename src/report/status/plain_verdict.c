@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
 
@@ -113,6 +114,31 @@ static bool next_step(struct plain_verdict *said, const struct model *model,
     return true;
 }
 
+/* Evaluated once a second at most, because it walks every object. */
+static bool next_readiness(struct plain_verdict *said, const struct model *model,
+                           enum severity *severity, char *text)
+{
+    struct kube_overview overview;
+    if (model_mono_ns(model) < said->kube_due_mono_ns || !view_kube_is_polled(model) ||
+        !kube_overview_read(model, &overview)) {
+        return false;
+    }
+    said->kube_due_mono_ns = model_mono_ns(model) + NS_PER_S;
+    if (overview.name[KUBE_STANDBY] == NULL ||
+        (said->has_readiness && said->readiness == overview.readiness &&
+         said->standby == overview.pair.standby)) {
+        return false;
+    }
+    (void)snprintf(text, PLAIN_LINE_BYTES, "kubernetes standby %.64s %s: %s",
+                   overview.name[KUBE_STANDBY], name_of(&names_kube_readiness, overview.readiness),
+                   overview.reasons);
+    *severity = overview.severity;
+    said->has_readiness = true;
+    said->readiness = overview.readiness;
+    said->standby = overview.pair.standby;
+    return true;
+}
+
 bool plain_verdict_next(struct plain_verdict *said, const struct model *model,
                         enum severity *severity, char *text)
 {
@@ -121,5 +147,6 @@ bool plain_verdict_next(struct plain_verdict *said, const struct model *model,
         has_line = next_own_link(said, model, severity, text);
         said->has_begun = true;
     }
-    return has_line || next_step(said, model, severity, text);
+    return has_line || next_step(said, model, severity, text) ||
+           next_readiness(said, model, severity, text);
 }

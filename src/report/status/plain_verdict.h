@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "farshore/core/advice.h"
+#include "farshore/core/kube_overview.h"
 #include "farshore/core/model.h"
 #include "farshore/core/witness.h"
 
@@ -22,6 +23,10 @@ struct plain_verdict {
     enum severity step_severity;
     char step_region[WITNESS_NAME_BYTES];
     bool has_step;
+    bool has_readiness; /* of the standby's Kubernetes cluster */
+    enum kube_readiness readiness;
+    size_t standby;
+    int64_t kube_due_mono_ns;
 };
 
 /*

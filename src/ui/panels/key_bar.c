@@ -77,7 +77,7 @@ static void draw_keys(const struct screen *screen, struct line *line)
     }
     add_key(&bar, ACTION_PANEL_NEXT, "panel", 12);
     for (enum ui_page page = 0; page < UI_PAGES; page++) {
-        if (page_by_id(page)->help != NULL) {
+        if (page_by_id(page)->help != NULL && page_is_offered(page, screen)) {
             add_key(&bar, page_action(page), page_by_id(page)->name,
                     6 + page_by_id(page)->key_rank);
         }
@@ -211,8 +211,10 @@ static void draw_prompt_hint(const struct screen *screen, struct line *line)
         line_severity(line, state->flash_severity);
         line_field(line, ROLE_TEXT, line_left(line), state->flash);
     } else if (state->prompt.count == 0) {
+        const char *own =
+            state->prompt.kind == PROMPT_FILTER ? page_by_id(state->page)->filter_hint : NULL;
         line_to(line, line->at + 2);
-        line_put(line, ROLE_DIM, prompts[state->prompt.kind].hint);
+        line_put(line, ROLE_DIM, own != NULL ? own : prompts[state->prompt.kind].hint);
     }
 }
 

@@ -48,7 +48,8 @@ static int help_table(const struct screen *screen, const struct area *area, int 
         enum action action = (enum action)((ACTION_ARM + i) % ACTIONS);
         struct action_info info = action_describe(action);
         keys_of(screen->keymap, table, action, keys, sizeof(keys));
-        if (keys[0] == '\0' || action == ACTION_NONE) {
+        if (keys[0] == '\0' || action == ACTION_NONE ||
+            !page_is_offered(page_of_action(action), screen)) {
             continue;
         }
         line = line_begin(area, y++);

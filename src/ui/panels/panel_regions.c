@@ -16,10 +16,11 @@
 
 #include "region_box.h"
 #include "region_servers.h"
+#include "ui/widgets/kube_line.h"
 #include "ui/widgets/top.h"
 
 #define BOXES_COLS_LEAST 72
-#define HINTS 2
+#define HINTS 3
 
 /* The two regions that stand side by side: primary, then standby, then as configured. */
 static void pick_pair(const struct model *model, size_t pair[2])
@@ -144,13 +145,27 @@ static int region_cols(const struct screen *screen)
     return width > 16 ? 16 : width;
 }
 
+/* "K8s NOT READY". It outlasts the count of servers only if something is wrong. */
+static void kube_segment(const struct screen *screen, size_t region, struct segment *out)
+{
+    struct segment line;
+
+    segment_set(out, ROLE_TEXT, 2, "");
+    if (kube_line_read(screen->model, screen->kube, region, &line)) {
+        kube_line_shorten(line.text, 0, screen->root.grid->is_ascii);
+        segment_set(out, line.role, line.role == ROLE_TEXT || line.role == ROLE_OK ? 2 : 0, "");
+        (void)snprintf(out->text, sizeof(out->text), "K8s %.200s",
+                       line.brief[0] != '\0' ? line.brief : line.text);
+    }
+}
+
 /* A region in one row. */
 static void draw_row(const struct screen *screen, const struct area *area, int y, size_t row,
                      const struct region_view *view)
 {
     struct line line = line_begin(area, y);
     int name_cols = region_cols(screen);
-    struct segment parts[2];
+    struct segment parts[3];
     char text[64] = "";
 
     put_region(screen, &line, row, view, name_cols);
@@ -161,7 +176,8 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     }
     segment_set(&parts[0], ROLE_TEXT, 1, text);
     segment_set(&parts[1], ROLE_DIM, 2, view->verdict != VERDICT_OK ? view->reason : "");
-    line_segments(&line, parts, 2, 3);
+    kube_segment(screen, region_of_row(screen->model, row), &parts[2]);
+    line_segments(&line, parts, 3, 3);
 }
 
 /* The regions from selectable row `first` on, from y to before `end`. Returns the next y. */
@@ -183,7 +199,7 @@ static int draw_rows(const struct screen *screen, const struct area *area, size_
     return y;
 }
 
-/* The keys of the two pages behind this panel. The boxes show only two links, so others are counted. */
+/* The keys of the pages behind this panel. The boxes show only two links, so others are counted. */
 static void hint_segments(const struct screen *screen, struct segment out[HINTS])
 {
     struct link_view link;
@@ -204,6 +220,10 @@ static void hint_segments(const struct screen *screen, struct segment out[HINTS]
     key_label(screen, ACTION_EVIDENCE, "evidence", out[0].text, sizeof(out[0].text));
     if (view_links(screen->model) > 0) {
         key_label(screen, ACTION_LINKS, word, out[1].text, sizeof(out[1].text));
+    }
+    segment_set(&out[2], ROLE_HEAD, 5, "");
+    if (screen->kube != NULL) {
+        key_label(screen, ACTION_KUBERNETES, "Kubernetes", out[2].text, sizeof(out[2].text));
     }
 }
 

@@ -1,7 +1,7 @@
 /*
  * region_box.c - one or two regions as boxes, with the link between them.
  *
- * How:   a box has a row for NATS, for each probe and for the clients; on a tall screen also for each server.
+ * How:   a box has a row for NATS, for Kubernetes, for each probe and for the clients; on a tall screen also for each server.
  * Rules: what a probe found is wrapped, never cut. A fact that has no room is left out whole.
  */
 #include "region_box.h"
@@ -16,13 +16,15 @@
 #include "farshore/core/witness.h"
 
 #include "region_servers.h"
+#include "ui/widgets/kube_line.h"
 
 #define LINK_COLS 17
 #define LINK_COLS_NARROW 13
 #define LABEL_COLS_LEAST 7
 #define LABEL_COLS_NARROW 9 /* "probe api"; a longer one moves only its own text */
 #define NARROW_COLS 45
-#define FACTS_MOST 6
+#define PROBES_MOST 4
+#define FACTS_MOST (PROBES_MOST + 3) /* with NATS, Kubernetes and the clients */
 #define SERVERS_MOST 8
 #define SERVERS_SCREEN_ROWS 40 /* from which on a box lists its servers */
 #define SERVERS_BOX_COLS 48
@@ -31,6 +33,7 @@
 struct fact {
     char label[WITNESS_NAME_BYTES];
     struct segment text;
+    bool has_clauses; /* the last ones are dropped before it is wrapped */
 };
 
 struct facts {
@@ -46,6 +49,7 @@ static struct segment *add_fact(struct facts *facts, const char *label, enum the
 
     text_copy(fact->label, sizeof(fact->label), label);
     segment_set(&fact->text, role, 0, text);
+    fact->has_clauses = false;
     return &fact->text;
 }
 
@@ -104,14 +108,15 @@ static const char *without_repeat(const char *detail)
     return strstr(rest, result) != NULL ? rest + 2 : detail;
 }
 
-/* Those that fail come first; one row stays free for the clients. */
+/* Those that fail come first. */
 static void add_probes(const struct model *model, size_t index, struct facts *facts)
 {
     struct witness_view signals[WITNESSES_MOST];
     size_t count = view_witnesses(model, index, signals);
+    size_t end = facts->count + PROBES_MOST;
 
     for (int is_up = 0; is_up < 2; is_up++) {
-        for (size_t i = 0; i < count && facts->count + 1 < FACTS_MOST; i++) {
+        for (size_t i = 0; i < count && facts->count < end; i++) {
             const struct witness_view *signal = &signals[i];
             if (strncmp(signal->name, PROBE_PREFIX, strlen(PROBE_PREFIX)) == 0 &&
                 (signal->says == SAYS_UP) == (is_up == 1)) {
@@ -152,11 +157,25 @@ static void add_clients(const struct model *model, struct facts *facts)
     (void)add_fact(facts, "clients", role, text);
 }
 
-static void facts_read(const struct model *model, size_t index, struct facts *out)
+static void add_kubernetes(const struct screen *screen, size_t index, struct facts *facts)
 {
+    struct segment line;
+
+    if (kube_line_read(screen->model, screen->kube, index, &line)) {
+        struct segment *fact = add_fact(facts, "Kubernetes", line.role, line.text);
+        segment_set_brief(fact, 0, line.role == ROLE_OK ? line.brief : ""); /* a fault is wrapped */
+        facts->rows[facts->count - 1].has_clauses = true;
+    }
+}
+
+static void facts_read(const struct screen *screen, size_t index, struct facts *out)
+{
+    const struct model *model = screen->model;
+
     out->count = 0;
     view_region(model, index, &out->region);
     add_servers(model, out);
+    add_kubernetes(screen, index, out);
     add_probes(model, index, out);
     add_clients(model, out);
 }
@@ -176,7 +195,7 @@ static int draw_facts(const struct facts *facts, const struct area *inside)
     }
     for (size_t i = 0; i < facts->count; i++) {
         const struct fact *fact = &facts->rows[i];
-        const char *label = fact->label;
+        const char *label = fact->has_clauses && is_narrow ? "K8s" : fact->label;
         if (grid_text_cols(label, is_ascii) > inside->cols / 3 && strchr(label, ' ') != NULL) {
             label = strchr(label, ' ') + 1; /* a probe by its name alone */
         }
@@ -184,9 +203,13 @@ static int draw_facts(const struct facts *facts, const struct area *inside)
         label_cols = label_cols > widest ? label_cols : widest;
         label_cols = label_cols > inside->cols / 3 ? inside->cols / 3 : label_cols;
         int at = label_cols + (is_narrow ? 2 : 3);
-        bool is_long = grid_text_cols(fact->text.text, is_ascii) > inside->cols - at;
-        const char *text =
-            is_long && fact->text.brief[0] != '\0' ? fact->text.brief : fact->text.text;
+        char whole[SEGMENT_BYTES];
+        text_copy(whole, sizeof(whole), fact->text.text);
+        if (fact->has_clauses) {
+            kube_line_shorten(whole, inside->cols - at - 1, is_ascii);
+        }
+        bool is_long = grid_text_cols(whole, is_ascii) > inside->cols - at;
+        const char *text = is_long && fact->text.brief[0] != '\0' ? fact->text.brief : whole;
         int end = line_wrapped(&nowhere, y, at, fact->text.role, text, NULL);
         if (end <= inside->rows || i == 0) {
             struct line line = line_begin(inside, y);
@@ -251,7 +274,7 @@ static int draw_box(const struct screen *screen, const struct area *box, size_t 
         area_part(box, 1, box->rows > 0 ? 1 : 0, box->cols - 2, box->rows > 2 ? box->rows - 2 : 0);
     struct facts facts;
 
-    facts_read(screen->model, index, &facts);
+    facts_read(screen, index, &facts);
     draw_frame(box, &facts.region, is_selected);
     int y = draw_facts(&facts, &inside);
     int servers = server_rows(screen, facts.region.name, inside.cols);

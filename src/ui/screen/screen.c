@@ -9,6 +9,8 @@
  */
 #include <stdio.h>
 
+#include "farshore/core/kube_overview.h"
+
 #include "page_replay.h"
 #include "ui/widgets/detail.h"
 #include "ui/widgets/timeline.h"
@@ -160,12 +162,13 @@ static void draw_operator(struct screen *screen)
 }
 
 /* What the top lines, the regions and the key bar all need is read from the model once. */
-static void prepare(struct screen *screen, struct top_facts *facts)
+static void prepare(struct screen *screen, struct top_facts *facts, struct kube_overview *kube)
 {
     view_session(screen->model, &screen->session);
     top_facts_read(screen->model, screen->mirrors->states, facts);
     top_keys_read(screen, facts);
     screen->facts = facts;
+    screen->kube = kube_overview_read(screen->model, kube) ? kube : NULL;
     make_layout(screen);
 }
 
@@ -195,18 +198,22 @@ static void draw_all(struct screen *screen)
 void screen_draw(struct screen *screen)
 {
     struct top_facts facts;
+    struct kube_overview kube;
 
-    prepare(screen, &facts);
+    prepare(screen, &facts, &kube);
     draw_all(screen);
     screen->facts = NULL;
+    screen->kube = NULL;
 }
 
 int screen_max_scroll(struct screen *screen)
 {
     struct top_facts facts;
+    struct kube_overview kube;
 
-    prepare(screen, &facts);
+    prepare(screen, &facts, &kube);
     int beyond = draw_body(screen, 0);
     screen->facts = NULL;
+    screen->kube = NULL;
     return beyond;
 }

@@ -37,12 +37,22 @@ enum action ui_key_action(const struct ui *ui, const char *key)
         keymap_binds(&ui->keymap, KEYS_REPLAY, key, &action)) {
         return action;
     }
-    return keymap_lookup(&ui->keymap, table, key);
+    action = keymap_lookup(&ui->keymap, table, key);
+    if (action == ACTION_NONE && table == KEYS_PAGE &&
+        page_by_id(ui->state.page)->filter_hint != NULL &&
+        keymap_lookup(&ui->keymap, KEYS_MAIN, key) == ACTION_FILTER) {
+        return ACTION_FILTER;
+    }
+    return action;
 }
 
 /* The focus never stays on a panel that only its page shows. */
 void ui_set_page(struct ui_state *state, enum ui_page page)
 {
+    if (page != state->page &&
+        (page_by_id(page)->filter_hint != NULL || page_by_id(state->page)->filter_hint != NULL)) {
+        state->filter[0] = '\0';
+    }
     state->page = page;
     if (page != PAGE_MAIN && page_by_id(page)->draw == NULL) {
         state->focus = page_by_id(page)->panel;
@@ -74,6 +84,8 @@ static void go_back(struct ui *ui)
     if (state->has_detail) {
         state->has_detail = false;
         state->scroll = 0;
+    } else if (state->filter[0] != '\0' && page_by_id(state->page)->filter_hint != NULL) {
+        state->filter[0] = '\0';
     } else if (state->page != PAGE_MAIN) {
         ui_show_page(ui, PAGE_MAIN);
     } else if (state->is_zoomed) {

@@ -38,6 +38,11 @@ const struct page *page_by_id(enum ui_page page)
     return pages[page].page;
 }
 
+bool page_is_offered(enum ui_page page, const struct screen *screen)
+{
+    return page_by_id(page)->is_offered == NULL || page_by_id(page)->is_offered(screen);
+}
+
 enum action page_action(enum ui_page page)
 {
     FS_ASSERT(page < UI_PAGES);

@@ -73,12 +73,22 @@ struct page {
     /* Without draw the page is this panel at full size, and the arrows select its rows. */
     enum ui_panel panel;
 
+    /* False leaves it out of the key bar and the help; it still opens. NULL: always offered. */
+    bool (*is_offered)(const struct screen *screen);
+    /*
+     * Set when its rows are not streams: the filter then applies to this page alone, the main page's
+     * filter key works here too, and this is the prompt's hint.
+     */
+    const char *filter_hint;
+
     /* Set when it shows what no event carries: why a recording cannot reproduce it. */
     const char *not_recorded;
 };
 
 const struct panel *panel_by_id(enum ui_panel panel);
 const struct page *page_by_id(enum ui_page page);
+
+bool page_is_offered(enum ui_page page, const struct screen *screen);
 
 /* The action that opens a page, or ACTION_NONE; the page that an action opens, or PAGE_MAIN. */
 enum action page_action(enum ui_page page);

@@ -41,7 +41,8 @@ static struct wall_wants wants_of(const struct wall *wall)
     return (struct wall_wants){.others = (int)others,
                                .notices = facts->notice[0] != '\0' ? 1 : 0,
                                .mirrors = (int)(mirrors < MIRRORS_MOST ? mirrors : MIRRORS_MOST),
-                               .has_users = facts->users.is_watched};
+                               .has_users = facts->users.is_watched,
+                               .has_kube = facts->has_kube};
 }
 
 static void draw_rule(const struct wall *wall, enum wall_band band)
@@ -75,12 +76,12 @@ static void draw_bars(const struct wall *wall)
         return;
     }
     if (wall->facts.has_data && !wall_has_headline(&wall->facts)) {
-        draw_bar(wall, BAND_NAMES, BAND_DETAIL);
+        draw_bar(wall, BAND_NAMES, BAND_KUBERNETES);
         if (layout->rows[BAND_OTHERS] + layout->rows[BAND_NOTICE] == 0) {
             draw_bar(wall, BAND_PAD_DETAIL, BAND_PAD_DETAIL);
         }
     } else {
-        draw_bar(wall, BAND_DETAIL, BAND_DETAIL);
+        draw_bar(wall, BAND_DETAIL, BAND_KUBERNETES);
     }
     if (layout->has_users) {
         draw_bar(wall, has_numbers ? BAND_TITLES : BAND_NOTES,
@@ -105,6 +106,7 @@ void wall_draw(struct screen *screen)
     }
     wall_draw_header(&wall);
     wall_draw_verdicts(&wall);
+    wall_draw_kube(&wall);
     wall_draw_loss(&wall);
     wall_draw_mirrors(&wall);
     wall_draw_foot(&wall);

@@ -8,6 +8,7 @@
 #define FARSHORE_UI_PRIVATE_WALL_H
 
 #include "farshore/core/advice.h"
+#include "farshore/core/kube_overview.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
@@ -61,6 +62,8 @@ struct wall_facts {
     bool has_loss_doubt; /* of a region in doubt */
     int64_t contact_ns;  /* since the origin was sampled, when every lag is last known; -1 */
     struct wall_users users;
+    bool has_kube;
+    struct kube_overview kube;
     char notice[160]; /* what must not be silent; "" nothing */
     enum severity notice_severity;
 };
@@ -89,6 +92,9 @@ void wall_draw_verdicts(const struct wall *wall);
 
 /* wall_loss.c: where users go, and what a promotion would lose. */
 void wall_draw_loss(const struct wall *wall);
+
+/* wall_kube.c */
+void wall_draw_kube(const struct wall *wall);
 
 /* wall_mirrors.c */
 void wall_draw_mirrors(const struct wall *wall);

@@ -304,6 +304,7 @@ void wall_facts_read(const struct screen *screen, struct wall_facts *out)
     view_moved_trouble(screen->model, &out->moved);
     read_regions(screen->model, out);
     read_users(screen->model, out);
+    out->has_kube = kube_overview_read(screen->model, &out->kube);
     view_observer(screen->model, &out->observer);
     read_failover(screen->model, out);
     read_loss(screen->model, screen->mirrors, out);

@@ -180,11 +180,11 @@ static int put_change(const struct wall *wall, struct line *line, size_t index, 
     return used;
 }
 
-/* Of one server, mirror or step: many at once, and each told elsewhere on the board. */
+/* Of one server, mirror, step or Kubernetes object: many at once, and each told elsewhere on the board. */
 static bool is_minor(const char *text)
 {
     return strncmp(text, "server ", 7) == 0 || strncmp(text, "mirror ", 7) == 0 ||
-           strncmp(text, "step ", 5) == 0;
+           strncmp(text, "step ", 5) == 0 || strncmp(text, "kubernetes ", 11) == 0;
 }
 
 /* The newest changes, of regions and links before those of servers and mirrors; newest first. */

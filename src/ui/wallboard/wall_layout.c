@@ -157,6 +157,7 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     left = take(out, BAND_HEADER, 1, left);
     left = take(out, BAND_OTHERS, wants->others, left);
     left = take(out, BAND_NOTICE, wants->notices, left);
+    left = take(out, BAND_KUBERNETES, wants->has_kube ? 1 : 0, left);
     left = take_steps(out, first_steps, sizeof(first_steps) / sizeof(first_steps[0]), left);
     if (out->rows[BAND_MIRRORS] > 0 && table + 1 >= WALL_TABLE_ROWS && table <= left) {
         left = take(out, BAND_MIRRORS, table, left);

@@ -24,6 +24,7 @@ enum wall_band {
     BAND_VERDICT,
     BAND_PAD_VERDICT,
     BAND_DETAIL,
+    BAND_KUBERNETES,
     BAND_OTHERS, /* regions beyond the two halves, a row each */
     BAND_NOTICE, /* what must not be silent */
     BAND_PAD_DETAIL,
@@ -49,6 +50,7 @@ enum wall_band {
 struct wall_wants {
     int others, notices, mirrors;
     bool has_users; /* where users go: half of the loss's place */
+    bool has_kube;
 };
 
 struct wall_layout {

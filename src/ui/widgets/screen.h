@@ -22,6 +22,7 @@ struct replay_view {
     size_t row; /* of the open list */
 };
 
+struct kube_overview;
 struct top_facts;
 
 /* One drawing: f(model, state, top, size, theme). */
@@ -41,7 +42,8 @@ struct screen {
     size_t command_count;
     const struct mirror_rows *mirrors; /* filtered and sorted */
     struct session_view session;
-    const struct top_facts *facts; /* read once a drawing; NULL outside of one */
+    const struct top_facts *facts;    /* read once a drawing; NULL outside of one */
+    const struct kube_overview *kube; /* the same; also NULL without Kubernetes */
     struct layout layout;
 };
 

@@ -183,6 +183,8 @@ static int make_model(void **state)
                                                     .account = "APP",
                                                     .stream = world.mirror[0].origin,
                                                     .consumer = "worker"}});
+    world_put(&world, (struct event){.type = EVT_KUBE_CONFIG});
+    world_put(&world, (struct event){.type = EVT_KUBE_CLUSTER, .u.kube_cluster.region = "rg1"});
     *state = world.model;
     return 0;
 }

@@ -1,0 +1,23 @@
+/*
+ * review_kube.h - both Kubernetes clusters at one moment of a recording, and how the exports print that.
+ */
+#ifndef FARSHORE_REPORT_REVIEW_KUBE_H
+#define FARSHORE_REPORT_REVIEW_KUBE_H
+
+#include "farshore/core/json_out.h"
+#include "farshore/core/model.h"
+
+struct review_kube;
+
+/* A copy on the heap. NULL without Kubernetes, or when memory is out. */
+struct review_kube *review_kube_take(const struct model *model);
+void review_kube_free(struct review_kube *moment);
+
+/* A sentence on the standby, and a table of both clusters. occasion: "the end of the incident". */
+void review_kube_markdown(const struct review_kube *moment, const char *occasion,
+                          struct strbuf *out);
+
+/* One member of an object; docs/FORMATS.md "Exports". Both functions print nothing for NULL. */
+void review_kube_json(const struct review_kube *moment, const char *key, struct json_out *out);
+
+#endif
