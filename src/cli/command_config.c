@@ -1,5 +1,5 @@
 /*
- * command_config.c - `farshore config check|show|init|schema`.
+ * command_config.c - `farshore config check|show|init|rbac|schema`.
  *
  * How:   init discovers the deployment (discovery.h); without a context or a URL it writes a
  *        template. The text is parsed before it is written.
@@ -13,21 +13,40 @@
 #include <sys/stat.h>
 
 #include "commands.h"
+#include "config/config_kube.h"
 #include "config/editor/config_json_schema.h"
 #include "discovery/discovery.h"
+#include "discovery/discovery_kube.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/net/nats_lib.h"
+#include "setup/setup_rbac.h"
 
 #define CLOSE_MS 500
 
 struct config_args {
     bool has_no_system_account;
+    struct discovery_kube_options kube;
+    struct setup_rbac_subjects subjects;
 };
 
 static const struct option_spec own_table[] = {
     {"--no-system-account", NULL, "use only application accounts, as on a shared NATS service",
      OPTION_IN(struct config_args, has_no_system_account)},
+    {"--kube-context", "REGION=NAME",
+     "the kubeconfig context that watches a region; may be repeated",
+     OPTION_IN(struct config_args, kube.contexts)},
+    {"--kube-operate-context", "REGION=NAME",
+     "the context that makes changes there; may be repeated",
+     OPTION_IN(struct config_args, kube.operate_contexts)},
+    {"--kubeconfig", "FILE", "instead of $KUBECONFIG or ~/.kube/config",
+     OPTION_IN(struct config_args, kube.kubeconfig)},
+    {"--view-subject", "SUBJECT",
+     "rbac: who gets the read-only roles; may be repeated:\nuser:NAME, group:NAME or "
+     "serviceaccount:NAMESPACE/NAME",
+     OPTION_IN(struct config_args, subjects.view)},
+    {"--operate-subject", "SUBJECT", "rbac: who gets the operator's roles; may be repeated",
+     OPTION_IN(struct config_args, subjects.operate)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -59,16 +78,27 @@ static bool is_there(const char *path)
     return lstat(path, &info) == 0;
 }
 
-static int write_config(const struct discovery *found, const char *path, bool is_forced)
+static int write_config(const struct discovery *found, const struct options *options,
+                        const char *path, struct strbuf *kube_report)
 {
+    const struct config_args *args = options->own;
     struct err err = {0};
     struct config config;
     struct strbuf yaml;
     strbuf_init(&yaml, alloc_heap());
     discovery_put_yaml(found, &yaml);
     enum fs_status status = discovery_parse(&yaml, &config);
+    if (status == ST_OK && args->kube.contexts.count > 0) {
+        status = discovery_kube_run(&args->kube, &config, &yaml, kube_report, &err);
+        config_destroy(&config);
+        if (status == ST_OK) {
+            status = discovery_parse(&yaml, &config);
+        } else {
+            fprintf(stderr, "farshore: %s\nfarshore: no configuration was written\n", err.text);
+        }
+    }
     config_destroy(&config);
-    if (status == ST_OK && write_file(path, &yaml, is_forced, &err) != ST_OK) {
+    if (status == ST_OK && write_file(path, &yaml, options->force, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
         status = err.status;
     }
@@ -89,7 +119,7 @@ static const char *next_command(const struct discovery *found)
 }
 
 static void print_report(const struct discovery *found, const struct options *options,
-                         const char *path)
+                         const char *path, const struct strbuf *kube_report)
 {
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
@@ -98,6 +128,7 @@ static void print_report(const struct discovery *found, const struct options *op
         discovery_put_region_warnings(found, &out);
         discovery_put_account_warnings(found, &out);
     }
+    strbuf_put(&out, kube_report->text);
     if (found->region_count > 0 && found->old_version[0] == '\0') {
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
@@ -144,6 +175,10 @@ static int init(const struct options *options)
     const struct config_args *args = options->own;
     char path[4096];
     bool is_template = options->url == NULL && options->contexts.count == 0;
+    struct err err = {0};
+    if (discovery_kube_check_options(&args->kube, &err) != ST_OK) {
+        return usage_error("%s", err.text);
+    }
     struct discovery *found = calloc(1, sizeof(*found));
     if (found == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
@@ -165,15 +200,18 @@ static int init(const struct options *options)
     } else if (code == 0) {
         code = discover(found);
     }
-    code = code == 0 ? write_config(found, path, options->force) : code;
+    struct strbuf kube_report;
+    strbuf_init(&kube_report, alloc_heap());
+    code = code == 0 ? write_config(found, options, path, &kube_report) : code;
     if (code == 0) {
-        print_report(found, options, path);
+        print_report(found, options, path, &kube_report);
     }
+    strbuf_destroy(&kube_report);
     discovery_free(found);
     return code;
 }
 
-/* ---- check, show and schema ---- */
+/* ---- check, show, rbac and schema ---- */
 
 static int check(const struct options *options, const char *file)
 {
@@ -217,6 +255,27 @@ static int show(const struct options *options, struct config *config)
     return 0;
 }
 
+static int print_rbac(const struct options *options, struct config *config)
+{
+    const struct config_args *args = options->own;
+    struct err err = {0};
+    struct strbuf out;
+    if (!config_kube_is_used(config)) {
+        return command_fail(EXIT_CONFIG,
+                            "%s has no kubernetes.clusters; \"farshore config init --kube-context "
+                            "REGION=NAME\" writes that section",
+                            config->path);
+    }
+    strbuf_init(&out, alloc_heap());
+    int code = setup_rbac_put(&out, config, &args->subjects, &err) != ST_OK
+                   ? usage_error("%s", err.text)
+               : out.has_failed ? command_fail(EXIT_OUTPUT, "out of memory")
+                                : 0;
+    fputs(code == 0 ? out.text : "", stdout);
+    strbuf_destroy(&out);
+    return code;
+}
+
 static int print_schema(void)
 {
     struct strbuf out;
@@ -230,14 +289,18 @@ static int print_schema(void)
 
 static int run_config(const struct options *options)
 {
-    static const char *const words[] = {"check", "init", "show", "schema"};
+    static const char *const words[] = {"check", "init", "show", "schema", "rbac"};
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
     const struct config_args *args = options->own;
     if ((option_first_given(discovery_options.table, options, NULL) != NULL ||
-         args->has_no_system_account) &&
+         args->has_no_system_account || args->kube.kubeconfig != NULL ||
+         args->kube.contexts.count + args->kube.operate_contexts.count > 0) &&
         strcmp(word, "init") != 0) {
         return usage_error("only config init takes these options");
+    }
+    if (args->subjects.view.count + args->subjects.operate.count > 0 && strcmp(word, "rbac") != 0) {
+        return usage_error("only config rbac takes subjects");
     }
     if (options->operand_count > most) {
         return usage_error("config %s: too many arguments", word);
@@ -251,11 +314,15 @@ static int run_config(const struct options *options)
     if (strcmp(word, "init") == 0) {
         return init(options);
     }
+    if (strcmp(word, "rbac") == 0) {
+        return with_config(options, CONFIG_FROM_FILE, print_rbac);
+    }
     if (strcmp(word, "schema") == 0) {
         return print_schema();
     }
-    return word[0] == '\0' ? usage_error("config needs a subcommand: check, init, show or schema")
-                           : unknown_word("config", word, words, 4);
+    return word[0] == '\0'
+               ? usage_error("config needs a subcommand: check, init, show, rbac or schema")
+               : unknown_word("config", word, words, 5);
 }
 
 static void put_keys(struct strbuf *out)
@@ -266,7 +333,7 @@ static void put_keys(struct strbuf *out)
 
 const struct command cmd_config = {
     .name = "config",
-    .arguments = "check [FILE] | init | show | schema",
+    .arguments = "check [FILE] | init | show | rbac | schema",
     .summary = "check, create or show the configuration",
     .details =
         "check  prints every error as file:line:column: message; exits with 78 if there is one\n"
@@ -274,9 +341,10 @@ const struct command cmd_config = {
         "init   discovers regions, roles and accounts from nats CLI contexts (--context, repeated) "
         "or\n"
         "       --url, and writes a configuration; without either it writes a template\n"
+        "rbac   prints the Kubernetes RBAC of the read-only identity and of the operator\n"
         "schema prints a JSON Schema of the file, for editors\n",
     .options = {&discovery_options, &force_options, &own_options},
-    .options_heading = "Options of init",
+    .options_heading = "Options of init and rbac",
     .put_epilogue = put_keys,
     .run = run_config,
 };

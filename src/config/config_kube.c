@@ -34,6 +34,12 @@ const struct config_kube_cluster *config_kube_cluster(const struct config *confi
     return NULL;
 }
 
+const char *config_kube_kubeconfig(const struct config *config,
+                                   const struct config_kube_cluster *cluster)
+{
+    return cluster->kubeconfig != NULL ? cluster->kubeconfig : config->kubernetes.kubeconfig;
+}
+
 /* The index of the first entry that equals text; list->count if there is none. */
 static size_t find_text(const struct config_list *list, const char *text, size_t length)
 {
@@ -122,7 +128,8 @@ static void check_cluster(const struct config *config, const struct config_kube_
                        (cluster->operate_context != NULL &&
                         text_equal(other->operate_context, cluster->operate_context));
         if (is_same && other->region != NULL &&
-            text_equal(other->kubeconfig, cluster->kubeconfig)) {
+            text_equal(config_kube_kubeconfig(config, other),
+                       config_kube_kubeconfig(config, cluster))) {
             ERROR(cluster->place,
                   "kubernetes.clusters: regions %s and %s have the same context; each region needs "
                   "its own cluster",

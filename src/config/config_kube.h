@@ -13,6 +13,10 @@ bool config_kube_is_used(const struct config *config);
 const struct config_kube_cluster *config_kube_cluster(const struct config *config,
                                                       const char *region);
 
+/* The cluster's `kubeconfig`, else the section's, as it is written; NULL if neither is given. */
+const char *config_kube_kubeconfig(const struct config *config,
+                                   const struct config_kube_cluster *cluster);
+
 /* Do failover, switchover and failback include a step: freeze, restore, sync, scale or secrets? */
 bool config_kube_has_step(const struct config *config, const char *step);
 

@@ -21,6 +21,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
+#include "kube_connect.h"
 #include "login.h"
 
 #define PATH_BYTES 4096
@@ -220,6 +221,30 @@ static void check_ca_file(const struct reach *reach, const struct config_provide
     }
 }
 
+/* Opening a client reads its files, and runs no exec plugin. */
+static void check_clusters(const struct reach *reach, enum kube_identity identity)
+{
+    const struct config_list *list = &reach->config->kubernetes.clusters;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct config_kube_cluster *cluster =
+            (const struct config_kube_cluster *)list->rows + i;
+        struct kube_client *client = NULL;
+        struct err err = {0};
+        char text[ERR_TEXT_BYTES];
+        if (identity == KUBE_IDENTITY_OPERATOR && cluster->operate_context == NULL) {
+            continue;
+        }
+        if (kube_connect(&client, reach->config, cluster->region, identity, &err) != ST_OK) {
+            report_failure(reach, cluster->place, NULL, &err);
+        } else if (kube_warning(client) != NULL) {
+            (void)snprintf(text, sizeof(text), "kubeconfig context %.100s: %s",
+                           kube_context(client), kube_warning(client));
+            report(reach, CONFIG_WARNING, cluster->place, text);
+        }
+        kube_close(client);
+    }
+}
+
 void config_reach(const struct config *config, struct config_problems *problems)
 {
     struct reach reach = {config, problems, CONFIG_ERROR, clock_wall_ns() / NS_PER_S};
@@ -231,7 +256,9 @@ void config_reach(const struct config *config, struct config_problems *problems)
             check_logins(&reach, &regions[i], &regions[i].nats.observe);
         }
     }
+    check_clusters(&reach, KUBE_IDENTITY_VIEW);
     reach.if_missing = CONFIG_WARNING;
+    check_clusters(&reach, KUBE_IDENTITY_OPERATOR);
     for (size_t i = 0; i < config->regions.count; i++) {
         const struct config_operator *logins = &regions[i].nats.operator_login;
         if (config_region_has_urls(&regions[i])) {

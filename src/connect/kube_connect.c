@@ -43,8 +43,7 @@ enum fs_status kube_connect(struct kube_client **out, const struct config *confi
                        "prints the permissions that it needs",
                        key);
     }
-    const char *given =
-        cluster->kubeconfig != NULL ? cluster->kubeconfig : config->kubernetes.kubeconfig;
+    const char *given = config_kube_kubeconfig(config, cluster);
     struct err cause = {0};
     struct strbuf paths;
     strbuf_init(&paths, alloc_heap());

@@ -213,12 +213,23 @@ static void check_region(const struct config *config, const struct config_region
 bool wall_config_check(const struct config *config, struct config_problems *problems)
 {
     const struct config_region *regions = config->regions.rows;
+    const struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
 
     memset(problems, 0, sizeof(*problems));
     problems->file = config->path != NULL ? config->path : "configuration";
     for (size_t i = 0; i < config->regions.count; i++) {
         if (config_region_has_urls(&regions[i])) {
             check_region(config, &regions[i], problems);
+        }
+    }
+    for (size_t i = 0; i < config->kubernetes.clusters.count; i++) {
+        if (text_equal(clusters[i].context, clusters[i].operate_context)) {
+            config_problem_add(
+                problems, CONFIG_ERROR, clusters[i].place,
+                "region %.40s: its Kubernetes context is also its operate_context. The "
+                "wallboard needs a read-only one; \"farshore config rbac\" prints its "
+                "permissions",
+                config_shown(config, clusters[i].region));
         }
     }
     return problems->errors == 0;
@@ -268,11 +279,15 @@ void wall_config_strip(struct config *config)
 {
     struct config_region *regions = config->regions.rows;
     struct config_provider *providers = config->dns.providers.rows;
+    struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
 
     for (size_t i = 0; i < config->regions.count; i++) {
         drop_stronger_logins(&regions[i].nats);
     }
     drop_stronger_logins(&config->nats);
+    for (size_t i = 0; i < config->kubernetes.clusters.count; i++) {
+        clusters[i].operate_context = NULL;
+    }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
         providers[i].command = (struct config_list){0}; /* a program that can write */
         wipe(&providers[i].key);

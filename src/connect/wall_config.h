@@ -11,13 +11,14 @@
  *
  * A problem is added for each region whose `view` (or context, where it has none) is the login of
  * `observe` or `operator` of any region: by the same user, context, file, variable, command or
- * embedded key, or because both are anonymous. Runs no command and keeps no secret.
+ * embedded key, or because both are anonymous; and for each Kubernetes context that is also the
+ * operate_context. Runs no command and keeps no secret.
  */
 bool wall_config_check(const struct config *config, struct config_problems *problems);
 
 /*
- * Take `observe`, `operator` and the DNS providers' keys out, and wipe where they stood: what is
- * not there can be opened by no mistake.
+ * Take `observe`, `operator`, `operate_context` and the DNS providers' keys out, and wipe where they
+ * stood: what is not there can be opened by no mistake.
  */
 void wall_config_strip(struct config *config);
 

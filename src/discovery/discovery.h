@@ -75,6 +75,9 @@ void discovery_assign_logins(struct discovery *found);
 /* Append the configuration (discovery_yaml.c). Without any region it is a template. */
 void discovery_put_yaml(const struct discovery *found, struct strbuf *out);
 
+/* Append any text as a double-quoted YAML scalar. */
+void discovery_put_quoted(struct strbuf *out, const char *text);
+
 /* Parse the text of discovery_put_yaml(); problems go to standard error. Destroy `out` in any case. */
 enum fs_status discovery_parse(const struct strbuf *yaml, struct config *out);
 

@@ -14,7 +14,7 @@
 #include "farshore/base/text.h"
 
 /* A JSON string is a double-quoted YAML scalar, but for the characters that only YAML restricts. */
-static void put_quoted(struct strbuf *out, const char *text)
+void discovery_put_quoted(struct strbuf *out, const char *text)
 {
     struct strbuf json;
     strbuf_init(&json, out->alloc);
@@ -41,7 +41,7 @@ static void put_member(struct strbuf *out, const char *key, const char *suffix, 
     if (value != NULL) {
         bool is_first = out->length > 0 && out->text[out->length - 1] == '{';
         strbuf_printf(out, "%s%s%s: ", is_first ? "" : ", ", key, suffix);
-        put_quoted(out, value);
+        discovery_put_quoted(out, value);
     }
 }
 
@@ -71,7 +71,7 @@ static void put_login(struct strbuf *out, const char *prefix, const struct disco
         strbuf_put(out, "}  # its account is unknown\n");
     } else {
         strbuf_put(out, "}  # account ");
-        put_quoted(out, login->account.name);
+        discovery_put_quoted(out, login->account.name);
         strbuf_put(out, "\n");
     }
 }
@@ -121,7 +121,7 @@ static void put_urls(struct strbuf *out, const char *prefix, const struct discov
     strbuf_printf(out, "%snats: {urls: [", prefix);
     for (size_t i = 0; i < urls->count; i++) {
         strbuf_put(out, i > 0 ? ", " : "");
-        put_quoted(out, urls->rows[i]);
+        discovery_put_quoted(out, urls->rows[i]);
     }
     strbuf_put(out, urls->count > 0 ? "]}\n" : "\"nats://HOST:4222\"]}\n");
 }
@@ -130,7 +130,7 @@ static void put_region(const struct discovery *found, struct strbuf *out,
                        const struct discovery_region *region)
 {
     strbuf_put(out, "  - name: ");
-    put_quoted(out, region->name);
+    discovery_put_quoted(out, region->name);
     strbuf_printf(out, "\n    role: %s  # %s%s\n", name_of(&names_region_role, region->role),
                   region->is_guess ? "A GUESS, check it: " : "", region->why);
     if (region->urls.count > 0) {
@@ -190,7 +190,7 @@ static void put_failover(const struct discovery *found, struct strbuf *out)
         return;
     }
     strbuf_put(out, "failover: {keep_names: false}  # needs nats-server 2.10; a server runs ");
-    put_quoted(out, found->old_version);
+    discovery_put_quoted(out, found->old_version);
     strbuf_put(out, "\n");
 }
 

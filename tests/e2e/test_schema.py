@@ -34,6 +34,8 @@ MINIMAL = f"version: 1\nregions:\n  - {REGION}\n"
 # farshore and the schema must both accept these, and both refuse the next ones.
 ACCEPTED = (
     MINIMAL + "name: 2024\nmouse: 'TRUE'\nverdict: {hold: 1m30s}\nrecording: {size: 1GiB}\nkubernetes: [anything]",
+    MINIMAL + "kubernetes: {clusters: {region: a, context: c}, namespaces: shop, steps: [], replicas: [{workload: shop/web, count: 0}]}",
+    MINIMAL + "kubernetes: {contexts: {a: c}}",
     MINIMAL + "verify: {publish_subject: null}",
     MINIMAL.replace("version: 1", "version: '1'").replace("primary", "Primary").replace('["nats://127.0.0.1:1"]', "127.0.0.1:1"),
     MINIMAL + "mouse: 1\nno_bell: 'Off'\ninterval: 2 seconds\nrecording: {keep: P30D, size: 1.5 GB}",
@@ -50,6 +52,7 @@ REFUSED = (
     MINIMAL + "name: [a, b]", MINIMAL + "lock: {regoin: a}", MINIMAL + "controls: [{tcp: 'a:1'}]", MINIMAL + "nats: {urls: [nats://a]}",
     MINIMAL + "failover: {priority: [{a: b}]}", MINIMAL.replace("anonymous", "anonymus"), MINIMAL.replace("primary", "main"),
     MINIMAL.replace("role: primary, ", ""), MINIMAL.replace("version: 1", "version: 2"), "version: 1",
+    MINIMAL + "kubernetes: {clusters: [{region: a}]}", MINIMAL + "kubernetes: {clusters: [{region: a, context: c}], namespace: shop}",
     MINIMAL + "mouse: 2", MINIMAL + "interval: 5", MINIMAL + "verdict: {x-hold: 5s}",
 )
 

@@ -107,7 +107,7 @@ class Words(unittest.TestCase):
                                    (["status", "--json", "--prometheus"], "not both"),
                                    (["status", "--for", "soon"], "needs a duration"),
                                    (["--config"], "needs a value"),
-                                   (["config"], "check, init, show or schema"),
+                                   (["config"], "check, init, show, rbac or schema"),
                                    (["config", "chekc"], "did you mean check?"),
                                    (["theme"], "check [NAME|FILE], or list"),
                                    (["theme", "paint"], "expected one of: check, list")):

@@ -1,5 +1,6 @@
 fs_test(config_check)
 fs_test(config_forms)
+fs_test(config_kube)
 fs_test(config_load)
 fs_test(config_parse)
 fs_test(config_show)

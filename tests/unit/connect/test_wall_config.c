@@ -229,6 +229,26 @@ static void the_shared_section_is_stripped_but_for_its_view(void **state)
     config_destroy(&config);
 }
 
+static void the_kubernetes_operator_is_refused_as_view_and_stripped(void **state)
+{
+    static const char text[] =
+        "version: 1\n"
+        "regions: [{name: a, role: primary, nats: {urls: [nats://a]}}]\n"
+        "kubernetes: {clusters: [{region: a, context: x, operate_context: x}]}\n";
+    struct config config;
+    (void)state;
+    assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+    struct config_kube_cluster *cluster = config.kubernetes.clusters.rows;
+    assert_false(wall_config_check(&config, &problems));
+    assert_non_null(strstr(problems.rows[0].text, "also its operate_context"));
+    cluster->operate_context = "y";
+    assert_true(wall_config_check(&config, &problems));
+    wall_config_strip(&config);
+    assert_null(cluster->operate_context);
+    assert_string_equal(cluster->context, "x");
+    config_destroy(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +260,7 @@ int main(void)
         cmocka_unit_test(every_login_of_a_list_and_every_context_is_compared),
         cmocka_unit_test(users_of_an_auth_callout_may_share_its_sentinel),
         cmocka_unit_test(the_shared_section_is_stripped_but_for_its_view),
+        cmocka_unit_test(the_kubernetes_operator_is_refused_as_view_and_stripped),
     };
 
     return cmocka_run_group_tests_name("app_wall_config", tests, sample_begin, sample_end);
