@@ -61,7 +61,7 @@ class Completion(unittest.TestCase):
         for command in ["", *commands, "lab up", "lab status"]:
             listed = re.findall(r"^ +(?:-\w, )?(--[a-z-]+)(?:[ ,]\S*)*  ", self.output(*command.split(), "--help"), flags=re.M)
             self.assertEqual(set(self.candidates(f"{command} --".strip())), {*listed, "--help"}, command)
-        for line, expected in (("config ", "check init show schema"), ("config check ", "<files>"), ("config show x", ""),
+        for line, expected in (("config ", "check init show rbac schema"), ("config check ", "<files>"), ("config show x", ""),
                                ("setup ", "users unit"), ("drill ", "region-loss"), ("completion ", "bash zsh fish"), ("help ve", "verify"),
                                ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"), ("lab fault stop st", ""),
                                ("lab down ", "--dir --help"), ("lab up --auth ", "password operator"), ("lab --dir ", "<dirs>"),

@@ -115,7 +115,7 @@ static void the_keys_are_listed_with_their_help(void **state)
     config_print_keys(&out);
     assert_non_null(strstr(out.text, "password_env"));
     assert_non_null(strstr(out.text, "lag_warn"));
-    assert_non_null(strstr(out.text, "reserved"));
+    assert_non_null(strstr(out.text, "operate_context"));
     strbuf_destroy(&out);
 }
 
