@@ -67,7 +67,8 @@ class Feed:
 @contextlib.contextmanager
 def configured(kubeconfig: Json, **settings: Any) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="farshore-kube-feed-") as folder:
-        yield kube_samples.write_config(pathlib.Path(folder), kubeconfig, **{"namespaces": ["shop"], "interval": "1s", "timeout": "20s", **settings})
+        settings = {"namespaces": ["shop"], "interval": "1s", "timeout": "20s", **settings}
+        yield kube_samples.write_config(pathlib.Path(folder), kubeconfig, **settings)
 
 
 @contextlib.contextmanager
@@ -169,9 +170,9 @@ def discovers_crds(east: kube.Cluster) -> None:
         feed.wait("list", mark, kind="ExternalSecret", state="not installed")
 
         kube_samples.add_custom(east)
-        for what, name in (("backup", "daily-1"), ("location", "default"), ("app", "shop"), ("secret", "database"), ("gateway", "public"),
-                           ("managed", "orders"), ("managed", "shop"), ("schedule", "daily"), ("restore", "drill"), ("secret_store", "vault"),
-                           ("secret_store", "shared")):
+        for what, name in (("backup", "daily-1"), ("location", "default"), ("schedule", "daily"), ("restore", "drill"), ("app", "shop"),
+                           ("secret", "database"), ("secret_store", "vault"), ("secret_store", "shared"), ("gateway", "public"),
+                           ("managed", "orders"), ("managed", "shop")):
             feed.wait(what, name=name)
         say("ok", "every custom kind is read")
 
@@ -251,23 +252,39 @@ def reports_403(east: kube.Cluster) -> None:
         feed.wait("list", kind="Deployment", state="ok")
 
 
-def backs_off_after_429(east: kube.Cluster) -> None:
-    """API Priority and Fairness puts the user's requests for nodes into a level without seats."""
+@contextlib.contextmanager
+def rate_limited(cluster: kube.Cluster, user: str) -> Iterator[None]:
+    """API Priority and Fairness gives the user one seat for nodes, and a request whose body never comes occupies it."""
     root = "/apis/flowcontrol.apiserver.k8s.io/v1"
+    limits = {"nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": {"type": "Reject"}}
+    resources = {"verbs": ["*"], "apiGroups": ["*"], "resources": ["nodes", "selfsubjectreviews"], "clusterScope": True}
+    rule = {"subjects": [{"kind": "User", "user": {"name": user}}], "resourceRules": [resources]}
+    cluster.must("POST", f"{root}/prioritylevelconfigurations",
+                 {"metadata": {"name": "tight"}, "spec": {"type": "Limited", "limited": limits}})
+    cluster.must("POST", f"{root}/flowschemas", {"metadata": {"name": "tight"}, "spec": {
+        "matchingPrecedence": 100, "priorityLevelConfiguration": {"name": "tight"}, "rules": [rule]}})
+    with contextlib.ExitStack() as stack:
+        def is_rejected() -> bool:
+            connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, timeout=60, context=cluster.tls)
+            stack.callback(connection.close)
+            connection.request("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+                               headers={"Authorization": f"Bearer {cluster.tokens[user]}", "Content-Length": "2"})
+            return cluster.request("GET", "/api/v1/nodes", user=user)[0] == 429
+
+        wait_until("the rate limit", is_rejected)
+        yield
+    cluster.must("DELETE", f"{root}/flowschemas/tight")
+
+
+def backs_off_after_429(east: kube.Cluster) -> None:
     east.grant("operator", kube_samples.READ_RULES)
-    east.must("POST", f"{root}/prioritylevelconfigurations", {"metadata": {"name": "none"}, "spec": {"type": "Limited", "limited": {
-        "nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": {"type": "Reject"}}}})
-    east.must("POST", f"{root}/flowschemas", {"metadata": {"name": "none"}, "spec": {
-        "matchingPrecedence": 100, "priorityLevelConfiguration": {"name": "none"},
-        "rules": [{"subjects": [{"kind": "User", "user": {"name": "operator"}}],
-                   "resourceRules": [{"verbs": ["*"], "apiGroups": [""], "resources": ["nodes"], "clusterScope": True}]}]}})
-    wait_until("the flow schema", lambda: east.request("GET", "/api/v1/nodes", user="operator")[0] == 429)
-    with feed_of(east, "operator", timeout="5s") as feed:
-        failed = feed.wait("list", kind="Node", state="failed")
-        say.check("429" in failed["detail"], f"429 is reported: {failed['detail']}")
-        say.check(failed["mono_ns"] - feed.events[0]["mono_ns"] >= 19 * 10**8, "two retries each waited for Retry-After")
-        feed.wait("list", kind="Deployment", state="ok")
-        east.must("DELETE", f"{root}/flowschemas/none")
+    with contextlib.ExitStack() as stack:
+        with rate_limited(east, "operator"):
+            feed = stack.enter_context(feed_of(east, "operator"))
+            failed = feed.wait("list", kind="Node")
+            say.check(failed["state"] == "failed" and "429" in failed["detail"], f"429 is reported: {failed.get('detail')}")
+            say.check(failed["mono_ns"] - feed.events[0]["mono_ns"] >= 19 * 10**8, "two retries each waited for Retry-After")
+            feed.wait("list", kind="Deployment", state="ok")
         feed.wait("list", kind="Node", state="ok")
 
 
@@ -315,11 +332,12 @@ def never_requests_secrets(east: kube.Cluster) -> None:
     with feed_of(east) as feed:
         feed.wait("list", kind="ExternalSecret")
         feed.wait_for_rounds("Deployment", 1)
-    events = east.audit()
+    events = [event for event in east.audit() if event.get("userAgent", "").startswith("farshore")]
     resources = {event["objectRef"]["resource"] for event in events if "objectRef" in event}
     say.check("deployments" in resources and "secrets" not in resources, f"no Secret was requested, only {sorted(resources)}")
     say.check({event["verb"] for event in events} <= {"get", "list", "watch"}, "all requests were reads")
-    say.check(not any("resourceVersion=" in event["requestURI"] for event in events if event["verb"] == "list"), "no list allowed a cached reply")
+    lists = [event["requestURI"] for event in events if event["verb"] == "list"]
+    say.check(not any("resourceVersion=" in path for path in lists), "no list allowed a reply without etcd")
 
 
 def shows_faults_as_stale(east: kube.Cluster) -> None:
@@ -334,14 +352,15 @@ def shows_faults_as_stale(east: kube.Cluster) -> None:
           Watch(FARSHORE, config, say) as status):
         for name, begin, end, api_state in faults:
             feed.wait_for_rounds("Deployment", 2)
-            status.wait("both clusters are fresh", lambda line: workload_trust(line) == ["FRESH", "FRESH"], 120)
+            status.wait("both clusters are fresh", lambda line: stale_regions(line) == [], 120)
             begin()
             mark = feed.mark()
             feed.wait("api", mark, state=api_state)
             for kind in BUILT_IN:
                 feed.wait("list", mark, kind=kind, state="failed")
-            say.check(len(feed.find("list", mark, kind="Deployment", state="ok")) <= 1, f"{name}: the watched list is not reported as fresh")
-            status.wait(f"{name}: only east is stale", lambda line: workload_trust(line) == ["STALE", "FRESH"], 120)
+            fresh = feed.find("list", mark, kind="Deployment", state="ok")  # one round may have ended just before the fault
+            say.check(len(fresh) <= 1, f"{name}: the watched list is not reported as fresh")
+            status.wait(f"{name}: only east is stale", lambda line: stale_regions(line) == ["east"], 120)
             west.add_workload("bulk", name.lower().replace(" ", "-"))
             feed.wait("workload", mark, region="west")
             say.check(not feed.find("gone"), f"{name}: west is still read, and east's objects are retained")
@@ -350,8 +369,9 @@ def shows_faults_as_stale(east: kube.Cluster) -> None:
     west.end()
 
 
-def workload_trust(status: Json) -> list[str]:
-    return [cluster["workloads"]["trust"] for cluster in status["kubernetes"]]
+def stale_regions(status: Json) -> list[str]:
+    """Values are overdue after two intervals and one timeout."""
+    return [cluster["region"] for cluster in status["kubernetes"] if cluster["age_ms"] is None or cluster["age_ms"] > 5000]
 
 
 @contextlib.contextmanager
@@ -368,12 +388,14 @@ def recorded(config: str) -> Iterator[None]:
     say.check("etcd" in done.stdout, f"its replay reports the frozen etcd {done.stderr}")
 
 
-CASES = (reports_only_changes, discovers_crds, watches_large_lists, lists_without_the_watch_verb, recovers_from_410, reports_401, reports_403,
-         backs_off_after_429, survives_slow_and_bad_replies, waits_for_the_kubeconfig, shows_faults_as_stale, never_requests_secrets)
+CASES = (reports_only_changes, discovers_crds, watches_large_lists, lists_without_the_watch_verb, recovers_from_410, reports_401,
+         reports_403, backs_off_after_429, survives_slow_and_bad_replies, waits_for_the_kubeconfig, shows_faults_as_stale,
+         never_requests_secrets)
 
 
 def main() -> None:
-    east, = kube.start("east", flags=["--watch-cache=true", "--watch-cache-sizes=statefulsets.apps#0", "--enable-priority-and-fairness=true"])
+    flags = ["--watch-cache=true", "--watch-cache-sizes=statefulsets.apps#0", "--enable-priority-and-fairness=true"]
+    east, = kube.start("east", flags=flags)
     os.environ["XDG_STATE_HOME"] = str(east.dir / "state")
     east.grant("viewer", kube_samples.READ_RULES)
     kube_samples.add_built_in(east)

@@ -52,7 +52,8 @@ def add_custom(cluster: kube.Client) -> None:
                 status={"phase": "PartiallyFailed", "errors": 1, "completionTimestamp": "2026-01-02T03:00:00Z"})
     cluster.put("SecretStore", "shop", "vault", status={"conditions": ready(False, "InvalidProviderConfig")})
     cluster.put("ClusterSecretStore", None, "shared", status={"conditions": ready(True, "Valid")})
-    cluster.put("Backup", "velero", "daily-1", metadata={"labels": {"velero.io/schedule-name": "daily"}}, spec={"storageLocation": "default"},
+    cluster.put("Backup", "velero", "daily-1", metadata={"labels": {"velero.io/schedule-name": "daily"}},
+                spec={"storageLocation": "default"},
                 status={"phase": "PartiallyFailed", "errors": 2, "startTimestamp": "2026-01-02T03:00:00Z",
                         "completionTimestamp": "2026-01-02T03:01:00Z", "expiration": "2026-02-01T03:00:00Z"})
     cluster.put("BackupStorageLocation", "velero", "default", spec={"default": True, "accessMode": "ReadOnly"},
