@@ -12,6 +12,7 @@ import select
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import threading
 import time
@@ -110,6 +111,17 @@ def measure(options: argparse.Namespace, cluster: kube.Cluster, terminals: dict[
     print(f"\nload average: {os.getloadavg()[0]:.1f}")
 
 
+def finish_farshore(options: argparse.Namespace, name: str, terminal: Terminal, folder: Path) -> None:
+    terminal.process.terminate()
+    terminal.wait()
+    longest_ms = json.loads((folder / "holds").read_text())["later"]["longest_cpu_us"] / 1000
+    recording, = folder.rglob("*.frec")
+    done = subprocess.run([options.farshore, "verify", "--frames", recording], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Failure(f"{name}: the recording does not verify:\n{done.stdout}{done.stderr}")
+    print(f"{name}: the longest turn of the loop took {longest_ms:.1f} ms; the recording has {recording.stat().st_size // 1024} KiB")
+
+
 def run(options: argparse.Namespace) -> None:
     cluster, = kube.start("bench", flags=["--watch-cache=true"])
     cluster.grant("viewer", kube_samples.READ_RULES)
@@ -136,10 +148,7 @@ def run(options: argparse.Namespace) -> None:
         if select.select([proxy], [], [], 0)[0]:
             raise Failure("k9s tried to reach another host")
         for regions, name in enumerate(names):
-            terminals[name].process.terminate()
-            terminals[name].wait()
-            holds = json.loads((cluster.dir / f"farshore-{regions}/holds").read_text())
-            print(f"{name}: the longest work in one turn of the loop took {holds['later']['longest_cpu_us'] / 1000:.1f} ms")
+            finish_farshore(options, name, terminals[name], cluster.dir / f"farshore-{regions}")
 
 
 def main() -> None:

@@ -16,6 +16,7 @@
 #include "kube_impl.h"
 
 #define PARALLEL_LISTS 4
+#define MOST_WATCHES 32 /* each needs a connection; further collections are listed */
 #define WATCH_FROM_BYTES ((size_t)32768)
 #define LONGEST_WATCH_S 30 /* load balancers often close a connection after 60 idle seconds */
 #define RELIST_NS (10 * NS_PER_MINUTE)
@@ -64,7 +65,7 @@ static void begin_watching(struct kube_poller *poller)
 {
     int64_t now_ns = clock_mono_ns();
     poller->phase = KUBE_PHASE_WATCHING;
-    for (size_t i = 0; i < poller->count; i++) {
+    for (size_t i = 0; i < poller->count && poller->running < MOST_WATCHES; i++) {
         struct kube_collection *collection = &poller->collections[i];
         if (is_worth_watching(collection, now_ns)) {
             collection->watch_s = watch_seconds(poller);
