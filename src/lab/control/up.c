@@ -311,8 +311,8 @@ static void pause_ms(long ms)
 }
 
 /* The last words of the server's log, for a message. */
-static enum fs_status fail_with_log(const struct up *up, int node, const char *missing,
-                                    int waited_ms, struct err *err)
+static enum fs_status fail_with_log(const struct up *up, int node, enum fs_status status,
+                                    const char *cause, struct err *err)
 {
     char name[LAB_NAME_BYTES + 16];
     char tail[TAIL_BYTES];
@@ -329,8 +329,17 @@ static enum fs_status fail_with_log(const struct up *up, int node, const char *m
     const char *last = strrchr(tail, '\n');
     last = last != NULL ? last + 1 : tail;
     (void)text_clean(clean, sizeof(clean), last, strlen(last));
-    return err_set(err, ST_TIMEOUT, "%s after %d s (on a busy machine try again); %s/%s ends: %s",
-                   missing, waited_ms / 1000, logs, name, clean);
+    return err_set(err, status, "%s; %s/%s ends: %s", cause, logs, name, clean);
+}
+
+static enum fs_status fail_late(const struct up *up, int node, const char *missing, int waited_ms,
+                                struct err *err)
+{
+    char cause[ERR_TEXT_BYTES];
+
+    (void)snprintf(cause, sizeof(cause), "%s after %d s (on a busy machine try again)", missing,
+                   waited_ms / 1000);
+    return fail_with_log(up, node, ST_TIMEOUT, cause, err);
 }
 
 static enum fs_status wait_listening(struct up *up, struct err *err)
@@ -349,7 +358,7 @@ static enum fs_status wait_listening(struct up *up, struct err *err)
                 if (!is_up) {
                     (void)snprintf(text, sizeof(text), "server %s does not listen",
                                    up->layout.nodes[i].name);
-                    return fail_with_log(up, i, text, START_MS, err);
+                    return fail_late(up, i, text, START_MS, err);
                 }
             }
         }
@@ -367,7 +376,7 @@ static enum fs_status wait_meta(struct up *up, struct err *err)
 
     while (!monitor_has_meta(&up->layout, missing, sizeof(missing))) {
         if (clock_mono_ms() >= until_ms) {
-            return fail_with_log(up, 0, missing, META_MS, err);
+            return fail_late(up, 0, missing, META_MS, err);
         }
         pause_ms(100);
     }
@@ -382,7 +391,7 @@ static enum fs_status wait_mirrors(struct up *up, struct err *err)
 
     while (!monitor_has_mirrors(&up->layout, up->layout.rate_per_s > 0, missing, sizeof(missing))) {
         if (clock_mono_ms() >= until_ms) {
-            return fail_with_log(up, up->layout.regions[1].first_node, missing, MIRROR_MS, err);
+            return fail_late(up, up->layout.regions[1].first_node, missing, MIRROR_MS, err);
         }
         pause_ms(100);
     }
@@ -408,8 +417,8 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
         int port = layout_dns_port(layout, (enum lab_dns)i);
         while (!resolve_host(port, LAB_NATS_HOST, 500, &found)) {
             if (clock_mono_ms() >= until_ms) {
-                return fail_with_log(up, layout->node_count + i,
-                                     "DNS does not resolve " LAB_NATS_HOST, DNS_MS, err);
+                return fail_late(up, layout->node_count + i, "DNS does not resolve " LAB_NATS_HOST,
+                                 DNS_MS, err);
             }
             pause_ms(50);
         }
@@ -419,7 +428,7 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
 }
 
 /* Fails if a Kubernetes process has exited, because waiting would then be in vain. */
-static enum fs_status check_kube_processes(struct up *up, int waited_ms, struct err *err)
+static enum fs_status check_kube_processes(struct up *up, struct err *err)
 {
     char name[LAB_NAME_BYTES] = "";
     char text[LAB_NAME_BYTES + 16];
@@ -432,7 +441,7 @@ static enum fs_status check_kube_processes(struct up *up, int waited_ms, struct 
             int node = layout_find_node(&up->layout, name);
             if (node >= 0 && json_is_text(all.item, "state", "exited")) {
                 (void)snprintf(text, sizeof(text), "%s exited", name);
-                return fail_with_log(up, node, text, waited_ms, err);
+                return fail_with_log(up, node, ST_IO, text, err);
             }
         }
     }
@@ -443,17 +452,16 @@ static enum fs_status wait_site(struct up *up, const struct lab_kube_site *site,
                                 bool (*is_ready)(const struct lab_kube_site *, struct err *),
                                 struct err *err)
 {
-    long long start_ms = clock_mono_ms();
+    long long until_ms = clock_mono_ms() + KUBE_MS;
     struct err missing = {.status = ST_OK};
     enum fs_status status = ST_OK;
 
     while (status == ST_OK && !is_ready(site, &missing)) {
-        int waited_ms = (int)(clock_mono_ms() - start_ms);
-        if (waited_ms >= KUBE_MS) {
+        if (clock_mono_ms() >= until_ms) {
             return err_set(err, ST_TIMEOUT, "Kubernetes is not ready after %d s: %s; see %s/logs",
                            KUBE_MS / 1000, missing.text, up->layout.dir);
         }
-        status = check_kube_processes(up, waited_ms, err);
+        status = check_kube_processes(up, err);
         err_reset(&missing);
         pause_ms(200);
     }

@@ -18,6 +18,10 @@
 #include "lab/auth/certificates.h"
 
 #define TOKEN_BYTES 16
+#define VIEW_USER "farshore-view"
+#define OPERATE_USER "farshore-operate"
+#define RBAC_NS (60 * NS_PER_S)
+#define RBAC_BYTES ((size_t)1 << 20)
 
 struct identity {
     const char *name; /* the context is REGION-NAME */
@@ -26,8 +30,8 @@ struct identity {
 };
 
 static const struct identity identities[] = {
-    {.name = "view", .user = "farshore-view"},
-    {.name = "operate", .user = "farshore-operate"},
+    {.name = "view", .user = VIEW_USER},
+    {.name = "operate", .user = OPERATE_USER},
     {.name = "admin", .user = "lab-admin", .is_admin = true},
 };
 #define IDENTITY_COUNT (sizeof(identities) / sizeof(identities[0]))
@@ -142,21 +146,24 @@ enum fs_status lab_kube_write_identities(const struct lab_layout *layout, struct
 
 enum fs_status lab_kube_apply_rbac(const struct lab_kube_site *site, struct err *err)
 {
-    return lab_kube_apply(
-        site,
-        "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: lab-view}\n"
-        "rules:\n- {apiGroups: [''], resources: [nodes, namespaces], verbs: [get, list, watch]}\n"
-        "- {apiGroups: [apps, autoscaling, velero.io, argoproj.io, external-secrets.io,\n"
-        "   networking.istio.io, jetstream.nats.io], resources: ['*'], verbs: [get, list, watch]}\n"
-        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\n"
-        "metadata: {name: lab-operate}\n"
-        "rules: [{apiGroups: [apps, velero.io, argoproj.io, external-secrets.io],\n"
-        "   resources: ['*'], verbs: [create, patch]}]\n"
-        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\n"
-        "metadata: {name: lab-view}\nroleRef: {kind: ClusterRole, name: lab-view}\n"
-        "subjects: [{kind: User, name: farshore-view}, {kind: User, name: farshore-operate}]\n"
-        "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\n"
-        "metadata: {name: lab-operate}\nroleRef: {kind: ClusterRole, name: lab-operate}\n"
-        "subjects: [{kind: User, name: farshore-operate}]\n",
-        err);
+    char config[LAB_KUBE_PATH_BYTES];
+    const char *const argv[] = {"/proc/self/exe",
+                                "config",
+                                "rbac",
+                                "--config",
+                                config,
+                                "--view-subject=user:" VIEW_USER,
+                                "--operate-subject=user:" OPERATE_USER,
+                                NULL};
+    const struct subprocess program = {.name = "farshore config rbac",
+                                       .argv = argv,
+                                       .timeout_ns = RBAC_NS,
+                                       .max_output_bytes = RBAC_BYTES};
+    struct subprocess_result result;
+
+    (void)snprintf(config, sizeof(config), "%s/farshore.yaml", site->layout->dir);
+    enum fs_status status = subprocess_run(&program, &result, err);
+    status = status == ST_OK ? lab_kube_apply(site, result.output.text, err) : status;
+    subprocess_result_end(&result);
+    return status;
 }

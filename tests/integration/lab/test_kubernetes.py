@@ -15,6 +15,7 @@ import tempfile
 import kube
 import labs
 import parts
+import returns
 from labs import Lab, Say
 
 FARSHORE = os.path.abspath(sys.argv[1])
@@ -88,6 +89,9 @@ def region(say: Say) -> None:
     """Scaling, and a region that is killed and started again."""
     with start_lab(say) as lab:
         check_fresh_lab(say, lab)
+        with labs.Watch(FARSHORE, lab.config, say) as watch:
+            watch.wait("farshore reads both clusters with the lab's configuration",
+                       lambda line: [(row["nodes"] or {}).get("ready") for row in line["kubernetes"]] == [3, 3], 60)
         primary, standby = kube.lab_client(lab.dir, "rg1-admin"), kube.lab_client(lab.dir, "rg2-admin")
         primary.put("ConfigMap", "shop", "last-write", data={"kept": "yes"})
         lab.fault("kill", "rg1")
@@ -144,6 +148,21 @@ def nodes(say: Say) -> None:
         say.check(os.listdir(lab.dir) == ["logs"], "lab down removes the files")
 
 
+def returning(say: Say) -> None:
+    """`run return` brings back the cluster of a region that was frozen, and lost a process, before a failover."""
+    with Lab(FARSHORE, labs.nats_servers()[-1], say, "--kubernetes", "--rate", "10", has_observer=True) as lab:
+        with labs.Watch(FARSHORE, lab.config, say) as watch:
+            watch.wait("all is well", labs.is_well, 60)
+            lab.fault("stop", "rg1")
+            lab.fault("kill", "rg1-etcd")
+            watch.wait("rg1 is down", lambda line: labs.verdict(line, "rg1") == "DOWN" and line["meta"]["has_quorum"], 90)
+        code, steps = returns.act(lab, say, "failover")
+        say.check(code == 0, f"the failover is done: {steps[-1]}")
+        code, steps = returns.farshore(lab, "run", "return", "--region", "rg1")
+        say.check(code == 0 and states(lab) == all_in("running"), f"the cluster returns with the region: {steps[-1]}")
+        say.wait("and serves its workloads", lambda: answers(kube.lab_client(lab.dir, "rg1-view")), 60)
+
+
 def write_program(file: pathlib.Path, text: str) -> None:
     file.write_text(f"#!/bin/sh\n{text}\n")
     file.chmod(0o755)
@@ -165,7 +184,7 @@ def programs(say: Say) -> None:
         for program in PROGRAMS:
             write_program(folder / program, "echo no such flag; exit 2")
         done = up(FARSHORE_KUBERNETES=name)
-        say.check(done.returncode == 1 and re.search("rg1-etcd exited.*no such flag", done.stderr), f"an exit is reported: {done.stderr}")
+        say.check(done.returncode == 1 and re.search("rg1-etcd exited; .*no such flag", done.stderr), f"an exit is reported: {done.stderr}")
         say.check(os.listdir(folder / "lab") == ["logs"], "and the lab is taken down")
 
 
@@ -192,7 +211,7 @@ def script(say: Say) -> None:
 
 
 def main() -> None:
-    for part in parts.select([region, faults, nodes, programs, script]):
+    for part in parts.select([region, faults, nodes, returning, programs, script]):
         if part not in (programs, script):
             kube.program(kube.API)
         part(Say(part.__name__))

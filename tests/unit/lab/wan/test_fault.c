@@ -127,6 +127,7 @@ static void kubernetes_processes_are_targets_in_their_own_region(void **state)
     }
     assert_null(lab_kube_process_of(&layout, layout.server_count - 1));
     const char *const elsewhere[] = {"kill", "rg1/rg2-etcd"};
+    err_reset(&err);
     assert_int_equal(fault_parse(&layout, 2, elsewhere, &fault, &err), ST_INVALID);
     assert_non_null(strstr(err.text, "did you mean \"rg1-etcd\""));
 }
