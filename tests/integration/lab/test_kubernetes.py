@@ -158,9 +158,11 @@ def returning(say: Say) -> None:
             watch.wait("rg1 is down", lambda line: labs.verdict(line, "rg1") == "DOWN" and line["meta"]["has_quorum"], 90)
         code, steps = returns.act(lab, say, "failover")
         say.check(code == 0, f"the failover is done: {steps[-1]}")
+        watchdog = steps[-1]["keeper"]
         code, steps = returns.farshore(lab, "run", "return", "--region", "rg1")
         say.check(code == 0 and states(lab) == all_in("running"), f"the cluster returns with the region: {steps[-1]}")
         say.wait("and serves its workloads", lambda: answers(kube.lab_client(lab.dir, "rg1-view")), 60)
+        say.wait("the fence watchdog ends", lambda: not labs.is_alive(watchdog), 120)
 
 
 def write_program(file: pathlib.Path, text: str) -> None:
