@@ -51,7 +51,9 @@ static enum agreement_gap find_gap(struct first_look *look)
     if (!session_is_ready(session)) {
         return AGREE_GAP_REPLIES;
     }
-    bool has_round = session_hurry(session, &look->agreement, use) && view_kube_is_polled(model);
+    /* A plan waits for the clusters by itself, and only briefly for one that does not respond. */
+    bool has_clusters = use != AGREE_FOR_STATUS || view_kube_is_polled(model);
+    bool has_round = session_hurry(session, &look->agreement, use) && has_clusters;
     if (!has_round || gap == AGREE_GAP_REPLIES) {
         return gap != AGREE_GAP_NONE     ? gap
                : use == AGREE_FOR_STATUS ? AGREE_GAP_REPORT

@@ -102,7 +102,8 @@ const struct kube_ref *kube_search(const struct kube_cluster_row *cluster,
     uint32_t high = cluster != NULL && store < KUBE_STORES ? cluster->stores[store].count : 0;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (kube_compare(kube_object_at(cluster, store, middle), ref) < 0) {
+        const struct kube_ref *row = kube_object_at(cluster, store, middle);
+        if (row != NULL && kube_compare(row, ref) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -139,5 +140,5 @@ const char *kube_api_text(enum kube_api_state state)
     case KUBE_API_ERROR:
         return "API server cannot be queried";
     }
-    return "API server has not been checked yet";
+    return "API server has not responded yet";
 }

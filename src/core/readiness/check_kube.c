@@ -63,6 +63,9 @@ static void report_finding(struct ready_ctx *ctx, const struct kube_view *view, 
     bool is_fatal =
         view->role == ROLE_STANDBY &&
         (finding->severity == SEV_CRIT || (part == KUBE_PART_API && finding->severity == SEV_WARN));
+    if (finding->severity >= SEV_WARN) {
+        EVIDENCE(ctx, ", ", finding->text); /* the report's first line quotes only the evidence */
+    }
     if (finding->text[0] != '\0') {
         ITEM(ctx, is_fatal ? READY_STOP : result_of(finding->severity), view->region,
              finding->text);

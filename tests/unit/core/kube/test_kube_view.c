@@ -109,7 +109,7 @@ static void nothing_is_missing_from_a_standby_that_was_never_listed(void **state
     assert_int_equal(workload(0).state, KUBE_WORKLOAD_UNKNOWN);
     assert_int_equal(clusters_view(&world, "rg1").workloads.missing_in_standby, -1);
     assert_int_equal(clusters_view(&world, "rg1").severity, SEV_OK);
-    expect_summary("rg2", SEV_UNKNOWN, "API server has not been checked yet");
+    expect_summary("rg2", SEV_UNKNOWN, "API server has not responded yet");
 }
 
 static void nodes_that_are_not_ready_outrank_other_findings(void **state)

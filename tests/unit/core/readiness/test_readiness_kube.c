@@ -4,6 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "support/core/clusters_world.h"
 #include "support/core/ready_world.h"
@@ -68,6 +69,7 @@ static void workloads_that_differ_are_named_up_to_a_limit(void **state)
         clusters_deploy(&world, "rg1", name, 1, 1, "x:1");
     }
     expect_text("workloads", READY_WARN, "100 workloads of the primary missing");
+    assert_non_null(strstr(judge("workloads")->evidence.text, "100 workloads of the primary"));
     assert_int_equal(judge("workloads")->item_count, 20);
 }
 
