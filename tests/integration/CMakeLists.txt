@@ -87,6 +87,7 @@ fs_lab_test(kube_set_up kubernetes/set_up.py 15 RUNS farshore EXTENDED asan)
 fs_lab_test(kube_client kubernetes/client.py 20 RUNS kube_request DEFAULT asan EXTENDED tsan)
 
 fs_lab_test(kube_feed kubernetes/feed.py 90 RUNS farshore kube_events DEFAULT asan EXTENDED tsan)
+fs_lab_test(kube_plans kubernetes/plans.py 90 RUNS farshore EXTENDED asan tsan)
 
 fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan HEAVY loss-2000-* TIMEOUT 9000)
 

@@ -61,7 +61,10 @@ static enum kube_outcome call(struct probe_ctx *ctx, enum kube_method method)
     const char *why = "the API server did not respond in time";
     if (request.timeout_ns > 0 && !ctx->path.has_failed && !ctx->body.has_failed) {
         outcome = kube_call(ctx->cluster->client, &request, &ctx->response);
-        why = ctx->response.message;
+        bool is_late =
+            ctx->response.status == 0 && (ctx->response.failure == KUBE_FAILURE_TIMEOUT ||
+                                          clock_mono_ns() >= ctx->cluster->query->until_ns);
+        why = is_late ? why : ctx->response.message;
     } else {
         ctx->response.status = 0;
         ctx->response.failure = KUBE_FAILURE_TIMEOUT;

@@ -354,8 +354,8 @@ static void add_kube(struct summary *summary)
         end_row(summary, SUMMARY_FACT, is_move ? SEV_WARN : SEV_INFO, "Argo CD");
     }
     if (kube->paused != NULL) {
-        strbuf_printf(out, "paused earlier, and until `farshore run unfreeze --to %s`: %s",
-                      kube->target.region, kube->paused);
+        strbuf_printf(out, "%s: frozen earlier, and until `farshore run unfreeze --to %s`",
+                      kube->paused, kube->target.region);
         end_row(summary, SUMMARY_FACT, SEV_WARN, "Argo CD");
     }
 }
