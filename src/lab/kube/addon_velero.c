@@ -33,11 +33,27 @@ static void put_velero_config(const struct lab_layout *layout, struct strbuf *ou
     strbuf_put(out, "  velero: {namespace: velero, schedule: " SCHEDULE ", objective: 15m}\n");
 }
 
+/* Every restore reads Velero's own Deployment, so there is one, without pods. */
+static const char installation[] =
+    "apiVersion: v1\n"
+    "kind: Namespace\n"
+    "metadata: {name: velero}\n"
+    "---\n"
+    "apiVersion: apps/v1\n"
+    "kind: Deployment\n"
+    "metadata: {namespace: velero, name: velero}\n"
+    "spec:\n"
+    "  replicas: 0\n"
+    "  selector: {matchLabels: {app: velero}}\n"
+    "  template:\n"
+    "    metadata: {labels: {app: velero}}\n"
+    "    spec: {containers: [{name: velero, image: 'velero/velero:lab'}]}\n";
+
 /* The location starts as Available: Velero fails a backup that it sees before the first validation. */
 static void put_samples(const struct lab_kube_site *site, struct strbuf *yaml)
 {
-    strbuf_put(yaml, "{apiVersion: v1, kind: Namespace, metadata: {name: velero}}\n"
-                     "---\n"
+    strbuf_put(yaml, installation);
+    strbuf_put(yaml, "---\n"
                      "apiVersion: velero.io/v1\n"
                      "kind: BackupStorageLocation\n"
                      "metadata: {namespace: velero, name: default}\n"
@@ -87,7 +103,6 @@ static enum fs_status prepare_velero(const struct lab_kube_site *site, struct er
         return status;
     }
     strbuf_init(&yaml, alloc_heap());
-    strbuf_put(&yaml, "---\n");
     put_samples(site, &yaml);
     return lab_operator_apply(site, &yaml, err);
 }
