@@ -58,11 +58,24 @@ static inline void clause_ratio(struct clauses out, int64_t part, int64_t whole,
     clause_append(out, rest);
 }
 
+/* In hours up to four days: a daily backup has an objective such as 25h, which is not "1d". */
+static inline void clause_append_backup_age(struct clauses out, int64_t age_ns)
+{
+    int64_t hours = age_ns / (60 * NS_PER_MINUTE);
+
+    if (hours >= 24 && hours < 96) {
+        line_count(out.text, out.bytes, hours);
+        clause_append(out, "h");
+    } else {
+        clause_append_age(out, age_ns);
+    }
+}
+
 /* "backup 14m old" */
 static inline void clause_backup_age(struct clauses out, int64_t age_ns)
 {
     clause_add(out, "backup ");
-    clause_append_age(out, age_ns);
+    clause_append_backup_age(out, age_ns);
     clause_append(out, " old");
 }
 

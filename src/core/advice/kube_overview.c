@@ -103,7 +103,7 @@ static void add_missing(const struct kube_view *standby, struct clauses out)
 
 static void add_unchecked(const struct kube_list_view *list, const char *what, struct clauses out)
 {
-    if (list->state != KUBE_LIST_NOT_INSTALLED && (list->trust != TRUST_OK || list->skipped > 0)) {
+    if (list->trust != TRUST_OK || list->skipped > 0) {
         clause_add(out, what);
         clause_append(out, list->trust == TRUST_OK        ? " incomplete"
                            : list->trust == TRUST_UNKNOWN ? " not checked"

@@ -128,7 +128,7 @@ static void read_velero(const struct kube_velero_view *velero, enum kube_side si
     }
     if (velero->objective_ns > 0) {
         clause_add(out, "objective ");
-        clause_append_age(out, velero->objective_ns);
+        clause_append_backup_age(out, velero->objective_ns);
     }
 }
 

@@ -201,8 +201,7 @@ static void apply_list(struct model *model, const struct event *any)
         CHANGE(model, SEV_WARN, event->region, ": listing ", name_of(&names_kube_kind, event->kind),
                " objects is forbidden; see \"farshore config rbac\"");
     }
-    if (event->state == KUBE_LIST_FAILED && list->state == KUBE_LIST_NOT_INSTALLED &&
-        cluster->api != KUBE_API_OK) {
+    if (event->state == KUBE_LIST_FAILED && list->state == KUBE_LIST_NOT_INSTALLED) {
         return; /* "not installed" stays the last known state, and ages like any other */
     }
     list->state = event->state;

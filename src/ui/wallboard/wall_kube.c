@@ -24,7 +24,7 @@ static void draw_cluster(const struct wall *wall, int half, size_t region)
         line_printf(&line, ROLE_TITLE, "%s ", wall->facts.region[region].view.name);
     }
     line_put(&line, ROLE_HEAD, wall->layout.is_wide ? "Kubernetes  " : "K8s ");
-    kube_line_put(&line, text.role, line_left(&line), text.text);
+    kube_line_put(&line, text.role, line_left(&line) - (wall->layout.is_wide ? 1 : 0), text.text);
 }
 
 void wall_draw_kube(const struct wall *wall)

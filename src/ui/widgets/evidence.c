@@ -19,6 +19,7 @@
 #define AGE_COLS 5
 #define LONG_COLS 100 /* from here on: the signal's class, and when it last saw the region alive */
 #define DETAIL_COLS_LEAST 20
+#define KUBE_PREFIX "kubernetes " /* of the API server's signal */
 
 void evidence_read(const struct model *model, size_t region_index, struct evidence *out)
 {
@@ -89,7 +90,11 @@ int evidence_signal_draw(const struct witness_view *view, const struct area *are
     line_to(&line, end);
     line_age(&line, ROLE_DIM, AGE_COLS, view->age_ns);
     if (at.is_long) {
-        line_age(&line, ROLE_DIM, 9, view->life_age_ns);
+        if (strncmp(view->name, KUBE_PREFIX, strlen(KUBE_PREFIX)) == 0) {
+            line_field_right(&line, ROLE_NO_VALUE, 9, "-"); /* it never counts as a sign of life */
+        } else {
+            line_age(&line, ROLE_DIM, 9, view->life_age_ns);
+        }
         line.at += 2;
         line_field(&line, ROLE_DIM, 5,
                    view->class == CLASS_CONTROL ? "" : name_of(&names_witness_class, view->class));

@@ -189,7 +189,7 @@ static void a_dead_primary_matches_its_goldens(void **state)
     shoot("down-page", "K", false);
     shoot("down-wall", "", true);
     (void)show("e");
-    EXPECT("kubernetes rg1 SILENT");
+    EXPECT("kubernetes rg1 SILENT 1s - A");
 }
 
 static void without_kubernetes_no_screen_mentions_it(void **state)
@@ -257,6 +257,19 @@ static void a_restore_step_covers_missing_workloads_only_with_a_backup(void **st
                      "1 workload missing, newest backup not seen, 2 pods to start");
 }
 
+static void an_old_backup_is_a_risk_and_is_shown_in_hours(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        PUT(EVT_KUBE_BACKUP, kube_backup,
+            .ref = {i == 0 ? "rg1" : "rg2", KUBE_BACKUP, "velero", "hourly-0248"},
+            .phase = "Completed", .started_at_ns = feed.at_ns - 26 * (60 * NS_PER_MINUTE));
+    }
+    expect_readiness(KUBE_STANDBY_AT_RISK, "backup 26h old, 6 pods to start");
+    (void)show("K");
+    EXPECT("OBJECTS", "TOO OLD Backup velero/hourly-0248");
+}
+
 static void operators_that_are_not_installed_are_no_fault(void **state)
 {
     (void)state;
@@ -273,6 +286,8 @@ static void operators_that_are_not_installed_are_no_fault(void **state)
     }
     (void)text_of(ui);
     EXPECT("Velero 1s not installed 1s not installed");
+    PUT(EVT_KUBE_LIST, kube_list, .region = "rg1", .kind = KUBE_BACKUP,
+        .state = KUBE_LIST_FAILED); /* before the health check has failed */
     kill_primary();
     (void)show("K");
     EXPECT("Velero 32s ~not installed 1s not installed");
@@ -444,6 +459,7 @@ int main(void)
         WITH_BOTH(readiness_follows_the_worst_reason),
         WITH_NATS(a_standby_is_never_ready_on_missing_or_old_data),
         WITH_NATS(a_restore_step_covers_missing_workloads_only_with_a_backup),
+        WITH_BOTH(an_old_backup_is_a_risk_and_is_shown_in_hours),
         WITH_NATS(operators_that_are_not_installed_are_no_fault),
         WITH_BOTH(after_a_failover_the_regions_keep_their_sides),
         WITH_BOTH(the_filter_belongs_to_the_page),
