@@ -59,14 +59,25 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    do_PATCH = do_GET
+    do_PATCH = do_POST = do_GET
 
     def do_CONNECT(self) -> None:
-        """Tunnel to the test's API server, whatever the target is."""
         self.server.seen.append({"path": self.path, **self.headers})
+        self.tunnel(b"HTTP/1.1 200 OK\r\n\r\n")
+
+    def handle(self) -> None:
+        if self.rfile.peek(1)[:1] != b"\5":
+            return super().handle()
+        self.rfile.read(self.rfile.read(2)[1])  # SOCKS5, without a login and with a host name
+        self.wfile.write(b"\5\0")
+        self.server.seen.append({"socks": self.rfile.read(self.rfile.read(5)[4] + 2)[:-2].decode()})
+        return self.tunnel(b"\5\0\0\1" + bytes(6))
+
+    def tunnel(self, reply: bytes) -> None:
+        """Connect to the test's API server, whatever the target is."""
         self.close_connection = True
         with socket.create_connection(("127.0.0.1", cluster.port)) as upstream, contextlib.suppress(OSError):
-            self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            self.wfile.write(reply)
             other = {upstream: self.connection, self.connection: upstream}
             while data := (ready := select.select(list(other), [], [])[0][0]).recv(65536):
                 other[ready].sendall(data)
@@ -219,6 +230,8 @@ current-context: *name
     def test_which_credential_wins(self) -> None:
         self.both_are("bob", self.config({"token": self.token, "tokenFile": self.write("token", cluster.tokens["bob"])}))
         self.both_are("bob", self.config({"token": cluster.tokens["bob"], **self.plugin()}))
+        cert, key = cluster.client_certificate("bob")
+        self.both_are("bob", self.config({"client-certificate": str(cert), "client-key": str(key), **self.plugin()}))
         self.assertFalse((self.dir / "kube/runs").exists())
 
     def test_impersonation(self) -> None:
@@ -257,6 +270,18 @@ current-context: *name
         self.both_are("alice", self.config(proxy_url=proxy.url.replace("//", "//me:pw@")))
         self.assertEqual([(seen["path"], seen.get("Proxy-Authorization")) for seen in proxy.seen],
                          2 * [("cluster.invalid:6443", None)] + 2 * [(f"127.0.0.1:{cluster.port}", "Basic bWU6cHc=")])
+
+    def test_a_socks_proxy_resolves_the_name(self) -> None:
+        proxy = self.server(is_tls=False)
+        self.both_are("alice", self.config(server="https://cluster.invalid", tls_server_name="localhost",
+                                           proxy_url=proxy.url.replace("http", "socks5")))
+        self.assertEqual(proxy.seen, 2 * [{"socks": "cluster.invalid"}])
+
+    def test_basic_authentication_sends_the_same_header(self) -> None:
+        server = self.server()
+        server.reply = (403, {}, b"")
+        self.both_fail("HTTP 403", self.config({"username": "me", "password": "sesame"}, server=server.url))
+        self.assertEqual([seen["Authorization"] for seen in server.seen], 2 * ["Basic bWU6c2VzYW1l"])
 
     def test_mistakes(self) -> None:
         cert, _ = cluster.client_certificate("bob")
