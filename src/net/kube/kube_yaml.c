@@ -227,32 +227,27 @@ enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf 
     return status;
 }
 
+struct members {
+    struct json_span found, merged;
+};
+
 /* The JSON reader's depth limit bounds the recursion. */
 static struct json_span find_member(struct json_span mapping, const char *name)
 {
-    struct json_span found = {0};
-    struct json_span merged = {0};
-    struct json_reader in = json_reader(mapping);
-    if (mapping.text == NULL || json_next(&in) != JSON_OBJECT) {
-        return found;
+    const struct json_field fields[] = {
+        {name, JSON_AS_SPAN(struct members, found)},
+        {"<<", JSON_AS_SPAN(struct members, merged)},
+        {0},
+    };
+    struct members own = {0};
+    if (!json_decode(mapping, fields, &own) || own.found.text != NULL || own.merged.text == NULL) {
+        return own.found;
     }
-    while (json_key(&in)) {
-        struct json_span *into = json_key_is(&in, name)   ? &found
-                                 : json_key_is(&in, "<<") ? &merged
-                                                          : NULL;
-        struct json_span value = json_read_span(&in);
-        if (into != NULL) {
-            *into = value;
-        }
+    for (struct json_list list = json_list(own.merged, "");
+         own.found.text == NULL && json_list_object(&list);) {
+        own.found = find_member(list.item, name);
     }
-    if (found.text != NULL || merged.text == NULL) {
-        return found;
-    }
-    for (struct json_list list = json_list(merged, "");
-         found.text == NULL && json_list_object(&list);) {
-        found = find_member(list.item, name);
-    }
-    return found.text != NULL ? found : find_member(merged, name);
+    return own.found.text != NULL ? own.found : find_member(own.merged, name);
 }
 
 struct json_span kube_yaml_member(struct json_span mapping, const char *name)

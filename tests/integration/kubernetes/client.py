@@ -139,7 +139,8 @@ class Case(unittest.TestCase):
         entry = {"server": cluster.url, "certificate-authority": cluster.ca_file, **{k.replace("_", "-"): v for k, v in fields.items()}}
         return self.write(name, json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "c", "clusters": [{"name": "k", "cluster": entry}],
-            "users": [{"name": "u", "user": user or {"token": self.token}}], "contexts": [{"name": "c", "context": {"cluster": "k", "user": "u"}}]}))
+            "users": [{"name": "u", "user": user or {"token": self.token}}],
+            "contexts": [{"name": "c", "context": {"cluster": "k", "user": "u"}}]}))
 
     def plugin(self, status: Json | None = None, **fields: Any) -> Json:
         os.chmod(self.write("kube/plugin", PLUGIN), 0o700)
@@ -174,8 +175,9 @@ class Case(unittest.TestCase):
 
 class AsKubectl(Case):
     def kubectl(self, paths: str, context: str) -> Json | None:
-        done = subprocess.run([kube.program("kubectl"), f"--context={context}", "create", "--raw", REVIEW, "-f", "-"], input="{}", text=True,
-                              capture_output=True, cwd=self.dir, env={**self.env, "KUBECONFIG": paths}, timeout=kube.PATIENCE_S)
+        done = subprocess.run([kube.program("kubectl"), f"--context={context}", "create", "--raw", REVIEW, "-f", "-"], input="{}",
+                              text=True, capture_output=True, cwd=self.dir,
+                              env={**self.env, "KUBECONFIG": paths}, timeout=kube.PATIENCE_S)
         return json.loads(done.stdout)["status"]["userInfo"] if done.returncode == 0 else None
 
     def both_are(self, name: str, paths: str, context: str = "") -> None:

@@ -24,22 +24,24 @@ class Case(unittest.TestCase):
         self.file = self.dir / "etc/farshore.yaml"
         self.file.parent.mkdir()
         config = kube.kubeconfig({"admin": (cluster, "admin"), "nobody": (cluster, "nobody"), "dead": (cluster, "admin"),
-                                  "revoked": (cluster, "admin")})
+                                  "revoked": (cluster, "admin"), "alice": (cluster, "alice")})
         config["clusters"][2]["cluster"] = {"server": f"https://127.0.0.1:{free_ports(1)[0]}", "insecure-skip-tls-verify": True}
         config["users"][3]["user"]["token"] = "revoked"
         (self.dir / "kubeconfig").write_text(json.dumps(config))
 
+    def environment(self) -> dict[str, str]:
+        return {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")} | {"HOME": str(self.dir)}
+
     def run_config(self, code: int, *arguments: str, **variables: str) -> str:
-        env = {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")} | {"HOME": str(self.dir), **variables}
         done = subprocess.run([FARSHORE, "--config", self.file, "config", *arguments], capture_output=True, text=True, cwd=self.dir,
-                              env=env, timeout=kube.PATIENCE_S)
+                              env=self.environment() | variables, timeout=kube.PATIENCE_S)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.assertNotIn(cluster.tokens["admin"], done.stdout + done.stderr)
         return done.stdout if code == 0 else done.stderr
 
     def configure(self, **section: Any) -> None:
         self.file.write_text(json.dumps({
-            "version": 1, "regions": [{"name": "a", "role": "primary", "nats": {"urls": ["nats://127.0.0.1:1"]}}],
+            "version": 1, "regions": [{"name": "a", "role": "primary", "nats": {"urls": [f"nats://127.0.0.1:{free_ports(1)[0]}"]}}],
             "kubernetes": {"kubeconfig": "missing:../kubeconfig", "clusters": [{"region": "a", "context": "admin"}],
                            "namespaces": ["shop"], **section}}))
 
@@ -92,7 +94,7 @@ class Rbac(Case):
         for access in (*denied, ("get", "", "secrets", "shop"), ("list", "", "secrets"), ("delete", "apps", "deployments", "shop")):
             self.assertFalse(cluster.is_allowed(user, *access), f"{user}: {access}")
 
-    def test_the_default_applies_to_a_cluster_without_velero_and_argo_cd(self) -> None:
+    def test_the_default_applies_to_a_cluster_without_the_namespaces_of_velero_and_argo_cd(self) -> None:
         self.configure()
         self.apply()
         self.expect("system:serviceaccount:farshore:farshore-view",
@@ -116,6 +118,16 @@ class Rbac(Case):
         kube.wait_until("the operator's role", lambda: cluster.request("PATCH", paths[0], {}, user="operator")[0] == 200)
         self.assertEqual(cluster.request("PATCH", paths[1], {}, user="operator")[0], 403)
 
+    def test_status_is_allowed_every_request(self) -> None:
+        self.configure(clusters=[{"region": "a", "context": "alice"}], velero={"namespace": "data"}, argocd={"namespace": "data"})
+        self.apply("--view-subject", "user:alice", "--operate-subject", "user:bob")
+        self.expect("alice", [("list", "", "nodes"), ("list", "apps", "deployments", "shop"), ("list", "velero.io", "backups", "data")], [])
+        subprocess.run([FARSHORE, "--config", self.file, "status", "--json"], capture_output=True, timeout=kube.PATIENCE_S,
+                       env=self.environment())
+        wanted = {"nodes", "deployments", "statefulsets", "backups", "applications", "externalsecrets", "gateways", "streams"}
+        kube.wait_until("the audit log", lambda: wanted <= {event.get("objectRef", {}).get("resource") for event in cluster.audit("alice")})
+        self.assertEqual([event["requestURI"] for event in cluster.audit("alice") if event["responseStatus"]["code"] == 403], [])
+
     def test_mistakes(self) -> None:
         self.configure()
         self.assertIn("--view-subject needs user:NAME", self.run_config(64, "rbac", "--view-subject", "alice"))
@@ -126,7 +138,7 @@ class Rbac(Case):
 
 if __name__ == "__main__":
     [cluster] = kube.start("set-up")
-    cluster.install_crds("argoproj.io")
+    cluster.install_crds(*kube.OPERATOR_GROUPS, "jetstream.nats.io")
     cluster.add_workload("shop", "web")
     cluster.add_workload("data", "db", kind="StatefulSet")
     cluster.add_workload("kube-system", "dns")
