@@ -12,7 +12,7 @@ import sys
 
 FOLDERS = ("cmake", "include", "scripts", "src", "tests")
 SUFFIXES = (".c", ".h", ".cmake", ".py", ".sh", ".txt", "")
-DOC = re.compile(r'\b((?:docs/)?[A-Z]{3,}\.md)(?:(?:,)? "([^"\n]+)")?')
+DOC = re.compile(r'\b((?:docs/)?[A-Z][A-Z-]{2,}\.md)(?:(?:,)? "([^"\n]+)")?')
 PATH = re.compile(r"(?<![\w/.$}~-])((?:src|include|tests|scripts|cmake|docs|keymaps|themes)"
                   r"/[\w./-]*\w\.(?:c|h|py|md|txt|cmake|yaml|conf))\b")
 SCRIPT = re.compile(r"(?<![\w/.$}~-])(scripts/[a-z-]+)\b(?![./])")

@@ -59,6 +59,7 @@ struct kube_plan {
     struct kube_action *actions; /* in the order of their steps */
     struct kube_note *notes;
     uint32_t action_count, action_capacity, note_count, note_capacity;
+    uint32_t object_count; /* the number in the confirmation phrase of a Kubernetes verb */
     const char *backup;    /* that is restored; NULL none */
     int64_t backup_age_ns; /* since it started; -1 unknown */
     bool was_restored;     /* an earlier run's Restore of it exists, and has not failed */

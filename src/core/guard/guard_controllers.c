@@ -19,7 +19,7 @@ static bool is_listed(const char *words, const char *name)
         if (bare == wanted && memcmp(words, name, wanted) == 0) {
             return true;
         }
-        words += length + strspn(words + length, " ");
+        words += length + (words[length] == ' ' ? 1 : 0);
     }
     return false;
 }

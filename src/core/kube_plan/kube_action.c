@@ -72,7 +72,7 @@ static void put_namespaces(const char *names, struct json_out *out)
         size_t length = strcspn(names, " ");
         text_copy(name, length < sizeof(name) ? length + 1 : sizeof(name), names);
         json_text(out, NULL, name);
-        names += length + strspn(names + length, " ");
+        names += length + (names[length] == ' ' ? 1 : 0);
     }
     json_close(out, ']');
 }

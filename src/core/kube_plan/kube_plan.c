@@ -51,11 +51,6 @@ uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind)
     return count;
 }
 
-uint32_t plan_count_kube_objects(const struct plan *plan)
-{
-    return kube_plan_count(plan, verbs[plan->verb].counted);
-}
-
 /* ---- the clusters ---- */
 
 static const char *why_unresponsive(struct kube_ctx *ctx, size_t region)
@@ -162,7 +157,7 @@ static const char *why_nothing(struct kube_ctx *ctx)
     if (kube->target.unusable != NULL) {
         return kube->target.unusable;
     }
-    if (plan_count_kube_objects(plan) > 0) {
+    if (kube->object_count > 0) {
         return find_unknown_operand(ctx);
     }
     if (find_note(kube, KUBE_ISSUE_NOT_LISTED) != NULL) {
@@ -203,7 +198,7 @@ static const char *quote_operands(struct plan *plan, const struct plan_request *
     return plan_keep_end(plan, &text);
 }
 
-void plan_take_kube(struct plan_ctx *whole)
+static void take_kube(struct plan_ctx *whole)
 {
     struct plan *plan = whole->plan;
     struct kube_ctx ctx = {.model = whole->model,
@@ -237,30 +232,12 @@ void plan_take_kube(struct plan_ctx *whole)
         take_actions(&ctx);
     }
     kube->is_unfinished = kube->is_unfinished && kube->target.unusable == NULL;
+    kube->object_count = ctx.is_move ? 0 : kube_plan_count(plan, verbs[plan->verb].counted);
     const char *why = ctx.is_move ? NULL : why_nothing(&ctx);
     plan->lack = why != NULL ? JOIN(plan, target, ": ", why) : plan->lack;
 }
 
-void plan_end_kube(struct plan *plan)
-{
-    struct kube_plan *kube = plan->kube;
-    if (kube != NULL) {
-        alloc_release(plan->alloc, kube->actions, kube->action_capacity * sizeof(*kube->actions));
-        alloc_release(plan->alloc, kube->notes, kube->note_capacity * sizeof(*kube->notes));
-        alloc_release(plan->alloc, kube, sizeof(*kube));
-    }
-}
-
-void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait)
-{
-    const struct kube_plan *kube = ctx->plan->kube;
-    for (uint32_t i = 0; kube != NULL && i < kube->action_count; i++) {
-        const struct plan_step *step = &kube->actions[i].step;
-        if (!kube->actions[i].is_left_out && step_kind_has(step->kind, trait)) {
-            *plan_add_step(ctx, step->kind, step->id, step->title) = *step;
-        }
-    }
-}
+const struct plan_part plan_part_kube = {.take = take_kube};
 
 /* ---- waiting for the first lists ---- */
 

@@ -32,7 +32,11 @@ DEFINE_KUBE_KIND(kube_ready, STEP_SENDS_NOTHING, STEP_REVERSIBLE, STEP_BESIDE_ST
 static bool is_name_part(const char *text, size_t length)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
-    return length > 0 && length <= 253 && text[0] != '.' && strspn(text, allowed) == length;
+    size_t at = 0;
+    while (at < length && strchr(allowed, text[at]) != NULL) {
+        at++;
+    }
+    return length > 0 && length <= 253 && text[0] != '.' && at == length;
 }
 
 bool kube_step_is_name(const char *text)

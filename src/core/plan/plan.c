@@ -107,6 +107,17 @@ struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const
     return step;
 }
 
+void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait)
+{
+    const struct kube_plan *kube = ctx->plan->kube;
+    for (uint32_t i = 0; kube != NULL && i < kube->action_count; i++) {
+        const struct plan_step *step = &kube->actions[i].step;
+        if (!kube->actions[i].is_left_out && step_kind_has(step->kind, trait)) {
+            *plan_add_step(ctx, step->kind, step->id, step->title) = *step;
+        }
+    }
+}
+
 /* Create farshore's own streams. Its requests leave before the lock can exist, so the caller of the
  * executor sends them; the step itself only reads the result back. */
 DEFINE_STEP_KIND(setup, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
@@ -215,7 +226,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         }
         plan_order_streams(&ctx);
         plan_take_leads(&ctx);
-        plan_take_kube(&ctx);
+        plan_part_kube.take(&ctx);
         find_all_moved(plan);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
@@ -250,6 +261,16 @@ struct plan *plan_make_leads(const struct plan_record *records, size_t count, co
     return plan;
 }
 
+static void destroy_kube(struct plan *plan)
+{
+    struct kube_plan *kube = plan->kube;
+    if (kube != NULL) {
+        alloc_release(plan->alloc, kube->actions, kube->action_capacity * sizeof(*kube->actions));
+        alloc_release(plan->alloc, kube->notes, kube->note_capacity * sizeof(*kube->notes));
+        alloc_release(plan->alloc, kube, sizeof(*kube));
+    }
+}
+
 void plan_destroy(struct plan *plan)
 {
     if (plan == NULL) {
@@ -259,7 +280,7 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->steps, plan->capacities[1] * sizeof(*plan->steps));
     alloc_release(plan->alloc, plan->leads, plan->capacities[2] * sizeof(*plan->leads));
     alloc_release(plan->alloc, plan->fates, plan->capacities[3] * sizeof(*plan->fates));
-    plan_end_kube(plan);
+    destroy_kube(plan);
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));
 }

@@ -202,15 +202,17 @@ struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct p
 /* The step that reconciles a stream from its held tail mirror, if it has one. */
 void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/* ---- Kubernetes: core/kube_plan/kube_plan.c ---- */
+/* ---- Kubernetes ---- */
 
-/* Fill in plan->kube, if Kubernetes is a part of the plan; or the lack of a verb that has no other part. */
-void plan_take_kube(struct plan_ctx *whole);
-void plan_end_kube(struct plan *plan);
-/* Add the steps that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
+/* A part of the plan that a higher folder chooses, as it may define verbs and step kinds. */
+struct plan_part {
+    void (*take)(struct plan_ctx *ctx);
+};
+/* Fills in plan->kube, if Kubernetes is a part of the plan; or the lack of a verb that has no other part. */
+extern const struct plan_part plan_part_kube;
+
+/* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);
-/* The number in the confirmation phrase of a verb with VERB_ONLY_KUBERNETES. */
-uint32_t plan_count_kube_objects(const struct plan *plan);
 
 /* ---- DNS records: plan_flip.c ---- */
 

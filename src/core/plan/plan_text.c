@@ -88,7 +88,7 @@ static uint64_t count_of(const struct plan *plan)
 {
     uint64_t moving = 0;
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
-        return plan_count_kube_objects(plan);
+        return plan->kube != NULL ? plan->kube->object_count : 0;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         moving += plan->leads[i].is_there ? 0 : 1;

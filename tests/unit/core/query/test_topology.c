@@ -76,7 +76,7 @@ static struct stream_quorum_view quorum_of(const char *name)
     return (struct stream_quorum_view){0};
 }
 
-static void leaf_nodes_refuse_every_verb_but_flip_and_the_check_says_why(void **state)
+static void leaf_nodes_refuse_every_verb_about_streams_and_the_check_says_why(void **state)
 {
     static const struct plan_facts facts;
     (void)state;
@@ -94,7 +94,8 @@ static void leaf_nodes_refuse_every_verb_but_flip_and_the_check_says_why(void **
         struct plan *plan =
             plan_make(model, &facts, &(struct plan_request){.verb = verb}, alloc_heap());
         assert_non_null(plan);
-        assert_int_equal(plan->lack != NULL && strcmp(plan->lack, cause) == 0, verb != VERB_FLIP);
+        assert_int_equal(plan->lack != NULL && strcmp(plan->lack, cause) == 0,
+                         verb != VERB_FLIP && !verb_has(verb, VERB_ONLY_KUBERNETES));
         plan_destroy(plan);
     }
     assert_int_equal(checked("regions", cause), READY_STOP);
@@ -187,7 +188,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(topology_is_unknown_until_a_gateway_is_reported),
-        cmocka_unit_test_teardown(leaf_nodes_refuse_every_verb_but_flip_and_the_check_says_why,
+        cmocka_unit_test_teardown(leaf_nodes_refuse_every_verb_about_streams_and_the_check_says_why,
                                   end),
         cmocka_unit_test_teardown(a_stream_survives_a_region_that_holds_a_minority_of_its_replicas,
                                   end),
