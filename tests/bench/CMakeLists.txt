@@ -2,7 +2,7 @@
 add_executable(feed_watch feed_watch.c)
 target_link_libraries(feed_watch PRIVATE fs_flags fs_feeds EV::EV)
 
-add_executable(bench_ui bench_ui.c ../support/ui/world.c)
+add_executable(bench_ui bench_ui.c ../support/kube_pair.c ../support/ui/world.c)
 target_link_libraries(bench_ui PRIVATE fs_flags fs_ui fs_core fs_base util)
 target_include_directories(bench_ui PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 

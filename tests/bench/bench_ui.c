@@ -1,13 +1,14 @@
 /*
  * bench_ui.c - bytes, writes and CPU of the screen, on a real pseudo-terminal.
  *
- *     bench_ui COLS ROWS SECONDS MIRRORS all|clock|paced
+ *     bench_ui COLS ROWS SECONDS MIRRORS all|clock|paced [WORKLOADS [KEYS]]
  *
  * The model is fed one simulated second a frame ("all": every mirror changes; "clock": only time
  * passes, though every server answers; "paced": as all, but streams answer each 10 s) and the frame
  * goes through ncurses, memfd and one write to the pty, whose other end a child reads and throws
  * away. Prints one line of figures. `show` in place of all|clock draws on the terminal it runs in
- * until a key q: for looking at it.
+ * until a key q: for looking at it. WORKLOADS adds two Kubernetes clusters with that many each, and
+ * KEYS are typed before the measurement: K opens their page.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -25,6 +26,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
+#include "support/kube_pair.h"
 #include "support/ui/world.h"
 
 struct bench {
@@ -32,7 +34,32 @@ struct bench {
     bool has_changes;
     bool is_paced; /* streams answer each 10 s, as the feed asks when there are thousands */
     int pause_ms;
+    int workloads;
+    const char *keys;
 };
+
+static struct world *kube_world;
+
+static void put_kube_event(struct event event)
+{
+    world_put(kube_world, event);
+}
+
+static struct kube_feed feed = {.put = put_kube_event, .has_operators = true};
+
+static void add_clusters(struct world *world, int workloads)
+{
+    char name[32];
+
+    kube_world = world;
+    feed.at_ns = model_at_ns(world->model);
+    kube_feed_start(&feed);
+    for (int i = 0; i < workloads; i++) {
+        (void)snprintf(name, sizeof(name), "service-%05d", i);
+        kube_feed_workload(&feed, "rg1", name, 3, 3, "registry.example.org/shop/service:1.4.2");
+        kube_feed_workload(&feed, "rg2", name, 0, 0, "registry.example.org/shop/service:1.4.2");
+    }
+}
 
 static int64_t cpu_ns(void)
 {
@@ -94,6 +121,9 @@ static void set_up_world(struct world *world, const struct bench *bench)
         pace(world);
     }
     world_run(world, 65);
+    if (bench->workloads > 0) {
+        add_clusters(world, bench->workloads);
+    }
 }
 
 /* Every mirror's lag, rate and history move; or every server answers and only the clock moves. */
@@ -105,6 +135,10 @@ static void step(struct world *world, const struct bench *bench)
             world->mirror[i].behind = rand() % 900;
             world->mirror[i].rate = 900 + rand() % 300;
         }
+    }
+    if (bench->workloads > 0) {
+        kube_feed_poll(&feed, "rg1", KUBE_API_OK);
+        kube_feed_poll(&feed, "rg2", KUBE_API_OK);
     }
     world_run(world, 1);
 }
@@ -285,6 +319,7 @@ static int measure(const struct bench *bench)
     }
     ui_resize(ui, bench->cols, bench->rows);
     set_up_world(&world, bench);
+    ui_input_bytes(ui, world.model, bench->keys, strlen(bench->keys));
     run(bench, ui, term, &world);
     ui_destroy(ui);
     term_destroy(term);
@@ -303,6 +338,8 @@ int main(int argc, char **argv)
     bench.rows = argc > 2 ? atoi(argv[2]) : bench.rows;
     bench.seconds = argc > 3 ? atoi(argv[3]) : bench.seconds;
     bench.mirrors = argc > 4 ? atoi(argv[4]) : bench.mirrors;
+    bench.workloads = argc > 6 ? atoi(argv[6]) : 0;
+    bench.keys = argc > 7 ? argv[7] : "";
     if (argc > 5 && strcmp(argv[5], "show") == 0) {
         return show(&bench);
     }
