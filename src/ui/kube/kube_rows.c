@@ -322,8 +322,11 @@ static enum kube_side set_backup_state(const struct walk *walk, struct kube_row 
         }
         return side;
     }
-    set_state(row, SEV_OK, text_equal(backup->phase, "Completed") ? "COMPLETED" : "NOT USABLE",
-              NULL);
+    if (backup != NULL && text_equal(backup->phase, "Completed")) {
+        set_state(row, SEV_OK, "COMPLETED", NULL);
+    } else {
+        set_state(row, SEV_INFO, "INCOMPLETE", "This backup is still running, or has failed.");
+    }
     return side;
 }
 
