@@ -84,6 +84,8 @@ fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
 fs_lab_test(kube_set_up kubernetes/set_up.py 15 RUNS farshore EXTENDED asan)
+fs_lab_test(kube_steps kubernetes/steps.py 70 RUNS farshore stop_at PARTS DEFAULT release:faults)
+fs_lab_test(kube_moves kubernetes/moves.py 90 RUNS farshore stop_at PARTS DEFAULT release:failover-* TIMEOUT 2400)
 fs_lab_test(kube_client kubernetes/client.py 20 RUNS kube_request DEFAULT asan EXTENDED tsan)
 
 fs_lab_test(kube_feed kubernetes/feed.py 90 RUNS farshore kube_events DEFAULT asan EXTENDED tsan)
