@@ -156,6 +156,7 @@ static struct run_turn advance(struct executor *exec, struct run_task *task)
                    : end_with(TASK_FAILED);
     }
     if (ctx->kube->is_accepted) {
+        ctx->kube->goal.state = KUBE_GOAL_FAILED;
         prefix_text(ctx, "the change was accepted, and then undone by a controller or a user");
         return end_with(TASK_FAILED);
     }
@@ -183,9 +184,8 @@ static void report_progress(const struct executor *exec, const struct run_task *
 /* A step that was sent has an unknown outcome, unless the cluster shows that it failed. */
 static enum outcome outcome_of(const struct step_ctx *ctx, enum run_task_state state)
 {
-    bool has_failed = ctx->kube != NULL && ctx->kube->setback == KUBE_SETBACK_NONE &&
-                      state == TASK_FAILED && ctx->kube->goal.state != KUBE_GOAL_PENDING &&
-                      ctx->kube->has_sent;
+    const struct step_kube *kube = ctx->kube;
+    bool has_failed = kube != NULL && kube->goal.state == KUBE_GOAL_FAILED;
     return state == TASK_DONE             ? OUTCOME_OK
            : ctx->was_sent && !has_failed ? OUTCOME_UNKNOWN
                                           : OUTCOME_REFUSED;

@@ -226,7 +226,7 @@ def velero(site: Site) -> None:
     site.crash("restore", '"request":2,"outcome"', "before")
     site.say.check(west.get("BackupStorageLocation", "velero", "default")["spec"] == {"accessMode": "ReadOnly"}, "the location is read-only")
     end_restore(phase="PartiallyFailed", errors=2)
-    site.expect(site.resume(), "STOPPED", "PartiallyFailed: 2 errors", "delete the Restore")
+    site.expect(site.resume(), "STOPPED", "daily: the restore ended as PartiallyFailed: 2 errors", "delete the Restore")
     site.say.check(len(site.lines("intent")) == 2, "the resumed run adopted the Restore")
     west.delete("Restore", "velero", "farshore-daily")
     run = site.resume()
