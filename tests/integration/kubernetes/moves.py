@@ -13,6 +13,7 @@ from failover_scene import Run, Scene
 Json = dict[str, Any]
 PLANNED = {"api": 3, "web": 2, "worker": 4, "cache": 2}
 REGIONS = {"127.0.1.1": "rg1", "127.0.2.1": "rg2"}
+BEGIN = '"kind":"KUBE_READY"'  # in the first line of the run's journal, and not in its fence watchdog's
 LAB = ["--secrets", "--rate", "0"]
 
 
@@ -90,7 +91,7 @@ def hold_pods(scene: Scene, is_held: bool) -> None:
 def names(scene: Scene) -> None:
     """Pods that need their streams' names become Ready only after the reclaim, which therefore must not wait for them."""
     kill_primary(scene)
-    run = start(scene, "failover", "--keep-names", stop='"kind":"intent"', hold=True)
+    run = start(scene, "failover", "--keep-names", stop=BEGIN, hold=True)
     release = run.wait_until_held()
     hold_pods(scene, True)
     release()
@@ -104,7 +105,7 @@ def names(scene: Scene) -> None:
 def dead_standby(scene: Scene) -> None:
     """The standby's API server dies once the run is confirmed."""
     kill_primary(scene)
-    run = start(scene, "failover", "--keep-names", stop='"kind":"begin"', hold=True)
+    run = start(scene, "failover", "--keep-names", stop=BEGIN, hold=True)
     release = run.wait_until_held()
     scene.lab.fault("kill", "rg2-api")
     release()

@@ -224,7 +224,8 @@ def velero(site: Site) -> None:
         west.set_status("Restore", "velero", "farshore-daily", status)
 
     site.crash("restore", '"request":2,"outcome"', "before")
-    site.say.check(west.get("BackupStorageLocation", "velero", "default")["spec"] == {"accessMode": "ReadOnly"}, "the location is read-only")
+    site.say.check(west.get("BackupStorageLocation", "velero", "default")["spec"] == {"accessMode": "ReadOnly"},
+                   "the location is read-only")
     end_restore(phase="PartiallyFailed", errors=2)
     site.expect(site.resume(), "STOPPED", "daily: the restore ended as PartiallyFailed: 2 errors", "delete the Restore")
     site.say.check(len(site.lines("intent")) == 2, "the resumed run adopted the Restore")
@@ -239,7 +240,8 @@ def secrets(site: Site) -> None:
     west, path = site.west, kube.path_of("ExternalSecret", "shop", "database", "v1beta1")
     west.install_crds("external-secrets.io", version="v1beta1")
     west.put("ExternalSecret", "shop", "database", "v1beta1", spec={"refreshInterval": "1h"},
-             status={"refreshTime": kube.timestamp(-3600), "syncedResourceVersion": "1-a", "conditions": [{"type": "Ready", "status": "True"}]})
+             status={"refreshTime": kube.timestamp(-3600), "syncedResourceVersion": "1-a",
+                     "conditions": [{"type": "Ready", "status": "True"}]})
 
     def reads() -> int:
         return sum(event["verb"] == "get" and event["requestURI"] == path and event["stage"] == "ResponseComplete"
