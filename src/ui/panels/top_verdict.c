@@ -197,7 +197,7 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     }
 }
 
-/* All regions are OK, but maybe not DNS, the mirrors, or servers that never responded. */
+/* All regions are OK, but maybe not DNS, the mirrors, the standby cluster, or servers that never responded. */
 static void add_warnings(const struct top_facts *facts, enum severity wanted, struct headline *out)
 {
     const struct meta_view *meta = &facts->meta;
@@ -211,6 +211,15 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
         (void)add(out, wanted, RANK_LOSS, "%zu %s %s", facts->mirrors,
                   facts->mirrors == 1 ? "mirror is" : "mirrors are",
                   name_of(&names_mirror_state, facts->mirror_state));
+    }
+    const struct kube_overview *kube = facts->kube;
+    if (wanted == SEV_WARN && kube != NULL && kube->name[KUBE_STANDBY] != NULL &&
+        (kube->readiness == KUBE_STANDBY_NOT_READY || kube->readiness == KUBE_STANDBY_AT_RISK)) {
+        const char *word = name_of(&names_kube_readiness, kube->readiness);
+        (void)snprintf(text, sizeof(text), "standby %s", word);
+        segment_set_brief(add(out, wanted, RANK_URGENT, "Kubernetes in %.40s is %s",
+                              kube->name[KUBE_STANDBY], word),
+                          RANK_OTHER, text);
     }
     alarms_print_brief(text, &facts->alarms);
     if (wanted == SEV_WARN && text[0] != '\0') {

@@ -169,6 +169,7 @@ static void prepare(struct screen *screen, struct top_facts *facts, struct kube_
     top_keys_read(screen, facts);
     screen->facts = facts;
     screen->kube = kube_overview_read(screen->model, kube) ? kube : NULL;
+    facts->kube = screen->kube;
     make_layout(screen);
 }
 

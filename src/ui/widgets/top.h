@@ -8,6 +8,7 @@
 #define FARSHORE_UI_PRIVATE_TOP_H
 
 #include "farshore/core/advice.h"
+#include "farshore/core/kube_overview.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_dns.h"
@@ -46,6 +47,7 @@ struct top_facts {
     int64_t well_for_ns;         /* all regions have been well */
     struct moved_trouble moved;
     struct alarms_view alarms;
+    const struct kube_overview *kube; /* NULL without Kubernetes */
     enum topology topology;
     bool has_domains; /* each with its own meta group, which the topology panel shows */
     struct meta_view meta;

@@ -172,6 +172,15 @@ static void healthy_screens_match_their_goldens(void **state)
     shoot("healthy-page", "K", false);
 }
 
+static void the_headline_says_that_the_standby_is_not_ready(void **state)
+{
+    (void)state;
+    assert_null(strstr(show(""), "Kubernetes in rg2"));
+    break_standby();
+    (void)show("");
+    EXPECT("Kubernetes in rg2 is NOT READY", "NEXT");
+}
+
 static void a_broken_standby_matches_its_goldens(void **state)
 {
     (void)state;
@@ -453,6 +462,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH_BOTH(healthy_screens_match_their_goldens),
+        WITH_BOTH(the_headline_says_that_the_standby_is_not_ready),
         WITH_BOTH(a_broken_standby_matches_its_goldens),
         WITH_BOTH(a_dead_primary_matches_its_goldens),
         WITH_NATS(without_kubernetes_no_screen_mentions_it),
