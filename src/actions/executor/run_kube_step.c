@@ -45,14 +45,14 @@ static void prefix_text(struct step_ctx *ctx, const char *prefix)
     (void)text_drop_partial(ctx->text);
 }
 
-/* Try again for as long as the run's patience lasts. An optional step does not keep the run waiting so long. */
+/* Try again for as long as the run's patience lasts. An optional step waits less for its API server. */
 static struct run_turn retry(const struct executor *exec, struct run_task *task, int64_t least_ns)
 {
     struct run_kube_attempt *attempt = task->attempt;
     const struct run_options *options = exec->options;
     int64_t now_ns = clock_mono_ns(), pause_ns = next_pause(attempt);
-    int64_t patience_ns =
-        task->node->is_optional ? options->kubernetes.timeout_ns : options->patience_ns;
+    bool is_brief = task->node->is_optional && attempt->ctx.kube->setback != KUBE_SETBACK_NONE;
+    int64_t patience_ns = is_brief ? options->kubernetes.timeout_ns : options->patience_ns;
     attempt->trouble_ns = attempt->trouble_ns != 0 ? attempt->trouble_ns : now_ns;
     if (least_ns > patience_ns - (now_ns - attempt->trouble_ns)) {
         return end_with(TASK_FAILED);

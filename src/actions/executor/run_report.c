@@ -51,8 +51,7 @@ static struct summary summarize(const struct executor *exec)
     }
     const struct run_task *task = run_kube_find_unfinished(exec);
     if (task != NULL && found.failed == NULL &&
-        (task->state == TASK_FAILED ||
-         (found.stopped == NULL && exec->skipped == 0 && exec->report->text[0] == '\0'))) {
+        (task->state == TASK_FAILED || (found.stopped == NULL && exec->skipped == 0))) {
         found.kube = task;
     }
     return found;
@@ -96,10 +95,10 @@ static void put_cause(const struct executor *exec, const struct summary *summary
         report->step = summary->failed->stopped;
         strbuf_put(out,
                    summary->failed->reason != NULL ? summary->failed->reason : "out of memory");
-    } else if (summary->kube != NULL) {
-        put_kube_cause(exec, summary->kube, out);
     } else if (report->text[0] != '\0') { /* refused before its first step */
         strbuf_put(out, report->text);
+    } else if (summary->kube != NULL) {
+        put_kube_cause(exec, summary->kube, out);
     } else if (summary->stopped != NULL) {
         report->step = summary->stopped->stopped;
         strbuf_printf(out, "%s: stopped before %s",

@@ -58,6 +58,7 @@ struct live_run {
     char *waived;                   /* their words */
     struct guard_accepted accepted; /* the reasons that the waivers cover */
     bool has_resumed;               /* the guards of a resumed run's first step were evaluated */
+    bool has_resumed_kube;          /* and those of its first Kubernetes step */
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
     char remedy[GUARD_REMEDY_BYTES]; /* of the last judgement; "": nothing stood in the way */

@@ -80,11 +80,20 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
     }
     if (step == GUARD_ALL) {
         accept_present(live, plan, GUARD_ALL);
-    } else if (live->order.story != NULL && !live->has_resumed) {
-        live->has_resumed = true;
-        accept_present(live, plan, GUARD_ALL);
-        accept_present(live, plan, step); /* it may have stopped for a reason of this step alone */
+        return;
     }
+    /* Kubernetes steps start beside the others, so each of the two has a first step. */
+    bool *has_resumed = step_kind_has(plan->steps[step].kind, STEP_IN_KUBERNETES)
+                            ? &live->has_resumed_kube
+                            : &live->has_resumed;
+    if (live->order.story == NULL || *has_resumed) {
+        return;
+    }
+    if (!live->has_resumed && !live->has_resumed_kube) {
+        accept_present(live, plan, GUARD_ALL);
+    }
+    *has_resumed = true;
+    accept_present(live, plan, step); /* it may have stopped for a reason of this step alone */
 }
 
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)

@@ -8,6 +8,7 @@ from typing import Any
 import dns_servers
 import kube
 import plays
+from failover_loss import come_back
 from failover_scene import Run, Scene
 
 Json = dict[str, Any]
@@ -115,12 +116,17 @@ def dead_standby(scene: Scene) -> None:
     scene.say.check(dns_regions(scene) == {"rg2"}, "DNS moved on request")
 
 
-def there_and_back(scene: Scene) -> None:
+def switchover(scene: Scene) -> None:
     held_versions(scene, "--rotate", "rg1")
     expect(scene, start(scene, "switchover"), "DONE", "every step is done")
     check_serves(scene, "rg2", 2)
     check_order(scene, "kube-refresh.", "kube-scale.")
 
+
+def failback(scene: Scene) -> None:
+    failover(scene)
+    come_back(scene)
+    scene.say.wait("the former primary's API server is back", lambda: held_versions(scene)[0] is not None, 120)
     scene.say.check(held_versions(scene, "--rotate", "rg2") == [2, 3], "the former primary's secrets are stale")
     admin(scene, "rg1").patch("Deployment", "shop", "web", {"spec": {"replicas": 0}})
     expect(scene, start(scene, "failback"), "DONE", "every step is done")
@@ -130,4 +136,4 @@ def there_and_back(scene: Scene) -> None:
 
 if __name__ == "__main__":
     kube.program(kube.API)
-    plays.main([(play.__name__, LAB, True, play, True, True) for play in (failover, names, dead_standby, there_and_back)], 1)
+    plays.main([(play.__name__, LAB, True, play, True, True) for play in (failover, names, dead_standby, switchover, failback)], 1)
