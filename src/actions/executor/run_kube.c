@@ -6,6 +6,8 @@
  *        and only other optional steps wait for it.
  * See:   run_kube.h; docs/OPERATIONS.md "Parallel steps"; tests/unit/actions/executor/test_run_kube.c
  */
+#include "run_kube.h"
+
 #include <stdlib.h>
 #include <time.h>
 
