@@ -130,7 +130,7 @@ void kube_take_restore(struct kube_ctx *ctx)
     note_age(ctx, backup);
     take_location(ctx, backup);
     const struct kube_probe *probe =
-        kube_find_probe(ctx->facts, JOIN(ctx->plan, KUBE_STEP_PREFIX "restore.", side->region, "/",
+        kube_find_probe(ctx->facts, JOIN(ctx->plan, KUBE_STEP_PREFIX, "restore.", side->region, "/",
                                          kube_name_of(ctx, &backup->ref)));
     kube->was_restored = probe != NULL && probe->was_restored;
     kube_restore_name(kube->backup, probe != NULL ? probe->failed_restores : 0, name);

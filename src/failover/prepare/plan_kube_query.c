@@ -214,6 +214,12 @@ static enum tri dry_run_step(struct probe_ctx *ctx)
 
 /* ---- threads ---- */
 
+static bool is_of_cluster(const struct cluster_query *cluster, size_t index)
+{
+    const struct kube_action *action = cluster->query->actions[index];
+    return action != NULL && action->step.region == cluster->region;
+}
+
 static void probe_action(struct probe_ctx *ctx, const struct kube_action *action)
 {
     struct kube_probe *probe = ctx->probe;
@@ -238,7 +244,7 @@ static void *probe_cluster(void *context)
     strbuf_init(&ctx.body, alloc_heap());
     for (size_t i = atomic_fetch_add(&ctx.cluster->next, 1); i < query->facts->count;
          i = atomic_fetch_add(&ctx.cluster->next, 1)) {
-        if (query->actions[i]->step.region == ctx.cluster->region) {
+        if (is_of_cluster(ctx.cluster, i)) {
             ctx.probe = &query->facts->probes[i];
             probe_action(&ctx, query->actions[i]);
         }
@@ -255,13 +261,13 @@ static void start_cluster(struct cluster_query *cluster, const struct config *co
     struct err err = {0};
     size_t count = 0;
     for (size_t i = 0; i < query->facts->count; i++) {
-        count += query->actions[i]->step.region == cluster->region ? 1 : 0;
+        count += is_of_cluster(cluster, i) ? 1 : 0;
     }
     if (count > 0 && kube_connect(&cluster->client, config, cluster->region, KUBE_IDENTITY_OPERATOR,
                                   &err) != ST_OK) {
         for (size_t i = 0; i < query->facts->count; i++) {
             struct kube_probe *probe = &query->facts->probes[i];
-            if (query->actions[i]->step.region == cluster->region) {
+            if (is_of_cluster(cluster, i)) {
                 probe->is_allowed = TRI_NO;
                 text_copy(probe->text, sizeof(probe->text), err.text);
             }
