@@ -11,6 +11,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 from collections.abc import Callable
 from typing import Any
 
@@ -143,6 +144,12 @@ def secrets(scene: Scene) -> None:
     patch(scene, STANDBY, "shop", "externalsecret/payments", {"spec": {"data": [{"secretKey": "password", "remoteRef": {"key": "none"}}]}})
     wait_status(scene, "a secret without a source is not ready", "external_secrets",
                 lambda primary, standby: (primary["ready"], standby["ready"], standby["of"]) == (2, 1, 2))
+    patch(scene, PRIMARY, "shop", "externalsecret/database", {"spec": {"refreshInterval": "2s"}})
+    times = set()
+    scene.say.wait("a short interval is followed", lambda: times.add(
+        get(scene, PRIMARY, "shop", "externalsecret/database")["status"]["refreshTime"]) or len(times) > 2, 30)
+    scene.lab.fault("kill", f"{PRIMARY}-secrets")
+    wait_status(scene, "a secret without its controller is stale", "external_secrets", lambda primary, _: primary["stale"] == 1)
     scene.lab.fault("kill", PRIMARY)
     scene.say.check(versions(scene) == [(None, None), (3, 3)], "a dead region's versions are unknown")
 
@@ -186,16 +193,32 @@ def argocd(scene: Scene) -> None:
 
 
 def failover(scene: Scene) -> None:
+    """With every optional step, so that the restore and the sync must not undo the scale."""
+    config = pathlib.Path(scene.config)
+    config.write_text(config.read_text().replace("\nkubernetes:\n", "\nkubernetes:\n  steps: [freeze, restore, sync, scale, secrets]\n"))
     versions(scene, "--rotate", PRIMARY)
     scene.wait_observed()
     scene.lab.fault("kill", PRIMARY)
     with Watch(scene.farshore, scene.config, scene.say) as watch:
         watch.wait("the primary is DOWN", lambda line: verdict(line, PRIMARY) == "DOWN", 60)
     run(scene, "failover")
+    scene.say.check(bool(get(scene, STANDBY, "shop", "configmap/catalog")), "the backup is restored")
+    scene.say.check(not application(scene)["status"]["operationState"]["operation"]["initiatedBy"].get("automated"), "the run synced")
     scene.say.check(versions(scene)[1] == (2, 2), "the standby's secrets are refreshed")
     scene.say.wait("Argo CD has seen the scale", lambda: application(scene)["status"]["sync"]["status"] == "OutOfSync", 60)
     scene.say.check("automated" not in application(scene)["spec"].get("syncPolicy", {}), "self-heal stays paused")
     scene.say.check(ready_replicas(scene) == PLANNED, "the standby's pods are Ready")
+
+
+def check_missing_operators(server: str) -> None:
+    """A folder in FARSHORE_OPERATORS rules out the stand-in."""
+    with tempfile.TemporaryDirectory() as empty:
+        for option, name in (("--secrets", "external-secrets"), ("--velero", "velero"), ("--argocd", "argocd")):
+            folder = f"--dir={empty}/lab"
+            done = subprocess.run([FARSHORE, "lab", "up", folder, "--nats-server", server, option], text=True, capture_output=True,
+                                  env={**os.environ, "FARSHORE_OPERATORS": empty}, timeout=300, check=False)
+            subprocess.run([FARSHORE, "lab", "down", folder], capture_output=True, timeout=60, check=False)
+            Say(option).check(done.returncode == 1 and f"`scripts/operators {name}`" in done.stderr, done.stderr.strip())
 
 
 OPTIONS = {velero: ["--velero"], secrets: ["--secrets"], argocd: ["--argocd"], failover: ["--velero", "--secrets", "--argocd"]}
@@ -206,6 +229,7 @@ def main() -> None:
     server = nats_servers()[-1]
     kube.program("kubectl")
     if MODE == "stand-in":
+        check_missing_operators(server)
         os.environ["FARSHORE_OPERATORS"] = ""
     elif not os.environ.get("FARSHORE_OPERATORS"):
         print("no operators: FARSHORE_OPERATORS is empty; `scripts/operators all` prints its value")
