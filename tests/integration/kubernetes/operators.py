@@ -25,6 +25,7 @@ FARSHORE, MODE = sys.argv[1:3]
 PRIMARY, STANDBY = "rg1", "rg2"
 PLANNED = {"api": 3, "web": 2, "worker": 4, "cache": 2}
 IN_GIT = {"api": 1, "web": 0, "worker": 0, "cache": 0}
+SECOND_WAVE = "\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: late, annotations: {argocd.argoproj.io/sync-wave: '1'}}\n"
 LOOPBACK = ipaddress.ip_network("127.0.0.0/8")
 
 
@@ -155,10 +156,10 @@ def secrets(scene: Scene) -> None:
 
 
 def commit_image(scene: Scene) -> str:
-    """Commit a new image for both regions, and return the revision."""
+    """Commit a new image for both regions, and a ConfigMap in a second sync wave; return the revision."""
     repository = pathlib.Path(scene.lab.dir, "kubernetes", "repository")
     for file in repository.glob("*/workloads.yaml"):
-        file.write_text(file.read_text().replace("shop/api:1.4.2", "shop/api:1.5.0"))
+        file.write_text(file.read_text().replace("shop/api:1.4.2", "shop/api:1.5.0") + SECOND_WAVE)
     git = ["git", "-C", str(repository), "-c", "user.name=test", "-c", "user.email=test@lab.test"]
     environment = {"PATH": os.environ["PATH"], "GIT_CONFIG_NOSYSTEM": "1"}
     subprocess.run([*git, "commit", "-qam", "Release 1.5.0"], env=environment, check=True)
@@ -182,6 +183,7 @@ def argocd(scene: Scene) -> None:
         patch(scene, region, "argocd", "application/shop", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})
     scene.say.wait("Argo CD has seen the commit", lambda: application(scene)["status"]["sync"]["revision"] == revision, 60)
     run(scene, "sync")
+    scene.say.check(bool(get(scene, STANDBY, "shop", "configmap/late")), "the sync is not limited to the last self-heal's resources")
     state = application(scene)["status"]["operationState"]
     scene.say.check((state["phase"], state["syncResult"]["revision"]) == ("Succeeded", revision), "Argo CD synced the new revision")
     image = get(scene, STANDBY, "shop", "deployment/api")["spec"]["template"]["spec"]["containers"][0]["image"]
