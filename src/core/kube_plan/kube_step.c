@@ -139,6 +139,9 @@ static void put_operation(const struct kube_step_input *input, struct json_out *
     json_close(out, ']');
     json_raw(out, "sync", "{\"prune\":false,\"syncStrategy\":{\"hook\":{}}}");
     json_close(out, '}');
+    /* Argo CD merges the operation into the last one's state, and later sync waves would use that
+     * one's resources and revision. Its own API server clears the state in the same way. */
+    json_raw(out, "status", "{\"operationState\":null}");
 }
 
 static void put_patch(const struct kube_step *step, const struct kube_step_input *input,
