@@ -63,7 +63,8 @@ class Completion(unittest.TestCase):
             self.assertEqual(set(self.candidates(f"{command} --".strip())), {*listed, "--help"}, command)
         for line, expected in (("config ", "check init show rbac schema"), ("config check ", "<files>"), ("config show x", ""),
                                ("setup ", "users unit"), ("drill ", "region-loss"), ("completion ", "bash zsh fish"), ("help ve", "verify"),
-                               ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"), ("lab fault stop st", ""),
+                               ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"),
+                               ("lab fault stop st", ""),
                                ("lab down ", "--dir --help"), ("lab up --auth ", "password operator"), ("lab --dir ", "<dirs>"),
                                ("run re", "reopen rescue reconcile reclaim restore return"), ("plan fence re", ""),
                                ("plan --from ", "east west"),
