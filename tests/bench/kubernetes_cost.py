@@ -43,7 +43,7 @@ def start_farshore(options: argparse.Namespace, cluster: kube.Cluster, regions: 
     if regions == 0:
         config.write_text(json.dumps({key: value for key, value in json.loads(config.read_text()).items() if key != "kubernetes"}))
     environment = {"XDG_STATE_HOME": str(folder), "LD_PRELOAD": options.loop_hold, "FARSHORE_LOOP_HOLD": str(folder / "holds"),
-                   "FARSHORE_LOOP_HOLD_AFTER": "0"}
+                   "FARSHORE_LOOP_HOLD_AFTER": "15"}
     terminal = Terminal([options.farshore, "--config", str(config)], cols=200, rows=50, env=environment)
     if regions > 0:
         terminal.read_for(1)
@@ -65,14 +65,15 @@ def start_k9s(cluster: kube.Cluster, proxy: socket.socket) -> Terminal:
 
 def wait_until_shown(name: str, terminal: Terminal, count: int) -> None:
     """A program that has not loaded the workloads would be cheap for the wrong reason."""
-    def is_shown() -> bool:
-        terminal.read_for(0.1)
+    for _ in range(20):
+        terminal.read_for(3)
         text = re.sub(rb"\x1b[\[(][0-9;?]*[A-Za-z]", b" ", terminal.output)
-        if not terminal.is_alive():
-            raise Failure(f"{name} exited: {text[-500:]!r}")
-        return re.search(f"(?<![0-9.])({count}|{count:,})(?![0-9])".encode(), text) is not None
-
-    kube.wait_until(f"{name} to show {count} workloads", is_shown)
+        if re.search(f"(?<![0-9.])({count}|{count:,})(?![0-9])".encode(), text):
+            return
+        for rows in (49, 50):  # a program sends only the digits that changed, unless it must redraw
+            terminal.resize(200, rows)
+            terminal.read_for(1)
+    raise Failure(f"{name} does not show {count} workloads: {b' '.join(text.split())[-3000:].decode(errors='replace')}")
 
 
 @contextlib.contextmanager
@@ -114,12 +115,13 @@ def measure(options: argparse.Namespace, cluster: kube.Cluster, terminals: dict[
 def finish_farshore(options: argparse.Namespace, name: str, terminal: Terminal, folder: Path) -> None:
     terminal.process.terminate()
     terminal.wait()
-    longest_ms = json.loads((folder / "holds").read_text())["later"]["longest_cpu_us"] / 1000
+    holds = json.loads((folder / "holds").read_text())
+    early_ms, later_ms = (holds[part]["longest_cpu_us"] / 1000 for part in ("early", "later"))
     recording, = folder.rglob("*.frec")
     done = subprocess.run([options.farshore, "verify", "--frames", recording], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise Failure(f"{name}: the recording does not verify:\n{done.stdout}{done.stderr}")
-    print(f"{name}: the longest turn of the loop took {longest_ms:.1f} ms; the recording has {recording.stat().st_size // 1024} KiB")
+    print(f"{name}: the longest turn of the loop took {early_ms:.1f} ms in the first 15 s, and {later_ms:.1f} ms afterwards")
 
 
 def run(options: argparse.Namespace) -> None:

@@ -231,7 +231,7 @@ static void post_if_changed(struct kube_collection *collection, struct kube_obje
 
 static void end_page(struct kube_collection *collection, const struct kube_reply *reply)
 {
-    collection->listed_bytes += reply->in.length;
+    collection->listed_bytes += reply->body.length;
     if (reply->next_page[0] == '\0') {
         kube_known_sweep(&collection->known, post_gone, collection);
         text_copy(collection->version, sizeof(collection->version), reply->version);

@@ -3,6 +3,8 @@
  *
  * See: kube_impl.h for the parts; tests/integration/kubernetes/feed.py
  */
+#include "farshore/feeds/kube_feed.h"
+
 #include <stdlib.h>
 
 #include "farshore/base/duration.h"

@@ -17,52 +17,53 @@
 void kube_reply_begin(struct kube_reply *reply, enum kube_kind kind, bool is_watch,
                       struct json_span body)
 {
-    *reply = (struct kube_reply){.kind = kind, .is_watch = is_watch, .in = json_reader(body)};
-    if (!is_watch && json_next(&reply->in) != JSON_OBJECT) {
-        reply->in.has_failed = true;
-    }
+    *reply = (struct kube_reply){.kind = kind, .is_watch = is_watch, .body = body};
 }
 
 /* ---- lists ---- */
 
-static bool read_list_metadata(struct kube_reply *reply)
+struct list_parts {
+    struct json_span metadata, items;
+};
+
+static const struct json_field list_fields[] = {
+    {"metadata", JSON_AS_SPAN(struct list_parts, metadata)},
+    {"items", JSON_AS_SPAN(struct list_parts, items)},
+    {0},
+};
+
+static bool open_list(struct kube_reply *reply)
 {
-    struct json_span metadata = json_read_span(&reply->in);
-    if (!json_get_text(metadata, "resourceVersion", reply->version, sizeof(reply->version))) {
+    struct list_parts parts = {0};
+    struct json_reader in = json_reader(reply->body);
+    if (!json_read_object(&in, list_fields, &parts) || json_next(&in) != JSON_END) {
+        return false;
+    }
+    if (!json_get_text(parts.metadata, "resourceVersion", reply->version, sizeof(reply->version))) {
         reply->version[0] = '\0';
     }
-    return json_type(metadata, "continue") != JSON_STRING ||
-           json_get_text(metadata, "continue", reply->next_page, sizeof(reply->next_page));
+    if (json_type(parts.metadata, "continue") == JSON_STRING &&
+        !json_get_text(parts.metadata, "continue", reply->next_page, sizeof(reply->next_page))) {
+        return false;
+    }
+    reply->items = json_reader(parts.items);
+    if (json_next(&reply->items) == JSON_NULL) { /* Go writes an empty slice as null */
+        reply->items = json_reader(json_span_text("[]"));
+        (void)json_next(&reply->items);
+        return true;
+    }
+    return parts.items.length > 0 && parts.items.text[0] == '[';
 }
 
-/* Built-in kinds have their metadata before the items, and custom resources after them. */
 static enum kube_item next_in_list(struct kube_reply *reply, struct kube_object *out)
 {
-    struct json_reader *in = &reply->in;
-    while (!in->has_failed) {
-        if (reply->is_in_items && json_has_element(in)) {
-            bool is_valid = kube_object_read(in, reply->kind, out);
-            return in->has_failed ? KUBE_ITEM_MALFORMED
-                   : is_valid     ? KUBE_ITEM_OBJECT
-                                  : KUBE_ITEM_SKIPPED;
-        }
-        reply->is_in_items = false;
-        if (!json_key(in)) {
-            return reply->has_items && json_next(in) == JSON_END ? KUBE_ITEM_END
-                                                                 : KUBE_ITEM_MALFORMED;
-        }
-        if (json_key_is(in, "items")) {
-            enum json_token token = json_next(in);
-            reply->is_in_items = token == JSON_ARRAY;
-            reply->has_items = true;
-            in->has_failed = token != JSON_ARRAY && token != JSON_NULL;
-        } else if (!json_key_is(in, "metadata")) {
-            (void)json_skip(in);
-        } else if (!read_list_metadata(reply)) {
-            in->has_failed = true;
-        }
+    if (reply->items.text == NULL && !open_list(reply)) {
+        return KUBE_ITEM_MALFORMED;
     }
-    return KUBE_ITEM_MALFORMED;
+    if (!json_has_element(&reply->items)) {
+        return reply->items.has_failed ? KUBE_ITEM_MALFORMED : KUBE_ITEM_END;
+    }
+    return kube_object_read(&reply->items, reply->kind, out) ? KUBE_ITEM_OBJECT : KUBE_ITEM_SKIPPED;
 }
 
 /* ---- watches: one JSON object on each line ---- */
@@ -88,17 +89,16 @@ static const struct json_field watch_fields[] = {
 
 static enum kube_item next_in_watch(struct kube_reply *reply, struct kube_object *out)
 {
-    struct json_reader *in = &reply->in;
-    if (in->at == in->length) {
+    if (reply->at == reply->body.length) {
         return KUBE_ITEM_END;
     }
-    const char *text = in->text + in->at;
-    const char *end = memchr(text, '\n', in->length - in->at);
+    const char *text = reply->body.text + reply->at;
+    const char *end = memchr(text, '\n', reply->body.length - reply->at);
     if (end == NULL) {
         return KUBE_ITEM_MALFORMED;
     }
     struct watch_line line = {.kind = reply->kind, .object = out};
-    in->at += (size_t)(end - text) + 1;
+    reply->at += (size_t)(end - text) + 1;
     out->version[0] = '\0';
     if (!json_decode(json_span(text, (size_t)(end - text)), watch_fields, &line) ||
         out->version[0] == '\0') {

@@ -25,8 +25,9 @@ enum kube_item {
 struct kube_reply {
     enum kube_kind kind;
     bool is_watch;
-    struct json_reader in; /* of a watch, only `text`, `length` and `at` are used */
-    bool is_in_items, has_items;
+    struct json_span body;
+    size_t at;                /* of a watch: the offset of the next line */
+    struct json_reader items; /* of a list; its text is NULL before the first item */
     /* Of a list; complete only at KUBE_ITEM_END. `next_page` is "" on the last page. */
     char version[KUBE_VERSION_BYTES];
     char next_page[KUBE_CONTINUE_BYTES];

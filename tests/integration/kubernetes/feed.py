@@ -348,7 +348,7 @@ def shows_faults_as_stale(east: kube.Cluster) -> None:
     faults = (("frozen etcd", lambda: east.freeze(kube.ETCD), east.thaw, "NOT READY"),
               ("frozen API server", east.freeze, east.thaw, "UNREACHABLE"),
               ("dead API server", east.kill, east.start, "UNREACHABLE"))
-    with (configured(contexts, namespaces=["bulk"], timeout="3s") as config, running(config) as feed, recorded(config),
+    with (configured(contexts, namespaces=["bulk"], timeout="3s") as config, running(config) as feed, recorded(config) as console,
           Watch(FARSHORE, config, say) as status):
         for name, begin, end, api_state in faults:
             feed.wait_for_rounds("Deployment", 2)
@@ -361,6 +361,7 @@ def shows_faults_as_stale(east: kube.Cluster) -> None:
             fresh = feed.find("list", mark, kind="Deployment", state="ok")  # one round may have ended just before the fault
             say.check(len(fresh) <= 1, f"{name}: the watched list is not reported as fresh")
             status.wait(f"{name}: only east is stale", lambda line: stale_regions(line) == ["east"], 120)
+            wait_until("the console to report the frozen etcd", lambda: "etcd" in console.read_text())
             west.add_workload("bulk", name.lower().replace(" ", "-"))
             feed.wait("workload", mark, region="west")
             say.check(not feed.find("gone"), f"{name}: west is still read, and east's objects are retained")
@@ -375,11 +376,12 @@ def stale_regions(status: Json) -> list[str]:
 
 
 @contextlib.contextmanager
-def recorded(config: str) -> Iterator[None]:
-    file = pathlib.Path(config).with_name("session.frec")
-    with subprocess.Popen([FARSHORE, "--config", config, "--plain", "--record", file], stdout=subprocess.DEVNULL) as console:
+def recorded(config: str) -> Iterator[pathlib.Path]:
+    """Runs a recording console, and yields the file with its output."""
+    file, output = pathlib.Path(config).with_name("session.frec"), pathlib.Path(config).with_name("console.txt")
+    with output.open("w") as sink, subprocess.Popen([FARSHORE, "--config", config, "--plain", "--record", file], stdout=sink) as console:
         try:
-            yield
+            yield output
         finally:
             console.terminate()
     done = subprocess.run([FARSHORE, "verify", "--frames", file], capture_output=True, text=True, timeout=300, check=False)
@@ -394,7 +396,8 @@ CASES = (reports_only_changes, discovers_crds, watches_large_lists, lists_withou
 
 
 def main() -> None:
-    flags = ["--watch-cache=true", "--watch-cache-sizes=statefulsets.apps#0", "--enable-priority-and-fairness=true"]
+    flags = ["--watch-cache=true", "--watch-cache-sizes=statefulsets.apps#0", "--enable-priority-and-fairness=true",
+             "--etcd-healthcheck-timeout=1s", "--etcd-readycheck-timeout=1s"]  # so that /readyz fails within the feed's timeout
     east, = kube.start("east", flags=flags)
     os.environ["XDG_STATE_HOME"] = str(east.dir / "state")
     east.grant("viewer", kube_samples.READ_RULES)

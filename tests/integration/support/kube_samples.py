@@ -1,10 +1,13 @@
 """One object of each kind that the Kubernetes feed reads, and a configuration that points farshore at test clusters."""
+import contextlib
+import http.client
 import json
 import pathlib
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import kube
+from labs import Failure
 from servers import free_ports
 
 DNS_ENDPOINTS = "/apis/externaldns.k8s.io/v1alpha1/dnsendpoints"
@@ -74,14 +77,24 @@ def add_custom(cluster: kube.Client) -> None:
 
 def add_workloads(cluster: kube.Client, namespace: str, count: int, kind: str = "Deployment", container: kube.Json | None = None) -> None:
     """Workloads app-0000 and so on, without a status."""
-    def add(number: int) -> None:
-        labels = {"app": f"app-{number:04}"}
-        template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": "app:1", **(container or {})}]}}
-        cluster.put(kind, namespace, labels["app"], spec={"replicas": 1, "selector": {"matchLabels": labels}, "template": template})
+    def add(numbers: range) -> None:
+        headers = {"Authorization": f"Bearer {cluster.tokens['admin']}", "Content-Type": "application/json"}
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", cluster.port, timeout=60, context=cluster.tls)) as connection:
+            for number in numbers:  # on one connection: a TLS handshake costs more than the request
+                labels = {"app": f"app-{number:04}"}
+                containers = [{"name": "main", "image": "app:1", **(container or {})}]
+                template = {"metadata": {"labels": labels}, "spec": {"containers": containers}}
+                spec = {"replicas": 1, "selector": {"matchLabels": labels}, "template": template}
+                body = json.dumps({"metadata": {"name": labels["app"]}, "spec": spec}).encode()
+                connection.request("POST", kube.path_of(kind, namespace), body, headers)
+                response = connection.getresponse()
+                text = response.read()
+                if response.status != 201:
+                    raise Failure(f"cannot create {kind} {labels['app']}: HTTP {response.status}: {text!r}")
 
     cluster.put("Namespace", None, namespace)
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(add, range(count)))
+        list(pool.map(add, (range(first, count, 4) for first in range(4))))
 
 
 def write_config(folder: pathlib.Path, kubeconfig: kube.Json, **settings: Any) -> str:

@@ -239,6 +239,7 @@ static void only_a_whole_list_is_complete(void **state)
 {
     (void)state;
     assert_int_equal(last_item(load("list-empty"), false), KUBE_ITEM_END);
+    assert_int_equal(last_item(json_span_text("{\"items\":null}"), false), KUBE_ITEM_END);
     struct json_span page = load("list-first-page");
     assert_int_equal(last_item(page, false), KUBE_ITEM_END);
     assert_true(strlen(reply.next_page) > 20);
