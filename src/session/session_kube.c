@@ -4,20 +4,25 @@
  * A kubeconfig may be on a disk that hangs, so a worker reads it. One that cannot be used is reported
  * and read again at each interval.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config/config_kube.h"
 #include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_kube.h"
 #include "farshore/feeds/kube_feed.h"
 #include "farshore/net/worker.h"
 #include "feed.h"
 
 struct session_cluster {
     const struct feed_env *env;
+    struct session_kube *all;
     const char *region;
+    char warning[KUBE_MESSAGE_BYTES]; /* lent to the feed */
     struct worker *worker;
     struct kube_client *client; /* with `err`, the worker's until it has ended */
     struct err err;
@@ -113,6 +118,26 @@ static void read_kubeconfig(void *context)
     }
 }
 
+static void report_same_server(struct session_cluster *cluster, const struct session_cluster *other)
+{
+    (void)snprintf(cluster->warning, sizeof(cluster->warning), KUBE_SAME_SERVER "%.64s: %.256s",
+                   other->region, kube_server(other->client));
+    kube_feed_set_warning(cluster->feed, cluster->warning);
+}
+
+/* Contexts with different names can name one cluster, which would then look like its own perfect standby. */
+static void compare_servers(struct session_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->all->count; i++) {
+        struct session_cluster *other = &cluster->all->clusters[i];
+        if (other != cluster && other->feed != NULL &&
+            strcasecmp(kube_server(other->client), kube_server(cluster->client)) == 0) {
+            report_same_server(cluster, other);
+            report_same_server(other, cluster);
+        }
+    }
+}
+
 static void start_feed(void *context)
 {
     struct session_cluster *cluster = context;
@@ -132,6 +157,8 @@ static void start_feed(void *context)
     if (cluster->client == NULL ||
         kube_feed_open(&cluster->feed, &options, &cluster->err) != ST_OK) {
         report_failure(cluster);
+    } else {
+        compare_servers(cluster);
     }
 }
 
@@ -165,8 +192,8 @@ static enum fs_status open_kube(const struct feed_env *env, void **out, struct e
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     for (; kube->count < list->count; kube->count++) {
-        kube->clusters[kube->count] =
-            (struct session_cluster){.env = env, .region = clusters[kube->count].region};
+        kube->clusters[kube->count] = (struct session_cluster){
+            .env = env, .all = kube, .region = clusters[kube->count].region};
     }
     post_configuration(env);
     tick_kube(kube, env);

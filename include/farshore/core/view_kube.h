@@ -18,6 +18,10 @@
 
 #define KUBE_NO_REGION SIZE_MAX
 #define KUBE_TEXT_BYTES 160
+#define KUBE_FINDING_BYTES 576 /* holds a whole error message */
+
+/* A successful health check's detail begins with this if two regions have one API server. */
+#define KUBE_SAME_SERVER "same API server as region "
 
 /* The settings; NULL if Kubernetes is not configured, and then nothing about it is shown. */
 const struct evt_kube_config *view_kube_config(const struct model *model);
@@ -32,6 +36,9 @@ struct kube_pair view_kube_roles(const struct model *model);
 
 /* The region of this name, if it has a cluster; else KUBE_NO_REGION. */
 size_t view_kube_region(const struct model *model, const char *name);
+
+/* Is it one of `kubernetes.namespaces`? False for NULL. */
+bool view_kube_has_namespace(const struct model *model, const char *namespace);
 
 /* Has each cluster had its health check and an attempt to list each kind? True without clusters. */
 bool view_kube_is_polled(const struct model *model);
@@ -84,6 +91,11 @@ struct kube_workload_view {
     bool is_planned_by_config;
     int64_t to_start; /* replicas that a failover would add in the standby */
     bool has_other_image;
+    /*
+     * Replicas that the primary lacks: against the `replicas` entry, or, once the configured standby
+     * has taken over, against the former primary's count.
+     */
+    int64_t primary_lacks;
     /* The standby's Application whose self-heal would undo a scale; NULL none. */
     const struct evt_kube_app *undone_by;
 };
@@ -144,7 +156,7 @@ bool view_kube_next_controller(const struct model *model, size_t region, size_t 
 /* What is wrong with a part, or worth knowing about it. */
 struct kube_finding {
     enum severity severity;
-    char text[KUBE_TEXT_BYTES]; /* "" nothing */
+    char text[KUBE_FINDING_BYTES]; /* "" nothing */
 };
 
 enum kube_part {
@@ -167,6 +179,7 @@ struct kube_api_view {
     int64_t response_age_ns;      /* of the last response; -1 never */
     int64_t rtt_ns;               /* -1 unknown */
     const char *version, *detail; /* NULL none */
+    bool is_shared;               /* another region's context names the same API server */
     enum severity severity;
 };
 
@@ -178,10 +191,14 @@ struct kube_nodes_view {
 
 struct kube_workloads_view {
     struct kube_list_view list; /* the worse of Deployments and StatefulSets */
-    int64_t ready, of; /* workloads with all replicas of their spec ready, which may be 0 */
+    int64_t ready,
+        of; /* workloads with all replicas of their spec ready, which may be 0 unless `stopped` */
     int64_t pods_ready, pods;
     /* The standby against the primary, the same in both regions' views; -1 unknown. */
     int64_t missing_in_standby, other_image, scaled_down, to_start;
+    /* Only in the primary's view: workloads with primary_lacks that are absent, at 0, or above 0. */
+    int64_t absent, stopped, below_plan;
+    int64_t unmatched; /* only in the standby's view: configured names that neither region has */
     enum severity severity;
 };
 
@@ -202,6 +219,7 @@ struct kube_argocd_view {
     struct kube_list_view list;
     int64_t synced, healthy, of;
     int64_t self_healing, paused;
+    int64_t unmatched;         /* as for workloads */
     enum tri is_same_revision; /* of all Applications; the same in both views */
     enum severity severity;
 };
@@ -210,14 +228,14 @@ struct kube_secrets_view {
     struct kube_list_view list;
     int64_t ready, stale, behind, of;
     int64_t stores_not_ready;
-    int64_t missing; /* the primary has them and this region, the standby, does not */
+    int64_t missing; /* the standby lacks the primary's, or a new primary the former one's */
     enum severity severity;
 };
 
 struct kube_gateways_view {
     struct kube_list_view list;
     int64_t of;
-    int64_t missing; /* the primary has them and this region, the standby, does not */
+    int64_t missing; /* as for ExternalSecrets */
     enum severity severity;
 };
 

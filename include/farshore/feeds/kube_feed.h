@@ -36,6 +36,9 @@ struct kube_feed_options {
 enum fs_status kube_feed_open(struct kube_feed **out, const struct kube_feed_options *options,
                               struct err *err);
 
+/* Report this clean text, which must outlive the feed, with each successful health check from now on. */
+void kube_feed_set_warning(struct kube_feed *feed, const char *warning);
+
 /* Cancel all requests; no event follows. NULL is fine. */
 void kube_feed_close(struct kube_feed *feed);
 

@@ -34,6 +34,10 @@ static bool add_api_failure(const struct model *model, const struct kube_api_vie
     struct session_view session;
 
     view_session(model, &session);
+    if (api->is_shared) {
+        clause_add(out, "same cluster as another region");
+        return true;
+    }
     if (api->trust != TRUST_OK) {
         return false;
     }
@@ -144,6 +148,8 @@ static void add_risks(const struct kube_view *standby, int64_t down, struct clau
     }
     add_backup_risk(&standby->velero, out);
     clause_count(out, standby->argocd.paused, "app", "paused");
+    clause_count(out, standby->workloads.unmatched + standby->argocd.unmatched, "configured name",
+                 "not found");
     add_unchecked(&standby->nodes.list, "nodes", out);
     add_unchecked(&standby->workloads.list, "workloads", out);
     add_unchecked(&standby->secrets.list, "secrets", out);

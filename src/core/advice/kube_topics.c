@@ -32,7 +32,9 @@ void kube_topic_read_api(const struct kube_api_view *api, struct kube_topic_view
 
     *topic = (struct kube_topic_view){
         .severity = api->severity, .is_stale = api->trust == TRUST_STALE, .age_ns = api->age_ns};
-    clause_add(out, words[api->state]);
+    if (!api->is_shared) {
+        clause_add(out, words[api->state]);
+    }
     if (api->state == KUBE_API_UNREACHABLE && api->response_age_ns >= 0) {
         clause_append(out, " for ");
         clause_append_age(out, api->response_age_ns);
@@ -92,7 +94,10 @@ static void read_workloads(const struct kube_workloads_view *workloads, enum kub
     if (side == KUBE_STANDBY) {
         clause_count(out, workloads->missing_in_standby, "", "missing");
     }
-    clause_count(out, workloads->of - workloads->ready, "", "not ready");
+    clause_count(out, workloads->absent, "", "missing");
+    clause_count(out, workloads->stopped, "", "scaled to 0");
+    clause_count(out, workloads->of - workloads->ready - workloads->stopped, "", "not ready");
+    clause_count(out, workloads->unmatched, "configured name", "not found");
     if (side == KUBE_STANDBY) {
         clause_count(out, workloads->other_image, "", "on another image");
         clause_count(out, workloads->scaled_down, "", "scaled down");
@@ -141,6 +146,7 @@ static void read_argocd(const struct kube_argocd_view *argocd, enum kube_side si
         return;
     }
     clause_count(out, argocd->paused, "", "paused");
+    clause_count(out, argocd->unmatched, "configured name", "not found");
     if (side == KUBE_STANDBY && argocd->is_same_revision == TRI_NO) {
         clause_add(out, "other revision");
     }

@@ -64,7 +64,8 @@ static enum kube_workload_state state_of(const struct kube_workload_view *view, 
 static enum severity severity_of_workload(const struct model *model,
                                           const struct kube_workload_view *view)
 {
-    if ((view->primary != NULL && view->primary->ready < view->primary->replicas) ||
+    if ((view->primary_lacks > 0 && (view->primary == NULL || view->primary->replicas <= 0)) ||
+        (view->primary != NULL && view->primary->ready < view->primary->replicas) ||
         (view->standby != NULL && view->standby->ready < view->standby->replicas)) {
         return SEV_WARN;
     }
@@ -83,6 +84,19 @@ static enum severity severity_of_workload(const struct model *model,
         break;
     }
     return SEV_OK;
+}
+
+static int64_t count_primary_lacks(const struct model *model, struct kube_pair pair,
+                                   const struct kube_workload_view *view)
+{
+    bool has_taken_over = kube_has_taken_over(model, pair);
+    if (view->state == KUBE_WORKLOAD_UNKNOWN || (view->primary == NULL && !has_taken_over)) {
+        return 0;
+    }
+    int64_t wanted = view->is_planned_by_config                ? view->planned
+                     : has_taken_over && view->standby != NULL ? wide_count(view->standby->replicas)
+                                                               : 0;
+    return wide_count(wanted - (view->primary != NULL ? wide_count(view->primary->replicas) : 0));
 }
 
 bool view_kube_next_workload(const struct model *model, struct kube_pair pair, size_t *cursor,
@@ -116,6 +130,7 @@ bool view_kube_next_workload(const struct model *model, struct kube_pair pair, s
         out->undone_by = kube_undoes_scale(app) ? app : NULL;
     }
     out->state = state_of(out, match.is_known);
+    out->primary_lacks = count_primary_lacks(model, pair, out);
     out->severity = severity_of_workload(model, out);
     return true;
 }

@@ -28,10 +28,21 @@ static const char *print_with(struct number_text *room, size_t (*print)(char *, 
 #define SOME(number, of) COUNT(number), "/", COUNT(of)
 #define PLURAL(number, one, many) COUNT(number), (number) == 1 ? (one) : (many)
 
-static void put_parts(char out[KUBE_TEXT_BYTES], const char *const *parts)
+/* Text that does not fit is cut after a whole word, and ends in an ellipsis. */
+static void put_parts(char *out, size_t out_bytes, const char *const *parts)
 {
+    static const char ellipsis[] = " ...";
+    size_t length = strlen(out);
     for (; *parts != NULL; parts++) {
-        line_add(out, KUBE_TEXT_BYTES, *parts);
+        length += strlen(*parts);
+        line_add(out, out_bytes, *parts);
+    }
+    if (length >= out_bytes) {
+        size_t end = out_bytes - sizeof(ellipsis);
+        while (end > 0 && out[end] != ' ') {
+            end--;
+        }
+        memcpy(out + end, ellipsis, sizeof(ellipsis));
     }
 }
 
@@ -40,12 +51,12 @@ static void raise_finding(struct kube_finding *out, enum severity severity,
 {
     if (severity > out->severity) {
         *out = (struct kube_finding){.severity = severity};
-        put_parts(out->text, parts);
+        put_parts(out->text, sizeof(out->text), parts);
     }
 }
 
 /* A NULL among the texts ends them. */
-#define PUT(out, ...) put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
+#define PUT(out, ...) put_parts((out), sizeof(out), (const char *const[]){__VA_ARGS__, NULL})
 #define FIND(out, severity, ...)                                                                   \
     raise_finding((out), (severity), (const char *const[]){__VA_ARGS__, NULL})
 #define DETAIL(text) (text) != NULL ? ": " : NULL, (text)
@@ -76,7 +87,9 @@ static bool judge_list(const struct kube_list_view *list, const char *what,
 
 static void judge_api(const struct kube_api_view *api, struct kube_finding *out)
 {
-    if (api->trust == TRUST_STALE) {
+    if (api->is_shared) {
+        FIND(out, SEV_CRIT, api->detail);
+    } else if (api->trust == TRUST_STALE) {
         FIND(out, SEV_UNKNOWN, "API server was last checked ", AGE(api->age_ns), " ago");
     } else if (api->state != KUBE_API_OK) {
         bool is_down = api->state == KUBE_API_NOT_READY || api->state == KUBE_API_UNREACHABLE;
@@ -98,6 +111,18 @@ static void judge_nodes(const struct kube_nodes_view *nodes, struct kube_finding
     }
 }
 
+/* A restore may yet create what the standby lacks, but the primary has the users now. */
+static void find_missing(const struct model *model, const struct kube_view *view, int64_t count,
+                         const char *what, struct kube_finding *out)
+{
+    bool is_standby = view->role == ROLE_STANDBY;
+    if (count > 0) {
+        FIND(out, is_standby ? kube_severity_of_missing(model) : SEV_WARN, COUNT(count), " ", what,
+             count == 1 ? "" : "s",
+             is_standby ? " of the primary missing" : " of the former primary missing");
+    }
+}
+
 static void judge_workloads(const struct model *model, const struct kube_view *view,
                             struct kube_finding *out)
 {
@@ -106,10 +131,11 @@ static void judge_workloads(const struct model *model, const struct kube_view *v
     if (!judge_list(&workloads->list, "workloads", out)) {
         return;
     }
-    if (is_standby && workloads->missing_in_standby > 0) {
-        FIND(out, kube_severity_of_missing(model),
-             PLURAL(workloads->missing_in_standby, " workload", " workloads"),
-             " of the primary missing");
+    find_missing(model, view, is_standby ? workloads->missing_in_standby : workloads->absent,
+                 "workload", out);
+    if (workloads->stopped > 0) {
+        FIND(out, SEV_WARN, PLURAL(workloads->stopped, " workload", " workloads"),
+             " scaled to 0 although this region has the users");
     }
     if (workloads->ready < workloads->of) {
         FIND(out, SEV_WARN, SOME(workloads->of - workloads->ready, workloads->of),
@@ -118,6 +144,14 @@ static void judge_workloads(const struct model *model, const struct kube_view *v
     if (is_standby && workloads->other_image > 0) {
         FIND(out, SEV_WARN, PLURAL(workloads->other_image, " workload has", " workloads have"),
              " another image than in the primary");
+    }
+    if (workloads->unmatched > 0) {
+        const struct kube_unmatched unmatched = kube_unmatched_workloads(model);
+        FIND(out, SEV_WARN, unmatched.first);
+    }
+    if (workloads->below_plan > 0) {
+        FIND(out, SEV_INFO, PLURAL(workloads->below_plan, " workload has", " workloads have"),
+             " fewer replicas than planned");
     }
 }
 
@@ -159,7 +193,8 @@ static void judge_velero(const struct model *model, const struct kube_view *view
     }
 }
 
-static void judge_argocd(const struct kube_view *view, struct kube_finding *out)
+static void judge_argocd(const struct model *model, const struct kube_view *view,
+                         struct kube_finding *out)
 {
     const struct kube_argocd_view *argocd = &view->argocd;
     if (!judge_list(&argocd->list, "Applications", out)) {
@@ -168,7 +203,8 @@ static void judge_argocd(const struct kube_view *view, struct kube_finding *out)
     if (argocd->paused > 0) {
         FIND(out, SEV_WARN, "Argo CD automation of ",
              PLURAL(argocd->paused, " Application", " Applications"),
-             " is paused; resume it with \"farshore run unfreeze --to ", view->region, "\"");
+             " is paused; first raise the replicas in Git, then run \"farshore run unfreeze --to ",
+             view->region, "\"");
     }
     if (argocd->synced < argocd->of) {
         FIND(out, SEV_WARN, SOME(argocd->of - argocd->synced, argocd->of),
@@ -181,11 +217,16 @@ static void judge_argocd(const struct kube_view *view, struct kube_finding *out)
     if (view->role == ROLE_STANDBY && argocd->is_same_revision == TRI_NO) {
         FIND(out, SEV_WARN, "Argo CD is at another revision than in the primary");
     }
+    if (argocd->unmatched > 0) {
+        const struct kube_unmatched unmatched = kube_unmatched_apps(model);
+        FIND(out, SEV_WARN, unmatched.first);
+    }
 }
 
-static void judge_secrets(const struct model *model, const struct kube_secrets_view *secrets,
+static void judge_secrets(const struct model *model, const struct kube_view *view,
                           struct kube_finding *out)
 {
+    const struct kube_secrets_view *secrets = &view->secrets;
     if (!judge_list(&secrets->list, "ExternalSecrets", out)) {
         return;
     }
@@ -200,24 +241,18 @@ static void judge_secrets(const struct model *model, const struct kube_secrets_v
         FIND(out, SEV_WARN, SOME(secrets->behind, secrets->of),
              " ExternalSecrets behind the other region");
     }
-    if (secrets->missing > 0) {
-        FIND(out, kube_severity_of_missing(model),
-             PLURAL(secrets->missing, " ExternalSecret", " ExternalSecrets"),
-             " of the primary missing");
-    }
+    find_missing(model, view, secrets->missing, "ExternalSecret", out);
     if (secrets->stores_not_ready > 0) {
         FIND(out, SEV_WARN, PLURAL(secrets->stores_not_ready, " secret store", " secret stores"),
              " not ready");
     }
 }
 
-static void judge_gateways(const struct model *model, const struct kube_gateways_view *gateways,
+static void judge_gateways(const struct model *model, const struct kube_view *view,
                            struct kube_finding *out)
 {
-    if (judge_list(&gateways->list, "Istio gateways", out) && gateways->missing > 0) {
-        FIND(out, kube_severity_of_missing(model),
-             PLURAL(gateways->missing, " Istio gateway", " Istio gateways"),
-             " of the primary missing");
+    if (judge_list(&view->gateways.list, "Istio gateways", out)) {
+        find_missing(model, view, view->gateways.missing, "Istio gateway", out);
     }
 }
 
@@ -253,9 +288,9 @@ void kube_judge(const struct model *model, struct kube_view *view)
     judge_nodes(&view->nodes, &findings[KUBE_PART_NODES]);
     judge_workloads(model, view, &findings[KUBE_PART_WORKLOADS]);
     judge_velero(model, view, &findings[KUBE_PART_VELERO]);
-    judge_argocd(view, &findings[KUBE_PART_ARGOCD]);
-    judge_secrets(model, &view->secrets, &findings[KUBE_PART_SECRETS]);
-    judge_gateways(model, &view->gateways, &findings[KUBE_PART_GATEWAYS]);
+    judge_argocd(model, view, &findings[KUBE_PART_ARGOCD]);
+    judge_secrets(model, view, &findings[KUBE_PART_SECRETS]);
+    judge_gateways(model, view, &findings[KUBE_PART_GATEWAYS]);
     view->api.severity = findings[KUBE_PART_API].severity;
     view->nodes.severity = findings[KUBE_PART_NODES].severity;
     view->workloads.severity = findings[KUBE_PART_WORKLOADS].severity;

@@ -26,6 +26,21 @@ bool kube_is_among(const char *name, const char *list);
 /* Does `argocd.applications` select it? */
 bool kube_is_selected(const struct model *model, const struct evt_kube_app *app);
 
+/* Is the pair's primary the configured standby? */
+bool kube_has_taken_over(const struct model *model, struct kube_pair pair);
+
+/* ---- kube_unmatched.c ---- */
+
+/* Names in the configuration that match nothing in either region, which are probably misspelled. */
+struct kube_unmatched {
+    int64_t count;
+    char first[KUBE_FINDING_BYTES]; /* a finding about the first one */
+};
+
+/* Each finds none until all clusters have been listed. */
+struct kube_unmatched kube_unmatched_workloads(const struct model *model);
+struct kube_unmatched kube_unmatched_apps(const struct model *model);
+
 /* ---- kube_compare.c ---- */
 
 /* An object of one name in both regions; at least one side is not NULL. */

@@ -31,6 +31,11 @@ struct kube_pair view_kube_roles(const struct model *model)
                               roles.standby != ROW_NONE ? roles.standby : KUBE_NO_REGION};
 }
 
+bool kube_has_taken_over(const struct model *model, struct kube_pair pair)
+{
+    return pair.primary < model->region_count && model->regions[pair.primary].role == ROLE_STANDBY;
+}
+
 size_t view_kube_region(const struct model *model, const char *name)
 {
     const struct kube_cluster_row *cluster = kube_cluster_of(model, model_find_region(model, name));
@@ -113,6 +118,13 @@ bool kube_is_among(const char *name, const char *list)
         list += length + (list[length] == ' ' ? 1 : 0);
     }
     return false;
+}
+
+bool view_kube_has_namespace(const struct model *model, const char *namespace)
+{
+    const struct evt_kube_config *config = view_kube_config(model);
+    return config != NULL && config->namespaces != NULL && namespace != NULL &&
+           kube_is_among(namespace, config->namespaces);
 }
 
 bool kube_is_selected(const struct model *model, const struct evt_kube_app *app)

@@ -1,6 +1,8 @@
 /*
  * kube_summary.c - the numbers of one region's cluster. kube_findings.c says what they mean.
  */
+#include <string.h>
+
 #include "core/util/wide.h"
 #include "kube_impl.h"
 
@@ -18,6 +20,8 @@ static struct kube_api_view read_api(const struct kube_summary_ctx *ctx)
                                 .rtt_ns = row->rtt_ns,
                                 .version = row->version,
                                 .detail = row->detail};
+    out.is_shared = row->detail != NULL &&
+                    strncmp(row->detail, KUBE_SAME_SERVER, strlen(KUBE_SAME_SERVER)) == 0;
     out.trust = out.age_ns < 0                           ? TRUST_UNKNOWN
                 : out.age_ns > kube_fresh_ns(ctx->model) ? TRUST_STALE
                                                          : TRUST_OK;
@@ -66,6 +70,25 @@ static void compare_workloads(const struct kube_summary_ctx *ctx, struct kube_wo
     }
 }
 
+/* A workload at 0 has all the replicas of its spec, but is not ready where the users need it. */
+static void count_shortfalls(const struct kube_summary_ctx *ctx, struct kube_workloads_view *out)
+{
+    struct kube_workload_view row;
+    for (size_t at = 0; view_kube_next_workload(ctx->model, ctx->roles, &at, &row);) {
+        if (row.primary_lacks <= 0) {
+            continue;
+        }
+        if (row.primary == NULL) {
+            out->absent++;
+        } else if (row.primary->replicas <= 0) {
+            out->stopped++;
+            out->ready -= row.primary->ready >= row.primary->replicas ? 1 : 0;
+        } else {
+            out->below_plan++;
+        }
+    }
+}
+
 static struct kube_workloads_view count_workloads(const struct kube_summary_ctx *ctx)
 {
     struct kube_workloads_view out = {.list = workload_list(ctx->model, ctx->region)};
@@ -77,6 +100,11 @@ static struct kube_workloads_view count_workloads(const struct kube_summary_ctx 
         out.pods_ready = wide_add(out.pods_ready, wide_count(rows[i].ready));
     }
     compare_workloads(ctx, &out);
+    if (ctx->region == ctx->roles.primary) {
+        count_shortfalls(ctx, &out);
+    } else if (ctx->region == ctx->roles.standby) {
+        out.unmatched = kube_unmatched_workloads(ctx->model).count;
+    }
     return out;
 }
 
@@ -104,6 +132,9 @@ static struct kube_argocd_view count_apps(const struct kube_summary_ctx *ctx)
     struct kube_argocd_view out = {.list =
                                        view_kube_list(ctx->model, ctx->region, KUBE_APPLICATION),
                                    .is_same_revision = is_same_revision(ctx)};
+    if (ctx->region == ctx->roles.standby) {
+        out.unmatched = kube_unmatched_apps(ctx->model).count;
+    }
     const struct evt_kube_app *apps = ctx->cluster->stores[KUBE_APPS].rows;
     for (uint32_t i = 0; i < ctx->cluster->stores[KUBE_APPS].count; i++) {
         out.paused += apps[i].is_paused ? 1 : 0;
@@ -117,14 +148,17 @@ static struct kube_argocd_view count_apps(const struct kube_summary_ctx *ctx)
     return out;
 }
 
-/* Objects of the primary that this region lacks; 0 unless it is the standby. */
+/* Objects of the other region that this one lacks; 0 unless it is the standby, or has taken over. */
 static int64_t count_missing(const struct kube_summary_ctx *ctx, enum kube_store store)
 {
     struct kube_match match;
     int64_t missing = 0;
-    for (size_t at = 0; ctx->region == ctx->roles.standby &&
-                        kube_next_match(ctx->model, ctx->roles, store, &at, &match);) {
-        missing += match.is_known && match.standby == NULL ? 1 : 0;
+    bool is_standby = ctx->region == ctx->roles.standby;
+    bool is_compared = is_standby || (ctx->region == ctx->roles.primary &&
+                                      kube_has_taken_over(ctx->model, ctx->roles));
+    for (size_t at = 0;
+         is_compared && kube_next_match(ctx->model, ctx->roles, store, &at, &match);) {
+        missing += match.is_known && (is_standby ? match.standby : match.primary) == NULL ? 1 : 0;
     }
     return missing;
 }

@@ -61,8 +61,9 @@ static void report_finding(struct ready_ctx *ctx, const struct kube_view *view, 
     const struct kube_finding *finding = &view->findings[part];
     /* Without its API server or any node, the standby cannot start pods. */
     bool is_fatal =
-        view->role == ROLE_STANDBY &&
-        (finding->severity == SEV_CRIT || (part == KUBE_PART_API && finding->severity == SEV_WARN));
+        (part == KUBE_PART_API && view->api.is_shared) ||
+        (view->role == ROLE_STANDBY && (finding->severity == SEV_CRIT ||
+                                        (part == KUBE_PART_API && finding->severity == SEV_WARN)));
     if (finding->severity >= SEV_WARN) {
         EVIDENCE(ctx, ", ", finding->text); /* the report's first line quotes only the evidence */
     }
@@ -97,6 +98,9 @@ static void report_cluster(struct ready_ctx *ctx, const struct kube_view *view)
     report_counts(ctx, view, &view->nodes.list, (int64_t[]){view->nodes.ready, view->nodes.of},
                   " nodes ready");
     report_finding(ctx, view, KUBE_PART_API);
+    if (view->api.is_shared && ctx->check->remedy.length == 0) {
+        ADD_REMEDY(ctx, "give each region in `kubernetes.clusters` a context of its own cluster");
+    }
     if (view->api.severity == SEV_OK) {
         report_finding(ctx, view, KUBE_PART_NODES);
     }
@@ -105,6 +109,10 @@ static void report_cluster(struct ready_ctx *ctx, const struct kube_view *view)
 static void check_clusters(struct ready_ctx *ctx)
 {
     each_cluster(ctx, report_cluster);
+    EVIDENCE(ctx, "; operate_context is not checked here (see `farshore config check`)");
+    if (ctx->check->remedy.length > 0) {
+        return;
+    }
     advise(ctx, "repair the cluster, or this machine's route to its API server; `kubectl --context "
                 "CONTEXT get nodes` shows its state");
     if (ready_count(ctx, READY_UNKNOWN) > 0) {
@@ -130,6 +138,9 @@ static void report_workloads(struct ready_ctx *ctx, const struct kube_view *view
                   (int64_t[]){view->workloads.ready, view->workloads.of}, " ready");
     report_finding(ctx, view, KUBE_PART_WORKLOADS);
     report_finding(ctx, view, KUBE_PART_GATEWAYS);
+    if (view->workloads.unmatched > 0) {
+        ADD_REMEDY(ctx, "check the names in `kubernetes.namespaces` and `kubernetes.replicas`");
+    }
     if (view->role != ROLE_STANDBY || view->workloads.to_start <= 0) {
         return;
     }
@@ -145,7 +156,13 @@ static void name_workload(struct ready_ctx *ctx, const struct kube_workload_view
 {
     char name[READY_NAME_BYTES];
     name_object(name, row->ref);
-    if (row->state == KUBE_WORKLOAD_MISSING) {
+    if (row->primary == NULL && row->primary_lacks > 0) {
+        ITEM(ctx, READY_WARN, name, "is missing in the new primary");
+    } else if (row->primary_lacks > 0 && row->primary->replicas <= 0) {
+        struct ready_number planned;
+        ITEM(ctx, READY_WARN, name, "is scaled to 0 in ", row->primary->ref.region,
+             ", which has the users (planned: ", ready_print(&planned, row->primary_lacks), ")");
+    } else if (row->state == KUBE_WORKLOAD_MISSING) {
         ITEM(ctx, READY_WARN, name, "is missing in the standby");
     } else if (row->has_other_image) {
         ITEM(ctx, READY_WARN, name, "has ",
@@ -179,8 +196,9 @@ static void check_workloads(struct ready_ctx *ctx)
             name_workload(ctx, &row);
         }
     }
-    advise(ctx, "deploy the same workloads and images to both regions, and repair those that are "
-                "not ready");
+    advise(ctx,
+           "deploy the same workloads and images to both regions, and repair or scale up those "
+           "that are not ready");
 }
 
 const struct ready_check_def ready_check_workloads = {
@@ -237,6 +255,14 @@ static void report_argocd(struct ready_ctx *ctx, const struct kube_view *view)
     report_counts(ctx, view, &view->argocd.list, (int64_t[]){view->argocd.synced, view->argocd.of},
                   " synced");
     report_finding(ctx, view, KUBE_PART_ARGOCD);
+    if (view->argocd.paused > 0) {
+        ADD_REMEDY(ctx, "raise the replicas in Git to those that run in ", view->region,
+                   ", or self-heal will scale them down; then run `farshore run unfreeze --to ",
+                   view->region, "`");
+    }
+    if (view->argocd.unmatched > 0) {
+        ADD_REMEDY(ctx, "check the names in `kubernetes.argocd.applications`");
+    }
 }
 
 static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *app)
@@ -260,10 +286,16 @@ static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *a
     }
 }
 
+static bool is_paused(const struct evt_kube_app *app)
+{
+    return app != NULL && app->is_paused;
+}
+
 static void check_argocd(struct ready_ctx *ctx)
 {
     const struct kube_pair roles = view_kube_roles(ctx->model);
     struct kube_app_view row;
+    bool needs_sync = false;
     each_cluster(ctx, report_argocd);
     for (size_t at = 0; has_room(ctx) && view_kube_next_app(ctx->model, roles, &at, &row);) {
         char text[KUBE_TEXT_BYTES] = "";
@@ -271,9 +303,13 @@ static void check_argocd(struct ready_ctx *ctx)
             describe_app(text, row.primary);
             describe_app(text, row.standby);
             ITEM(ctx, READY_WARN, row.ref->name, text);
+            /* A sync would undo the scale that the pause protects. */
+            needs_sync = needs_sync || !(is_paused(row.primary) || is_paused(row.standby));
         }
     }
-    advise(ctx, "sync both regions' Applications to the same revision");
+    if (needs_sync) {
+        ADD_REMEDY(ctx, "sync both regions' Applications to the same revision");
+    }
 }
 
 const struct ready_check_def ready_check_argocd = {
@@ -350,8 +386,10 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
     struct kube_controller_view row;
     char name[READY_NAME_BYTES];
     struct ready_number found;
-    int64_t count = 0;
-    for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row); count++) {
+    int64_t counts[KUBE_CONTROLLER_NACK + 1] = {0};
+    const char *separator = "";
+    for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row);) {
+        counts[row.controller]++;
         enum ready_result result = row.ref->kind == KUBE_NACK_STREAM ? READY_WARN : READY_GO;
         if (has_room(ctx) || result > ctx->check->result) {
             ITEM(ctx, result, name_object(name, row.ref),
@@ -360,8 +398,17 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
         }
     }
     begin_evidence(ctx, view);
-    EVIDENCE(ctx, count > 0 ? ready_print(&found, count) : "none", " found");
-    if (!are_controllers_known(ctx->model, region)) {
+    for (unsigned i = 0; i <= KUBE_CONTROLLER_NACK; i++) {
+        if (counts[i] > 0) {
+            EVIDENCE(ctx, separator, name_of(&names_kube_controller, i), " (",
+                     ready_print(&found, counts[i]), ")");
+            separator = ", ";
+        }
+    }
+    if (are_controllers_known(ctx->model, region)) {
+        EVIDENCE(ctx, separator[0] == '\0' ? "none found" : "");
+    } else {
+        EVIDENCE(ctx, separator[0] == '\0' ? "unknown" : ", others unknown");
         ITEM(ctx, READY_UNKNOWN, view->region,
              "Applications, Deployments, NACK's Streams or DNSEndpoints could not be listed");
     }

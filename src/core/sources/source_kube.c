@@ -10,6 +10,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_kube.h"
 #include "kube_log.h"
 #include "kube_tables.h"
 
@@ -263,7 +264,8 @@ static void apply_object(struct model *model, const struct event *any)
     const struct state_table *table = kube_object_tables[store];
     uint32_t at = 0;
     const struct kube_ref *known = kube_search(cluster, ref, &at);
-    if (is_inherited(ref) && (!list->accepts_inherited || known != NULL)) {
+    if (is_inherited(ref) && (!list->accepts_inherited || known != NULL ||
+                              !view_kube_has_namespace(model, ref->namespace))) {
         return;
     }
     kube_log_change(model, list, known, ref);

@@ -62,7 +62,7 @@ static void on_health(void *context, const struct kube_response *response)
     feed->api_state = kube_decode_health(response, detail);
     feed->rtt_ns = response->status != 0 ? response->elapsed_ns : -1;
     if (feed->api_state == KUBE_API_OK) {
-        post_health(feed, kube_warning(feed->options.client));
+        post_health(feed, feed->warning);
     } else {
         feed->server_version[0] = '\0'; /* it may return upgraded */
         post_health(feed, detail);
@@ -80,7 +80,7 @@ static void on_version(void *context, const struct kube_response *response)
                         sizeof(feed->server_version));
     /* If this round's health check is still under way, its event will carry the version. */
     if (feed->health_call == NULL && feed->api_state == KUBE_API_OK) {
-        post_health(feed, kube_warning(feed->options.client));
+        post_health(feed, feed->warning);
     }
 }
 
@@ -123,6 +123,7 @@ enum fs_status kube_feed_open(struct kube_feed **out, const struct kube_feed_opt
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     feed->options = *options;
+    feed->warning = kube_warning(options->client);
     ev_init(&feed->timer, on_interval);
     ev_init(&feed->decode_timer, kube_collection_decode);
     feed->timer.data = feed->decode_timer.data = feed;
@@ -139,6 +140,14 @@ enum fs_status kube_feed_open(struct kube_feed **out, const struct kube_feed_opt
     kube_feed_set_timer(feed, &feed->timer, 0);
     *out = feed;
     return ST_OK;
+}
+
+void kube_feed_set_warning(struct kube_feed *feed, const char *warning)
+{
+    feed->warning = warning;
+    if (feed->api_state == KUBE_API_OK) {
+        post_health(feed, warning);
+    }
 }
 
 void kube_feed_close(struct kube_feed *feed)

@@ -88,6 +88,7 @@ struct kube_feed {
     ev_timer timer;
     struct kube_async_call *health_call, *version_call, *discovery_call;
     enum kube_api_state api_state;
+    const char *warning; /* the detail of a successful health check; NULL none */
     char server_version[KUBE_VERSION_BYTES]; /* "" until it is read, and after a failure */
     int64_t rtt_ns;                          /* of the last health check */
     struct kube_poller pollers[KUBE_KINDS];

@@ -2,6 +2,7 @@
  * status_regions.c - regions, the witnesses behind their verdicts, and our own link, in `status`.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -90,6 +91,7 @@ static void put_verdict(struct json_out *out, const struct model *model, size_t 
 static void print_witness_rows(struct table *table, const char *region,
                                const struct witness_view *rows, size_t count)
 {
+    static const char kubernetes[] = "kubernetes ";
     char says[CELL_BYTES];
     for (size_t i = 0; i < count; i++) {
         table_cell(table, region);
@@ -100,7 +102,11 @@ static void print_witness_rows(struct table *table, const char *region,
                        rows[i].is_dissent ? " (!)" : "");
         table_cell(table, says);
         cell_age(table, rows[i].age_ns);
-        cell_age(table, rows[i].life_age_ns);
+        if (strncmp(rows[i].name, kubernetes, strlen(kubernetes)) == 0) {
+            table_cell(table, "-"); /* an API server never counts as a sign of life */
+        } else {
+            cell_age(table, rows[i].life_age_ns);
+        }
         table_cell(table, rows[i].detail);
     }
 }

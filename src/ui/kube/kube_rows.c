@@ -112,6 +112,10 @@ static void walk_api(const struct walk *walk)
     }
     if (worst != NULL) {
         set_state(&row, worst->severity, name_of(&names_kube_api_state, worst->state), NULL);
+        if (worst->is_shared) {
+            set_state(&row, worst->severity, "SAME CLUSTER",
+                      "Two regions' contexts name one API server. Correct kubernetes.clusters.");
+        }
         row.is_stale = worst->trust == TRUST_STALE;
         walk->visit(walk->context, &row);
     }
@@ -169,7 +173,16 @@ static void walk_workloads(const struct walk *walk)
         row.u.workload = view;
         set_state(&row, view.severity, states[view.state][0], states[view.state][1]);
         enum kube_side side = KUBE_STANDBY;
-        if (kube_is_down(view.standby)) {
+        if (view.primary_lacks > 0 && view.primary == NULL) {
+            side = KUBE_PRIMARY;
+            set_state(&row, SEV_WARN, "MISSING",
+                      "The former primary has this workload, and the region that has the users "
+                      "does not.");
+        } else if (view.primary_lacks > 0 && view.primary->replicas <= 0) {
+            side = KUBE_PRIMARY;
+            set_state(&row, SEV_WARN, "SCALED TO 0",
+                      "The region that has the users runs none of the planned replicas.");
+        } else if (kube_is_down(view.standby)) {
             set_state(&row, SEV_CRIT, "DOWN", "None of the standby's pods is ready.");
         } else if (view.state == KUBE_WORKLOAD_MISSING) {
             row.severity = severity_of_missing(walk);
@@ -233,8 +246,8 @@ static bool set_app_state(struct kube_row *row, enum severity severity,
         set_state(row, severity, "NOT HEALTHY", "Argo CD does not report it as Healthy.");
     } else if (app->is_paused) {
         set_state(row, severity, "PAUSED",
-                  "farshore paused this Application's automated sync. \"farshore run unfreeze\" "
-                  "resumes it.");
+                  "farshore paused this Application's automated sync. Raise the replicas in Git, "
+                  "then run \"farshore run unfreeze\".");
     } else if (!text_equal(app->sync, "Synced")) {
         set_state(row, severity, "OUT OF SYNC", "Argo CD does not report it as Synced.");
     }

@@ -258,6 +258,18 @@ static void the_bucket_cannot_pose_as_our_own_observation(void **state)
     assert_false(hand_over_age(&(struct event){.type = EVT_KUBE_API}, 0));
 }
 
+static void inherited_workloads_of_other_namespaces_are_ignored(void **state)
+{
+    (void)state;
+    struct reader reader;
+    begin_reader(&reader);
+    POST(&world, EVT_KUBE_WORKLOAD, kube_workload, .ref = {"rg1", KUBE_DEPLOYMENT, "sho", "x"},
+         .replicas = 1);
+    hand_over(&reader, NS_PER_S);
+    assert_string_equal(replicas_in_rg1(&reader.world), "api=3 web=2 ");
+    world_end(&reader.world);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -278,6 +290,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_complete_list_of_our_own_ends_the_inheritance, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_bucket_cannot_pose_as_our_own_observation, begin, end),
+        cmocka_unit_test_setup_teardown(inherited_workloads_of_other_namespaces_are_ignored, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,6 +102,31 @@ static void the_roles_swap_once_the_streams_are_promoted(void **state)
     assert_int_equal(clusters_view(&world, "rg1").role, ROLE_STANDBY);
 }
 
+static void the_new_primary_is_compared_with_what_the_former_one_had(void **state)
+{
+    (void)state;
+    clusters_deploy(&world, "rg1", "cache", 1, 1, "cache:1");
+    POST(&world, EVT_KUBE_GATEWAY, kube_gateway, .ref = SHOP("rg1", KUBE_GATEWAY, "public"));
+    lose_rg1();
+    promote();
+    world_seconds(&world, 2);
+    clusters_fail(&world, "rg1", KUBE_API_UNREACHABLE);
+    clusters_poll(&world, "rg2", true);
+    struct kube_view view = clusters_view(&world, "rg2");
+    assert_string_equal(view.summary, "1 workload of the former primary missing (and 1 more)");
+    assert_string_equal(view.findings[KUBE_PART_GATEWAYS].text,
+                        "1 Istio gateway of the former primary missing");
+    assert_int_equal(view.workloads.ready, 1);
+    clusters_deploy(&world, "rg2", "cache", 1, 1, "cache:1");
+    view = clusters_view(&world, "rg2");
+    assert_string_equal(view.findings[KUBE_PART_WORKLOADS].text,
+                        "1 workload scaled to 0 although this region has the users");
+    clusters_deploy(&world, "rg2", "web", 2, 2, "web:1");
+    assert_int_equal(clusters_view(&world, "rg2").workloads.severity, SEV_INFO);
+    clusters_deploy(&world, "rg2", "api", 3, 3, "api:1");
+    assert_int_equal(clusters_view(&world, "rg2").workloads.severity, SEV_OK);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -113,6 +138,8 @@ int main(void)
                                         moved_over),
         cmocka_unit_test_setup_teardown(the_roles_swap_once_the_streams_are_promoted, set_up,
                                         moved_over),
+        cmocka_unit_test_setup_teardown(the_new_primary_is_compared_with_what_the_former_one_had,
+                                        set_up, moved_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
+#include <string.h>
+
 #include "support/core/clusters_world.h"
 
 #define HOUR_NS (60 * NS_PER_MINUTE)
@@ -252,9 +254,10 @@ static void paused_automation_names_the_command_that_resumes_it(void **state)
     app.is_paused = true;
     app.sync = "OutOfSync";
     post_app(app);
-    expect_summary("rg2", SEV_WARN,
-                   "Argo CD automation of 1 Application is paused; resume it with \"farshore run "
-                   "unfreeze --to rg2\"");
+    expect_summary(
+        "rg2", SEV_WARN,
+        "Argo CD automation of 1 Application is paused; first raise the replicas in Git, "
+        "then run \"farshore run unfreeze --to rg2\"");
 }
 
 /* ---- External Secrets and Istio ---- */
@@ -345,6 +348,55 @@ static void controllers_are_found_by_their_objects_and_images(void **state)
     assert_false(view_kube_next_controller(world.model, 1, &at, &row));
 }
 
+/* ---- mistakes in the configuration ---- */
+
+static void configured_names_that_match_nothing_are_reported(void **state)
+{
+    (void)state;
+    struct evt_kube_config config = clusters_config();
+    config.argocd_applications = "shop shpo";
+    clusters_configure(&world, config);
+    expect_summary("rg2", SEV_WARN,
+                   "neither region has the Application shpo of `kubernetes.argocd.applications`");
+    config = clusters_config();
+    config.namespaces = "sho shop";
+    clusters_configure(&world, config);
+    expect_summary("rg2", SEV_WARN,
+                   "neither region has a workload in the namespace sho of `kubernetes.namespaces`");
+    POST(&world, EVT_KUBE_GATEWAY, kube_gateway, .ref = {"rg2", KUBE_GATEWAY, "sho", "public"});
+    POST(&world, EVT_KUBE_REPLICAS, kube_replicas, "shop", "api", 2);
+    assert_int_equal(clusters_view(&world, "rg2").severity, SEV_OK);
+    POST(&world, EVT_KUBE_REPLICAS, kube_replicas, "shop", "apii", 2);
+    expect_summary("rg2", SEV_WARN,
+                   "neither region has the workload shop/apii of `kubernetes.replicas`");
+}
+
+static void a_name_may_be_in_a_cluster_that_was_never_listed(void **state)
+{
+    (void)state;
+    struct evt_kube_config config = clusters_config();
+    config.argocd_applications = "shop";
+    world_end(&world);
+    world_begin(&world, 7);
+    clusters_configure(&world, config);
+    clusters_poll(&world, "rg2", false);
+    assert_int_equal(clusters_view(&world, "rg2").severity, SEV_OK);
+}
+
+static void a_long_error_is_cut_between_words(void **state)
+{
+    (void)state;
+    char detail[300] = "";
+    for (size_t at = 0; at < 280; at += 14) {
+        memcpy(detail + at, "east-operator ", 15);
+    }
+    POST(&world, EVT_KUBE_API, kube_api, .region = "rg2", .state = KUBE_API_ERROR,
+         .detail = detail);
+    struct kube_view view = clusters_view(&world, "rg2");
+    assert_non_null(strstr(view.findings[KUBE_PART_API].text, detail));
+    assert_non_null(strstr(view.summary, " east-operator ..."));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -383,6 +435,11 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(controllers_are_found_by_their_objects_and_images, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(configured_names_that_match_nothing_are_reported, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_name_may_be_in_a_cluster_that_was_never_listed, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_long_error_is_cut_between_words, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

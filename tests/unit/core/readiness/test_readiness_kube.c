@@ -33,6 +33,7 @@ static void a_healthy_pair_is_go(void **state)
     expect("argocd", READY_GO);
     expect("secrets", READY_GO);
     expect_text("controllers", READY_GO, "rg1: none found");
+    expect_text("kubernetes", READY_GO, "operate_context is not checked");
 }
 
 static void only_the_standbys_api_server_stops_a_failover(void **state)
@@ -54,6 +55,7 @@ static void what_cannot_be_listed_is_unknown(void **state)
     for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
         expect(ids[i], READY_UNKNOWN);
     }
+    expect_text("controllers", READY_UNKNOWN, "rg2: unknown");
 }
 
 static void workloads_that_differ_are_named_up_to_a_limit(void **state)
@@ -107,6 +109,27 @@ static void applications_secrets_and_nack_are_named(void **state)
     POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "orders"), "ORDERS",
          false);
     expect_text("controllers", READY_WARN, "NACK in rg2 can undo a fence or promotion of ORDERS");
+    expect_text("controllers", READY_WARN, "rg2: NACK (1)");
+}
+
+static void two_regions_with_one_api_server_stop_a_failover(void **state)
+{
+    (void)state;
+    POST(&world, EVT_KUBE_API, kube_api, .region = "rg2", .state = KUBE_API_OK,
+         .detail = "same API server as region rg1: https://k8s.example.org:443");
+    expect_text("kubernetes", READY_STOP, "same API server as region rg1");
+    expect_text("kubernetes", READY_STOP, "a context of its own cluster");
+}
+
+static void the_remedy_for_a_paused_application_begins_with_git(void **state)
+{
+    (void)state;
+    struct evt_kube_app app = clusters_app("rg2", "abc");
+    app.is_paused = true;
+    app.sync = "OutOfSync";
+    world_post(&world, &(struct event){.type = EVT_KUBE_APP, .u.kube_app = app});
+    assert_non_null(strstr(judge("argocd")->remedy.text, "replicas in Git"));
+    assert_null(strstr(judge("argocd")->remedy.text, "same revision"));
 }
 
 int main(void)
@@ -121,6 +144,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(without_namespaces_the_workloads_are_not_checked, begin,
                                         end),
         cmocka_unit_test_setup_teardown(applications_secrets_and_nack_are_named, begin, end),
+        cmocka_unit_test_setup_teardown(two_regions_with_one_api_server_stop_a_failover, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_remedy_for_a_paused_application_begins_with_git, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

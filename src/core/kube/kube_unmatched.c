@@ -1,0 +1,108 @@
+/*
+ * kube_unmatched.c - namespaces, workloads and Applications that are configured but exist in no cluster.
+ *
+ * See: tests/unit/core/kube/test_kube_view.c
+ */
+#include "core/util/line.h"
+#include "kube_impl.h"
+
+#define OBJECT_NAME_BYTES 256
+
+static bool is_listed_everywhere(const struct model *model, enum kube_kind kind)
+{
+    for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
+        if (!kube_is_listed(&model->kube.clusters[i], kind)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Has any cluster this object, of any kind in the same store? Without a name: any in the namespace. */
+static bool exists(const struct model *model, enum kube_kind kind, const char *namespace,
+                   const char *name)
+{
+    const struct kube_ref wanted = {.kind = kind, .namespace = namespace, .name = name};
+    for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
+        uint32_t at = 0;
+        (void)kube_search(&model->kube.clusters[i], &wanted, &at);
+        const struct kube_ref *next =
+            kube_object_at(&model->kube.clusters[i], kube_store_of(kind), at);
+        if (next != NULL && text_equal(next->namespace, namespace) &&
+            (name == NULL || text_equal(next->name, name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Take the next name from a list that is joined by blanks; false at its end. */
+static bool next_name(const char **list, char out[OBJECT_NAME_BYTES])
+{
+    if (*list == NULL || **list == '\0') {
+        return false;
+    }
+    size_t length = strcspn(*list, " ");
+    line_set(out, length < OBJECT_NAME_BYTES ? length + 1 : OBJECT_NAME_BYTES, *list);
+    *list += length + strspn(*list + length, " ");
+    return true;
+}
+
+static void note(struct kube_unmatched *out, const char *const *parts)
+{
+    if (out->count++ == 0) {
+        for (; *parts != NULL; parts++) {
+            line_add(out->first, sizeof(out->first), *parts);
+        }
+    }
+}
+
+#define UNMATCHED(out, ...) note((out), (const char *const[]){"neither region has ", __VA_ARGS__, NULL})
+
+/* A namespace may be watched only for its secrets, gateways or controllers' objects. */
+static bool is_namespace_used(const struct model *model, const char *namespace)
+{
+    return exists(model, KUBE_DEPLOYMENT, namespace, NULL) ||
+           exists(model, KUBE_EXTERNAL_SECRET, namespace, NULL) ||
+           exists(model, KUBE_GATEWAY, namespace, NULL) ||
+           exists(model, KUBE_NACK_STREAM, namespace, NULL);
+}
+
+struct kube_unmatched kube_unmatched_workloads(const struct model *model)
+{
+    struct kube_unmatched out = {0};
+    char name[OBJECT_NAME_BYTES];
+    if (!is_listed_everywhere(model, KUBE_DEPLOYMENT) ||
+        !is_listed_everywhere(model, KUBE_STATEFULSET)) {
+        return out;
+    }
+    for (const char *list = model->kube.config->namespaces; next_name(&list, name);) {
+        if (!is_namespace_used(model, name)) {
+            UNMATCHED(&out, "a workload in the namespace ", name, " of `kubernetes.namespaces`");
+        }
+    }
+    for (uint32_t i = 0; i < model->kube.replicas_count; i++) {
+        const struct evt_kube_replicas *entry = &model->kube.replicas[i];
+        if (!exists(model, KUBE_DEPLOYMENT, entry->namespace, entry->name)) {
+            UNMATCHED(&out, "the workload ", entry->namespace, "/", entry->name,
+                 " of `kubernetes.replicas`");
+        }
+    }
+    return out;
+}
+
+struct kube_unmatched kube_unmatched_apps(const struct model *model)
+{
+    const struct evt_kube_config *config = model->kube.config;
+    struct kube_unmatched out = {0};
+    char name[OBJECT_NAME_BYTES];
+    if (!is_listed_everywhere(model, KUBE_APPLICATION)) {
+        return out;
+    }
+    for (const char *list = config->argocd_applications; next_name(&list, name);) {
+        if (!exists(model, KUBE_APPLICATION, config->argocd_namespace, name)) {
+            UNMATCHED(&out, "the Application ", name, " of `kubernetes.argocd.applications`");
+        }
+    }
+    return out;
+}
