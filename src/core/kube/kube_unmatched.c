@@ -57,7 +57,8 @@ static void note(struct kube_unmatched *out, const char *const *parts)
     }
 }
 
-#define UNMATCHED(out, ...) note((out), (const char *const[]){"neither region has ", __VA_ARGS__, NULL})
+#define UNMATCHED(out, ...)                                                                        \
+    note((out), (const char *const[]){"neither region has ", __VA_ARGS__, NULL})
 
 /* A namespace may be watched only for its secrets, gateways or controllers' objects. */
 static bool is_namespace_used(const struct model *model, const char *namespace)
@@ -85,7 +86,7 @@ struct kube_unmatched kube_unmatched_workloads(const struct model *model)
         const struct evt_kube_replicas *entry = &model->kube.replicas[i];
         if (!exists(model, KUBE_DEPLOYMENT, entry->namespace, entry->name)) {
             UNMATCHED(&out, "the workload ", entry->namespace, "/", entry->name,
-                 " of `kubernetes.replicas`");
+                      " of `kubernetes.replicas`");
         }
     }
     return out;
