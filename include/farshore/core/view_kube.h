@@ -37,9 +37,6 @@ struct kube_pair view_kube_roles(const struct model *model);
 /* The region of this name, if it has a cluster; else KUBE_NO_REGION. */
 size_t view_kube_region(const struct model *model, const char *name);
 
-/* Is it one of `kubernetes.namespaces`? False for NULL. */
-bool view_kube_has_namespace(const struct model *model, const char *namespace);
-
 /* Has each cluster had its health check and an attempt to list each kind? True without clusters. */
 bool view_kube_is_polled(const struct model *model);
 

@@ -20,9 +20,6 @@ struct kube_summary_ctx {
 /* Has the kind ever been listed completely, or found not to be installed? */
 bool kube_is_listed(const struct kube_cluster_row *cluster, enum kube_kind kind);
 
-/* Is the name one of those in a list that is joined by blanks? */
-bool kube_is_among(const char *name, const char *list);
-
 /* Does `argocd.applications` select it? */
 bool kube_is_selected(const struct model *model, const struct evt_kube_app *app);
 

@@ -1,8 +1,6 @@
 /*
  * kube_lists.c - a cluster's role, its lists with their age and trust, and its objects.
  */
-#include <string.h>
-
 #include "core/util/wide.h"
 #include "kube_impl.h"
 
@@ -105,26 +103,6 @@ const struct kube_ref *view_kube_find(const struct model *model, size_t region, 
     uint32_t at = 0;
     return kube_search(kube_cluster_of(model, region),
                        &(struct kube_ref){.kind = kind, .namespace = namespace, .name = name}, &at);
-}
-
-bool kube_is_among(const char *name, const char *list)
-{
-    size_t name_length = strlen(name);
-    while (*list != '\0') {
-        size_t length = strcspn(list, " ");
-        if (length == name_length && memcmp(list, name, length) == 0) {
-            return true;
-        }
-        list += length + (list[length] == ' ' ? 1 : 0);
-    }
-    return false;
-}
-
-bool view_kube_has_namespace(const struct model *model, const char *namespace)
-{
-    const struct evt_kube_config *config = view_kube_config(model);
-    return config != NULL && config->namespaces != NULL && namespace != NULL &&
-           kube_is_among(namespace, config->namespaces);
 }
 
 bool kube_is_selected(const struct model *model, const struct evt_kube_app *app)

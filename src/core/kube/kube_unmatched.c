@@ -44,7 +44,7 @@ static bool next_name(const char **list, char out[OBJECT_NAME_BYTES])
     }
     size_t length = strcspn(*list, " ");
     line_set(out, length < OBJECT_NAME_BYTES ? length + 1 : OBJECT_NAME_BYTES, *list);
-    *list += length + strspn(*list + length, " ");
+    *list += length + ((*list)[length] == ' ' ? 1 : 0);
     return true;
 }
 

@@ -114,6 +114,19 @@ const struct kube_ref *kube_search(const struct kube_cluster_row *cluster,
     return found != NULL && kube_compare(found, ref) == 0 ? found : NULL;
 }
 
+bool kube_is_among(const char *name, const char *list)
+{
+    size_t name_length = strlen(name);
+    while (*list != '\0') {
+        size_t length = strcspn(list, " ");
+        if (length == name_length && memcmp(list, name, length) == 0) {
+            return true;
+        }
+        list += length + (list[length] == ' ' ? 1 : 0);
+    }
+    return false;
+}
+
 bool kube_is_duration(int64_t duration_ns)
 {
     return duration_ns >= INTERVAL_MIN_NS && duration_ns <= INTERVAL_MAX_NS;

@@ -80,6 +80,9 @@ const struct kube_ref *kube_object_at(const struct kube_cluster_row *cluster, en
 const struct kube_ref *kube_search(const struct kube_cluster_row *cluster,
                                    const struct kube_ref *ref, uint32_t *at);
 
+/* Is the name one of those in a list that is joined by blanks? */
+bool kube_is_among(const char *name, const char *list);
+
 /* Is this a usable interval or timeout? */
 bool kube_is_duration(int64_t duration_ns);
 

@@ -10,7 +10,6 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_kube.h"
 #include "kube_log.h"
 #include "kube_tables.h"
 
@@ -252,6 +251,13 @@ static struct kube_ref *insert_row(struct model *model, struct kube_cluster_row 
     return memset(row, 0, table->row_bytes);
 }
 
+/* The observer's configuration may name other namespaces than this process's. */
+static bool is_watched(const struct model *model, const char *namespace)
+{
+    const char *namespaces = model->kube.config->namespaces;
+    return namespaces != NULL && namespace != NULL && kube_is_among(namespace, namespaces);
+}
+
 static void apply_object(struct model *model, const struct event *any)
 {
     const struct kube_ref *ref = (const struct kube_ref *)&any->u;
@@ -264,8 +270,8 @@ static void apply_object(struct model *model, const struct event *any)
     const struct state_table *table = kube_object_tables[store];
     uint32_t at = 0;
     const struct kube_ref *known = kube_search(cluster, ref, &at);
-    if (is_inherited(ref) && (!list->accepts_inherited || known != NULL ||
-                              !view_kube_has_namespace(model, ref->namespace))) {
+    if (is_inherited(ref) &&
+        (!list->accepts_inherited || known != NULL || !is_watched(model, ref->namespace))) {
         return;
     }
     kube_log_change(model, list, known, ref);

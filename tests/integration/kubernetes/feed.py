@@ -240,6 +240,14 @@ def reports_401(east: kube.Cluster) -> None:
         say.check("revoked-token" not in json.dumps(feed.events), "no event has the token")
 
 
+def reports_a_shared_server(east: kube.Cluster) -> None:
+    kubeconfig = kube.kubeconfig({"east": (east, "viewer"), "west": (east, "viewer")})
+    kubeconfig["clusters"][1]["cluster"]["server"] += "/"
+    with configured(kubeconfig) as config, running(config) as feed:
+        for region, other in (("east", "west"), ("west", "east")):
+            feed.wait("api", region=region, state="OK", detail=f"same API server as region {other}: {east.url}")
+
+
 def reports_403(east: kube.Cluster) -> None:
     east.grant("nobody", kube_samples.READ_RULES, "shop")
     with feed_of(east, "nobody", namespaces=["other", "shop"]) as feed:
@@ -392,7 +400,7 @@ def recorded(config: str) -> Iterator[pathlib.Path]:
 
 CASES = (reports_only_changes, discovers_crds, watches_large_lists, lists_without_the_watch_verb, recovers_from_410, reports_401,
          reports_403, backs_off_after_429, survives_slow_and_bad_replies, waits_for_the_kubeconfig, shows_faults_as_stale,
-         never_requests_secrets)
+         reports_a_shared_server, never_requests_secrets)
 
 
 def main() -> None:
