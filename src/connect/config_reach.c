@@ -221,6 +221,25 @@ static void check_ca_file(const struct reach *reach, const struct config_provide
     }
 }
 
+static void check_cluster_url(const struct reach *reach, const struct config_kube_cluster *cluster,
+                              enum kube_identity identity, struct kube_client *client)
+{
+    struct err err = {0};
+    char text[ERR_TEXT_BYTES];
+    if (identity == KUBE_IDENTITY_VIEW) {
+        if (kube_check_distinct(reach->config, cluster->region, &err) != ST_OK) {
+            report_failure(reach, cluster->place, NULL, &err);
+        }
+    } else if (kube_check_same(reach->config, cluster->region, client, &(struct kube_evidence){0},
+                               0, &err) != ST_OK) {
+        (void)snprintf(text, sizeof(text),
+                       "the context and the operate_context of %.40s do not have the same URL; "
+                       "only a plan can check that they are one cluster",
+                       cluster->region);
+        report(reach, CONFIG_WARNING, cluster->place, text);
+    }
+}
+
 /* Opening a client reads its files, and runs no exec plugin. */
 static void check_clusters(const struct reach *reach, enum kube_identity identity)
 {
@@ -236,7 +255,10 @@ static void check_clusters(const struct reach *reach, enum kube_identity identit
         }
         if (kube_connect(&client, reach->config, cluster->region, identity, &err) != ST_OK) {
             report_failure(reach, cluster->place, NULL, &err);
-        } else if (kube_warning(client) != NULL) {
+        } else {
+            check_cluster_url(reach, cluster, identity, client);
+        }
+        if (client != NULL && kube_warning(client) != NULL) {
             (void)snprintf(text, sizeof(text), "kubeconfig context %.100s: %s",
                            kube_context(client), kube_warning(client));
             report(reach, CONFIG_WARNING, cluster->place, text);

@@ -5,6 +5,7 @@
 #define FARSHORE_CONNECT_KUBE_CONNECT_H
 
 #include "config/config.h"
+#include "farshore/core/plan_kube.h"
 #include "farshore/net/kube.h"
 
 enum kube_identity {
@@ -15,10 +16,38 @@ enum kube_identity {
 /*
  * Open a client, to be given to kube_close(). This reads files, and sends no request.
  *
- * Returns  as kube_open(); also ST_NOT_FOUND if the region has no cluster or no `operate_context`.
+ * Returns  as kube_open(); also ST_NOT_FOUND if the region has no cluster or no `operate_context`;
+ *          ST_REFUSED if the operator's context has another region's URL, or two regions have one URL.
  *          err names the key of the configuration, but not the region.
  */
 enum fs_status kube_connect(struct kube_client **out, const struct config *config,
                             const char *region, enum kube_identity identity, struct err *err);
+
+/* ST_REFUSED if the read-only contexts of this region and of another one have the same URL. */
+enum fs_status kube_check_distinct(const struct config *config, const char *region,
+                                   struct err *err);
+
+/* What settles whether the operator's client reaches the same cluster as the read-only context. */
+#define KUBE_EVIDENCE_MOST 8
+
+struct kube_evidence {
+    const struct plan_step *steps[KUBE_EVIDENCE_MOST];
+    size_t count;
+};
+
+/* Add the step, if there is room and it is a Kubernetes step of the region whose object may exist. */
+void kube_evidence_add(struct kube_evidence *evidence, const struct plan_step *step,
+                       const char *region);
+
+/*
+ * Equal URLs settle it without a request. Otherwise both identities read the steps' objects, until one
+ * has a UID to compare. This blocks until until_ns at most.
+ *
+ * Returns  ST_OK; ST_REFUSED for another cluster; ST_AGAIN if it is unknown.
+ */
+enum fs_status kube_check_same(const struct config *config, const char *region,
+                               struct kube_client *operator_client,
+                               const struct kube_evidence *evidence, int64_t until_ns,
+                               struct err *err);
 
 #endif

@@ -34,6 +34,7 @@ enum kube_issue {
     KUBE_ISSUE_LOCATION,
     KUBE_ISSUE_SYNCING,
     KUBE_ISSUE_SELF_HEAL,
+    KUBE_ISSUE_SHRINKS,
     KUBE_ISSUE_OWNED,
     KUBE_ISSUES,
 };
@@ -93,6 +94,8 @@ struct kube_probe {
     enum tri is_accepted;
     char text[KUBE_PROBE_TEXT_BYTES]; /* why either is not TRI_YES */
     bool self_heals;                  /* KUBE_UNFREEZE: the saved policy does */
+    bool was_paused_by_move;          /* KUBE_UNFREEZE: by a failover, switchover or failback */
+    bool is_wrong_cluster;            /* why is_allowed is TRI_NO */
     bool was_restored;                /* KUBE_RESTORE: as in struct kube_plan */
     unsigned failed_restores;         /* KUBE_RESTORE: names that earlier attempts have used up */
 };
@@ -101,6 +104,8 @@ struct kube_probe {
 struct kube_facts {
     struct kube_probe probes[KUBE_PROBES_MOST];
     size_t count;
+    /* Why an operator's context is not known to reach its region's cluster; "" it is known. */
+    char unverified[KUBE_PROBE_TEXT_BYTES];
     int64_t read_mono_ns;
 };
 

@@ -91,9 +91,11 @@ static const struct {
     [KUBE_ISSUE_SYNCING] = {"syncing", "a sync is already running: ", KUBE_APPLICATION,
                             "Wait until the sync has ended, or terminate it in Argo CD."},
     [KUBE_ISSUE_SELF_HEAL] = {"self-heal", "self-heal may reset the replicas of ", KUBE_APPLICATION,
-                              "Keep the Application frozen until Git has the new replicas, or add "
-                              "/spec/replicas to its ignoreDifferences. --waive G44 accepts the "
-                              "reset."},
+                              NULL},
+    [KUBE_ISSUE_SHRINKS] = {"self-heal", "self-heal may reset the replicas of ", KUBE_APPLICATION,
+                            "Commit the present replicas to Git, or add /spec/replicas to the "
+                            "Application's ignoreDifferences. If Git has them, or the region may "
+                            "shrink, use --waive G44."},
     [KUBE_ISSUE_OWNED] = {"owned", "an owner may switch the automated sync on again: ",
                           KUBE_APPLICATION, NULL},
 };
@@ -115,6 +117,10 @@ static void report_issue_in(struct guard_ctx *ctx, enum kube_issue issue, const 
     }
     if (names.count > 0 && issues[issue].remedy != NULL) {
         SET_REMEDY(ctx, issues[issue].remedy);
+    } else if (names.count > 0 && issue == KUBE_ISSUE_SELF_HEAL) {
+        SET_REMEDY(ctx, "Pause the Application first with `farshore run freeze --to ", region,
+                   "`, or add /spec/replicas to its ignoreDifferences. --waive G44 accepts the "
+                   "reset.");
     }
     strbuf_destroy(&names.text);
 }
@@ -256,6 +262,10 @@ static struct tally tally_probes(struct guard_ctx *ctx, bool is_review)
         if (result == TRI_NO) {
             FIND_REASON(ctx, is_review ? "denied" : "rejected", NULL, action->step.id,
                         failing_state(ctx), 0, action->step.id, ": ", probe->text);
+            if (probe->is_wrong_cluster) {
+                SET_REMEDY(ctx, "Correct the contexts in kubernetes.clusters. No waiver sends "
+                                "these steps; in a move, --without-kubernetes leaves them out.");
+            }
         } else if (result == TRI_UNKNOWN && probe != NULL && tally.unknown == NULL) {
             tally.unknown = probe->is_allowed == TRI_NO ? "see G40" : probe->text;
         }
@@ -273,7 +283,10 @@ static void check_probes(struct guard_ctx *ctx, bool is_review)
     (void)ready_print(&passed, tally.passed);
     (void)ready_print(&all, tally.requests);
     const char *what = is_review ? " steps passed an access review" : " requests passed a dry run";
-    if (tally.passed == tally.requests) {
+    if (tally.passed == tally.requests && is_review && ctx->facts->kube->unverified[0] != '\0') {
+        NOT_CHECKED(ctx, passed.text, " of ", all.text, what, ", but ",
+                    ctx->facts->kube->unverified);
+    } else if (tally.passed == tally.requests) {
         FIND(ctx, GUARD_GO, 0, passed.text, " of ", all.text, what);
     } else {
         NOT_CHECKED(ctx, passed.text, " of ", all.text, what, "; the others were not checked: ",
@@ -299,10 +312,12 @@ const struct guard guard_kube_access = {
               "DNS waits for the failed step.",
     .go = "A SelfSubjectAccessReview allows the operator's context each request of the plan.",
     .warn = "In a failover, switchover or failback: a request is denied, or the context cannot be "
-            "loaded.",
+            "loaded or is not of the region's cluster.",
     .stop = "The same, for a verb that only changes Kubernetes.",
-    .not_checked = "The API server did not respond in time, or the plan has more than 64 "
-                   "Kubernetes steps, of which a sample is checked.",
+    .not_checked =
+        "The API server did not respond in time, or the plan has more than 64 "
+        "Kubernetes steps, of which a sample is checked. Or `operate_context` has another URL than "
+        "`context`, and no object shows that both are one cluster.",
 };
 
 static void check_dry_run(struct guard_ctx *ctx)
@@ -415,6 +430,7 @@ static void check_argocd(struct guard_ctx *ctx)
         view_kube_list(ctx->model, view_kube_region(ctx->model, target), KUBE_APPLICATION);
     report_issue(ctx, KUBE_ISSUE_SYNCING, plan->verb == VERB_SYNC ? GUARD_STOP : GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_SELF_HEAL, GUARD_WARN);
+    report_issue(ctx, KUBE_ISSUE_SHRINKS, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_OWNED, GUARD_WARN);
     if (guard_has_found(ctx) || list.state == KUBE_LIST_NOT_INSTALLED) {
         return;

@@ -25,8 +25,26 @@ bool kube_matches(const char *operand, const struct kube_ref *ref)
            memcmp(ref->namespace, operand, length) == 0 && text_equal(slash + 1, ref->name);
 }
 
+bool kube_is_configured(const struct kube_ctx *ctx, const struct kube_ref *ref)
+{
+    const char *names = ref->kind == KUBE_APPLICATION ? ctx->config->argocd_namespace
+                        : ref->kind == KUBE_BACKUP    ? ctx->config->velero_namespace
+                                                      : ctx->config->namespaces;
+    while (names != NULL && names[0] != '\0' && ref->namespace != NULL) {
+        size_t length = strcspn(names, " ");
+        if (strlen(ref->namespace) == length && memcmp(ref->namespace, names, length) == 0) {
+            return true;
+        }
+        names += length + (names[length] == ' ' ? 1 : 0);
+    }
+    return false;
+}
+
 bool kube_is_named(const struct kube_ctx *ctx, const struct kube_ref *ref)
 {
+    if (!kube_is_configured(ctx, ref)) {
+        return false;
+    }
     for (size_t i = 0; i < ctx->request->stream_count; i++) {
         if (kube_matches(ctx->request->streams[i], ref)) {
             return true;

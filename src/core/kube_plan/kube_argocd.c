@@ -204,9 +204,14 @@ static void take_saved_unfreezes(struct kube_ctx *ctx)
         const struct kube_action *action = add_unfreeze(ctx, side, app);
         const struct kube_probe *probe = kube_find_probe(ctx->facts, action->step.id);
         bool may_heal = probe == NULL || probe->is_accepted != TRI_YES || probe->self_heals;
-        if (may_heal && !app->is_automated && !app->ignores_replicas &&
-            !text_equal(app->sync, "Synced") && has_pods(ctx, app)) {
-            kube_add_note(ctx, KUBE_ISSUE_SELF_HEAL, side->region, action->object);
+        /* After a move's scale, Synced may only mean that Argo CD has not compared again. */
+        bool may_differ =
+            !text_equal(app->sync, "Synced") || (probe != NULL && probe->was_paused_by_move);
+        if (may_heal && may_differ && !app->is_automated && !app->ignores_replicas &&
+            has_pods(ctx, app)) {
+            kube_add_note(ctx, KUBE_ISSUE_SHRINKS, side->region,
+                          JOIN(ctx->plan, action->object, " to those in Git, which may shrink ",
+                               side->region));
         }
     }
 }

@@ -114,27 +114,40 @@ static void take_actions(struct kube_ctx *ctx)
 
 /* ---- a verb without anything to do ---- */
 
-static bool names_any(const struct kube_ctx *ctx, const char *operand, enum kube_kind kind)
+static bool names_kind(const struct kube_ctx *ctx, size_t region, const char *operand,
+                       enum kube_kind kind)
 {
     size_t cursor = 0;
-    const struct kube_ref *ref = view_kube_next(ctx->model, ctx->pair.standby, kind, &cursor);
-    while (ref != NULL && !kube_matches(operand, ref)) {
-        ref = view_kube_next(ctx->model, ctx->pair.standby, kind, &cursor);
+    const struct kube_ref *ref = view_kube_next(ctx->model, region, kind, &cursor);
+    while (ref != NULL && !(kube_matches(operand, ref) && kube_is_configured(ctx, ref))) {
+        ref = view_kube_next(ctx->model, region, kind, &cursor);
     }
     return ref != NULL;
 }
 
-static const char *find_unknown_operand(const struct kube_ctx *ctx)
+static bool names_any(const struct kube_ctx *ctx, size_t region, const char *operand)
 {
     enum kube_kind kind = verbs[ctx->plan->verb].kind;
+    return region != KUBE_NO_REGION &&
+           (names_kind(ctx, region, operand, kind) ||
+            (kind == KUBE_DEPLOYMENT && names_kind(ctx, region, operand, KUBE_STATEFULSET)));
+}
+
+static const char *find_unknown_operand(const struct kube_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    enum kube_kind kind = verbs[plan->verb].kind;
+    const char *noun = kind == KUBE_DEPLOYMENT ? "workload" : name_of(&names_kube_kind, kind);
     for (size_t i = 0; i < ctx->request->stream_count; i++) {
         const char *operand = ctx->request->streams[i];
-        if (!names_any(ctx, operand, kind) &&
-            !(kind == KUBE_DEPLOYMENT && names_any(ctx, operand, KUBE_STATEFULSET))) {
-            return JOIN(ctx->plan, "no ",
-                        kind == KUBE_DEPLOYMENT ? "workload" : name_of(&names_kube_kind, kind),
-                        " is named ", plan_keep_clean(ctx->plan, operand));
+        if (names_any(ctx, ctx->pair.standby, operand)) {
+            continue;
         }
+        const char *name = plan_keep_clean(plan, operand);
+        return names_any(ctx, ctx->pair.primary, operand)
+                   ? JOIN(plan, "the ", noun, " ", name, " is missing, and exists only in ",
+                          plan->from, "; deploy or restore it first")
+                   : JOIN(plan, "no ", noun, " is named ", name);
     }
     return NULL;
 }
@@ -198,6 +211,18 @@ static const char *quote_operands(struct plan *plan, const struct plan_request *
     return plan_keep_end(plan, &text);
 }
 
+/* A promoted stream does not name its origin, so a later process may find no stream that was moved. */
+static void suggest_verbs(struct plan *plan)
+{
+    const char *target = plan->kube->target.region;
+    if (plan->verb == VERB_FAILOVER && plan->lack != NULL && plan->stream_count == 0 &&
+        plan->kube->is_unfinished) {
+        plan->lack = JOIN(plan, plan->lack, "; if the streams have already moved, make Kubernetes ",
+                          "ready with `farshore plan scale --to ", target,
+                          "` and `farshore plan secrets --to ", target, "`");
+    }
+}
+
 static void take_kube(struct plan_ctx *whole)
 {
     struct plan *plan = whole->plan;
@@ -235,6 +260,7 @@ static void take_kube(struct plan_ctx *whole)
     kube->object_count = ctx.is_move ? 0 : kube_plan_count(plan, verbs[plan->verb].counted);
     const char *why = ctx.is_move ? NULL : why_nothing(&ctx);
     plan->lack = why != NULL ? JOIN(plan, target, ": ", why) : plan->lack;
+    suggest_verbs(plan);
 }
 
 const struct plan_part plan_part_kube = {.take = take_kube};

@@ -38,7 +38,10 @@ void kube_add_note(struct kube_ctx *ctx, enum kube_issue issue, const char *regi
 /* "shop/api" */
 const char *kube_name_of(struct kube_ctx *ctx, const struct kube_ref *ref);
 
-/* Do the verb's operands select the object, as NAME or NAMESPACE/NAME? Without operands, all do. */
+/* Is the object in a namespace that this configuration names? An observer may have handed on others. */
+bool kube_is_configured(const struct kube_ctx *ctx, const struct kube_ref *ref);
+
+/* Is it, and do the verb's operands select it, as NAME or NAMESPACE/NAME? Without operands, all do. */
 bool kube_is_named(const struct kube_ctx *ctx, const struct kube_ref *ref);
 bool kube_matches(const char *operand, const struct kube_ref *ref);
 

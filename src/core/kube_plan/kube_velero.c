@@ -38,6 +38,7 @@ static const struct evt_kube_backup *choose_backup(struct kube_ctx *ctx)
     struct kube_view view;
     if (name == NULL) {
         backup = view_kube(ctx->model, ctx->pair.standby, &view) ? view.velero.last_good : NULL;
+        backup = backup != NULL && kube_is_configured(ctx, &backup->ref) ? backup : NULL;
     } else {
         backup = (const struct evt_kube_backup *)view_kube_find(
             ctx->model, ctx->pair.standby, KUBE_BACKUP, ctx->config->velero_namespace, name);

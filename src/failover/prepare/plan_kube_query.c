@@ -31,9 +31,12 @@ struct cluster_query {
     atomic_size_t next; /* index of the next probe, of either cluster */
     pthread_t threads[THREADS];
     size_t thread_count;
+    atomic_bool is_check_taken; /* by the one thread that sets `mismatch` */
+    struct err mismatch;        /* ST_OK: the operator's context is of this region's cluster */
 };
 
 struct plan_kube_query {
+    const struct config *config;
     struct kube_facts *facts;
     const struct kube_action *actions[KUBE_PROBES_MOST]; /* one for each probe */
     struct cluster_query clusters[2];
@@ -182,8 +185,10 @@ static enum tri dry_run_unfreeze(struct probe_ctx *ctx)
     if (read_object(ctx) != KUBE_OK) {
         return TRI_UNKNOWN;
     }
-    struct json_span saved = json_member(
-        json_get(json_span_buf(&ctx->response.body), "metadata.annotations"), KUBE_PAUSED_POLICY);
+    struct json_span notes = json_get(json_span_buf(&ctx->response.body), "metadata.annotations");
+    struct json_span saved = json_member(notes, KUBE_PAUSED_POLICY);
+    struct json_span verb = json_member(notes, KUBE_PAUSED_BY);
+    ctx->probe->was_paused_by_move = verb.length > 0 && !json_is_text(verb, "", "freeze");
     if (saved.length == 0) {
         return dry_run(ctx, NULL); /* the same plan has yet to pause it */
     }
@@ -236,12 +241,46 @@ static void probe_action(struct probe_ctx *ctx, const struct kube_action *action
     }
 }
 
+static void check_same_cluster(struct cluster_query *cluster)
+{
+    const struct plan_kube_query *query = cluster->query;
+    struct kube_evidence evidence = {0};
+    for (size_t i = 0; i < query->facts->count; i++) {
+        if (is_of_cluster(cluster, i) && !query->actions[i]->is_new) {
+            kube_evidence_add(&evidence, &query->actions[i]->step, cluster->region);
+        }
+    }
+    (void)kube_check_same(query->config, cluster->region, cluster->client, &evidence,
+                          query->until_ns, &cluster->mismatch);
+}
+
+/* Another cluster's responses say nothing about the steps. */
+static void apply_mismatch(const struct cluster_query *cluster)
+{
+    struct kube_facts *facts = cluster->query->facts;
+    if (cluster->mismatch.status == ST_AGAIN) {
+        text_copy(facts->unverified, sizeof(facts->unverified), cluster->mismatch.text);
+    }
+    for (size_t i = 0; i < facts->count && cluster->mismatch.status == ST_REFUSED; i++) {
+        struct kube_probe *probe = &facts->probes[i];
+        if (is_of_cluster(cluster, i)) {
+            probe->is_allowed = TRI_NO;
+            probe->is_accepted = TRI_UNKNOWN;
+            probe->is_wrong_cluster = true;
+            text_copy(probe->text, sizeof(probe->text), cluster->mismatch.text);
+        }
+    }
+}
+
 static void *probe_cluster(void *context)
 {
     struct probe_ctx ctx = {.cluster = context};
     struct plan_kube_query *query = ctx.cluster->query;
     strbuf_init(&ctx.path, alloc_heap());
     strbuf_init(&ctx.body, alloc_heap());
+    if (!atomic_exchange(&ctx.cluster->is_check_taken, true)) {
+        check_same_cluster(ctx.cluster);
+    }
     for (size_t i = atomic_fetch_add(&ctx.cluster->next, 1); i < query->facts->count;
          i = atomic_fetch_add(&ctx.cluster->next, 1)) {
         if (is_of_cluster(ctx.cluster, i)) {
@@ -269,12 +308,13 @@ static void start_cluster(struct cluster_query *cluster, const struct config *co
             struct kube_probe *probe = &query->facts->probes[i];
             if (is_of_cluster(cluster, i)) {
                 probe->is_allowed = TRI_NO;
+                probe->is_wrong_cluster = err.status == ST_REFUSED;
                 text_copy(probe->text, sizeof(probe->text), err.text);
             }
         }
         return;
     }
-    while (cluster->thread_count < THREADS && cluster->thread_count < count &&
+    while (cluster->thread_count < THREADS && count > 0 && cluster->thread_count <= count &&
            thread_start(&cluster->threads[cluster->thread_count], probe_cluster, cluster, NULL) ==
                ST_OK) {
         cluster->thread_count++;
@@ -322,6 +362,7 @@ struct plan_kube_query *plan_kube_begin(const struct config *config, const struc
         free(facts);
         return NULL;
     }
+    query->config = config;
     query->facts = facts;
     facts->read_mono_ns = clock_mono_ns();
     query->until_ns =
@@ -346,6 +387,7 @@ struct kube_facts *plan_kube_finish(struct plan_kube_query *query)
         while (cluster->thread_count > 0) {
             pthread_join(cluster->threads[--cluster->thread_count], NULL);
         }
+        apply_mismatch(cluster);
         kube_close(cluster->client);
     }
     free(query);

@@ -1,14 +1,18 @@
 /*
  * live_run_kube.c - load the operator's Kubernetes contexts for a run that is confirmed.
  *
- * Rules: only the regions that have steps get a client. A context that cannot be loaded fails those steps, and
- *        does not keep the streams from moving.
+ * Rules: only the regions that have steps get a client. A context that cannot be loaded, or is of another
+ *        cluster, fails those steps, and does not keep the streams from moving.
  */
 #include <stdlib.h>
 
 #include "connect/kube_connect.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "live_run_impl.h"
+
+#define SAME_CLUSTER_NS (2 * NS_PER_S) /* the streams wait for this check */
 
 static bool has_steps_in(const struct plan *plan, const char *region)
 {
@@ -19,6 +23,26 @@ static bool has_steps_in(const struct plan *plan, const char *region)
         }
     }
     return false;
+}
+
+static void open_cluster(const struct config *config, const struct plan *plan,
+                         struct run_cluster *cluster)
+{
+    struct kube_evidence evidence = {0};
+    struct err err = {0};
+    if (kube_connect(&cluster->client, config, cluster->region, KUBE_IDENTITY_OPERATOR,
+                     &cluster->error) != ST_OK) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        kube_evidence_add(&evidence, &plan->steps[i], cluster->region);
+    }
+    if (kube_check_same(config, cluster->region, cluster->client, &evidence,
+                        clock_mono_ns() + SAME_CLUSTER_NS, &err) == ST_REFUSED) {
+        kube_close(cluster->client);
+        cluster->client = NULL;
+        cluster->error = err;
+    }
 }
 
 enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
@@ -38,8 +62,7 @@ enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
         if (has_steps_in(&live->judged, rows[i].region)) {
             struct run_cluster *cluster = &out->clusters[out->cluster_count++];
             cluster->region = rows[i].region;
-            (void)kube_connect(&cluster->client, config, cluster->region, KUBE_IDENTITY_OPERATOR,
-                               &cluster->error);
+            open_cluster(config, &live->judged, cluster);
         }
     }
     return ST_OK;

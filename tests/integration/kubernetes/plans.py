@@ -1,6 +1,6 @@
 """What `farshore plan` asks a real API server with the operator's context: access reviews and dry runs.
 
-Both regions are the same cluster, and no NATS server runs.
+Both regions are the same cluster under two URLs, and no NATS server runs.
 Usage: plans.py FARSHORE
 """
 import json
@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from typing import Any
 
 import kube
 import kube_samples
@@ -43,10 +44,17 @@ def setUpModule() -> None:
                             "completionTimestamp": kube.timestamp(30)})
 
 
-def plan(*words: str, user: str = "operator", context: str = "operate", server: str | None = None) -> Json:
+def alias(zeros: int) -> str:
+    """Another URL of the same API server."""
+    return f"https://127.0.0.1:{'0' * zeros}{cluster.port}"
+
+
+def plan(*words: str, user: str = "operator", context: str = "operate", server: str | None = None,
+         east: str | None = None, target: kube.Cluster | None = None) -> Json:
     contexts = kube.kubeconfig({"east": (cluster, "viewer"), "west": (cluster, "viewer")})
-    operator = kube.kubeconfig({"operate": (cluster, user)})
-    operator["clusters"][0]["cluster"]["server"] = server or cluster.url
+    contexts["clusters"][0]["cluster"]["server"] = east or alias(1)
+    operator = kube.kubeconfig({"operate": (target or cluster, user)})
+    operator["clusters"][0]["cluster"]["server"] = server or (target or cluster).url
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         config = kube_samples.write_config(
@@ -67,7 +75,7 @@ def finding(made: Json, guard: str) -> tuple[str, str]:
     return (row["state"] if row["check"] == "CHECKED" else row["check"], row["text"]) if row else ("absent", made["lack"])
 
 
-def checked_plan(*words: str, **options: str) -> Json:
+def checked_plan(*words: str, **options: Any) -> Json:
     """On a loaded machine the queries can miss their deadline, which the plan reports as NOT CHECKED."""
     for _ in range(10):
         made = plan(*words, **options)
@@ -113,6 +121,18 @@ class Plans(unittest.TestCase):
 
     def test_a_missing_context_stops(self) -> None:
         self.expect(plan("scale", context="absent"), "G40", "STOP", "absent")
+
+    def test_the_other_regions_cluster_stops(self) -> None:
+        self.expect(plan("scale", server=alias(1)), "G40", "STOP", "which is the cluster of east")
+        self.expect(plan("scale", east=cluster.url), "G40", "STOP", "have the same API server")
+
+    def test_another_url_is_settled_by_a_uid(self) -> None:
+        self.expect(checked_plan("scale", server=alias(2)), "G40", "GO")
+        (other,) = kube.start("other")
+        other.grant("operator", kube.OPERATE_RULES)
+        other.add_workload("shop", "api")
+        self.expect(checked_plan("scale", target=other), "G40", "STOP", "shop/api has another UID")
+        self.expect(checked_plan("restore", "--backup", "nightly", target=other), "G40", "STOP", "velero/default does not exist")
 
     def test_a_silent_server_is_not_checked(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as silent:

@@ -80,6 +80,20 @@ class Check(Case):
         self.configure(clusters=[{"region": "a", "context": "gone"}])
         self.assertIn('kubernetes context: context "gone" is not in', self.run_config(78, "check"))
 
+    def test_each_region_needs_its_own_cluster(self) -> None:
+        def check(code: int, *contexts: tuple[str, str]) -> str:
+            self.configure(clusters=[{"region": region, "context": view, "operate_context": operate}
+                                     for region, (view, operate) in zip("ab", contexts, strict=False)])
+            config = json.loads(self.file.read_text())
+            config["regions"].append({"name": "b", "role": "standby", "nats": {"urls": [f"nats://127.0.0.1:{free_ports(1)[0]}"]}})
+            self.file.write_text(json.dumps(config))
+            return self.run_config(code, "check")
+
+        self.assertRegex(check(78, ("admin", "dead"), ("dead", "alice")), "operate_context of a has .* which is the cluster of b")
+        self.assertIn("a and b have the same API server", check(78, ("admin", "alice"), ("nobody", "revoked")))
+        self.assertIn("do not have the same URL", check(0, ("admin", "dead")))
+        self.assertNotIn("URL", check(0, ("admin", "alice")))
+
 
 class Rbac(Case):
     def apply(self, *arguments: str) -> None:

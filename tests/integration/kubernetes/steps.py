@@ -45,7 +45,7 @@ class Site(Scene):
         kube.write_kubeconfig(self.kubeconfig, {"view": (self.west, "viewer"), "operate": (self.west, "operator")})
         self.configure()
 
-    def configure(self, **more: str) -> None:
+    def configure(self, **more: Any) -> None:
         self.scenario.configure(kubernetes={
             "kubeconfig": str(self.kubeconfig), "namespaces": ["shop"], "replicas": [{"workload": "shop/web", "count": 3}],
             "clusters": [{"region": "west", "context": "view", "operate_context": "operate"}], "timeout": "10s", **more})
@@ -147,6 +147,11 @@ def killed_then_refused(site: Site) -> None:
     site.expect(run, "STOPPED", "HTTP 401", "context operate", "Renew them")
     site.say.check("expired-token" not in run.told() + json.dumps(site.journal(site.runs()[-1])), "the token is in no output")
     site.kubeconfig.write_text(good)
+
+    twin = {"region": "east", "context": "operate"}
+    site.configure(clusters=[twin, {"region": "west", "context": "view", "operate_context": "operate"}])
+    site.expect(site.resume(), "STOPPED", "east and west have the same API server")
+    site.configure()
 
     west.grant("operator", kube.READ_RULES)
     site.expect(site.resume(), "STOPPED", "HTTP 403", "deployments/scale", "farshore config rbac")

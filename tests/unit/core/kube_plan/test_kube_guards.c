@@ -21,6 +21,15 @@ static void assert_result(const char *id, const char *result, const char *part)
     fail_msg("%s has no %s with \"%s\"", id, result, part);
 }
 
+static const char *remedy_of(const char *id)
+{
+    uint32_t at = 0;
+    while (at < report.count && strcmp(report.rows[at].id, id) != 0) {
+        at++;
+    }
+    return at < report.count ? report.rows[at].remedy : NULL;
+}
+
 static void left_out_steps_are_named(void **state)
 {
     (void)state;
@@ -144,6 +153,7 @@ static void argo_cd_may_undo_or_refuse_a_step(void **state)
     APP("rg2", "shop", .is_automated = true, .self_heals = true);
     make(VERB_SCALE);
     assert_result("G44", "WARN", "self-heal may reset the replicas of shop/api (Application shop)");
+    assert_has(remedy_of("G44"), "`farshore run freeze --to rg2`");
     make(VERB_SWITCHOVER);
     assert_result("G44", "GO", "");
     APP("rg2", "shop", .is_automated = true, .operation = "Running", .owner = "ApplicationSet/all");
@@ -178,6 +188,13 @@ static void an_unfreeze_may_scale_down(void **state)
     probe->self_heals = true;
     make(VERB_UNFREEZE);
     assert_result("G44", "WARN", "self-heal may reset the replicas of argocd/shop");
+    APP("rg2", "shop", .is_paused = true, .sync = "Synced");
+    make(VERB_UNFREEZE);
+    assert_result("G44", "GO", "");
+    probe->was_paused_by_move = true;
+    make(VERB_UNFREEZE);
+    assert_result("G44", "WARN", "which may shrink rg2");
+    assert_has(remedy_of("G44"), "Commit the present replicas to Git");
 }
 
 static void controllers_that_name_a_stream_or_record_warn(void **state)

@@ -230,6 +230,50 @@ static void operands_select_objects(void **state)
     assert_string_equal(plan->lack, "rg2: no workload is named pay/api");
 }
 
+static void a_workload_that_only_the_target_lacks_is_called_missing(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"web"};
+    GONE("rg2", KUBE_DEPLOYMENT, "shop", "web");
+    request.streams = names;
+    request.stream_count = 1;
+    make(VERB_SCALE);
+    assert_has(plan->lack, "rg2: the workload web is missing, and exists only in rg1");
+}
+
+/* An observer with another configuration may have handed the objects on. */
+static void objects_outside_the_configuration_get_no_step(void **state)
+{
+    (void)state;
+    POST(EVT_KUBE_CONFIG, kube_config, .interval_ns = 10 * NS_PER_S, .timeout_ns = 5 * NS_PER_S,
+         .namespaces = "sho shops workshop", .velero_namespace = "backups",
+         .argocd_namespace = "gitops");
+    fill_cluster("rg1", 3);
+    fill_cluster("rg2", 1);
+    static const enum plan_verb verbs[] = {VERB_SCALE, VERB_SECRETS, VERB_FREEZE,
+                                           VERB_SYNC,  VERB_RESTORE, VERB_SWITCHOVER};
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        make(verbs[i]);
+        assert_int_equal(plan->kube->action_count, 0);
+    }
+}
+
+/* A promoted stream does not name its origin, so a process that starts later finds no pair. */
+static void a_failover_without_streams_names_the_remaining_verbs(void **state)
+{
+    (void)state;
+    dns_world_begin_mirrored();
+    add_clusters();
+    request.from = "rg2";
+    request.to = "rg1";
+    make(VERB_FAILOVER);
+    assert_null(strstr(plan->lack, "plan scale"));
+    workload("rg1", "web", 0, "web:1");
+    make(VERB_FAILOVER);
+    assert_has(plan->lack, "no stream of rg2 has a mirror in rg1");
+    assert_has(plan->lack, "`farshore plan scale --to rg1`");
+}
+
 static void a_restore_takes_a_completed_backup(void **state)
 {
     (void)state;
@@ -306,6 +350,9 @@ int main(void)
         IN_SHOP(a_move_does_not_resume_what_was_paused_before),
         cmocka_unit_test_teardown(replicas_are_configured_or_seen_but_never_guessed, end_shop),
         IN_SHOP(operands_select_objects),
+        IN_SHOP(a_workload_that_only_the_target_lacks_is_called_missing),
+        IN_SHOP(objects_outside_the_configuration_get_no_step),
+        cmocka_unit_test_teardown(a_failover_without_streams_names_the_remaining_verbs, end_shop),
         IN_SHOP(a_restore_takes_a_completed_backup),
         cmocka_unit_test_teardown(a_silent_primary_is_waited_for_only_a_moment, end_shop),
         IN_SHOP(every_allocation_may_fail),
