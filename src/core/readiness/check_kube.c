@@ -156,7 +156,7 @@ static void name_workload(struct ready_ctx *ctx, const struct kube_workload_view
 {
     char name[READY_NAME_BYTES];
     name_object(name, row->ref);
-    if (row->primary == NULL && row->primary_lacks > 0) {
+    if (row->state == KUBE_WORKLOAD_STANDBY_ONLY && row->primary_lacks > 0) {
         ITEM(ctx, READY_WARN, name, "is missing in the new primary");
     } else if (row->primary_lacks > 0 && row->primary->replicas <= 0) {
         struct ready_number planned;

@@ -310,6 +310,19 @@ static void after_a_failover_the_regions_keep_their_sides(void **state)
     run(5);
     (void)show("K");
     EXPECT("Can rg1's cluster take the users? NO ", "rg1 now standby", "rg2 now primary");
+    kube_feed_delete(&feed, "rg2", KUBE_DEPLOYMENT, "web");
+    (void)show("K");
+    EXPECT("1 missing, 1 scaled to 0", "MISSING", "SCALED TO 0");
+}
+
+static void a_standby_in_the_primarys_cluster_is_not_ready(void **state)
+{
+    (void)state;
+    PUT(EVT_KUBE_API, kube_api, .region = "rg2", .state = KUBE_API_OK,
+        .detail = KUBE_SAME_SERVER "rg1: https://k8s");
+    expect_readiness(KUBE_STANDBY_NOT_READY, "same cluster as another region");
+    (void)show("K");
+    EXPECT("same API server as region rg1", "SAME CLUSTER");
 }
 
 static void the_filter_belongs_to_the_page(void **state)
@@ -472,6 +485,7 @@ int main(void)
         WITH_BOTH(an_old_backup_is_a_risk_and_is_shown_in_hours),
         WITH_NATS(operators_that_are_not_installed_are_no_fault),
         WITH_BOTH(after_a_failover_the_regions_keep_their_sides),
+        WITH_BOTH(a_standby_in_the_primarys_cluster_is_not_ready),
         WITH_BOTH(the_filter_belongs_to_the_page),
         WITH_BOTH(a_keymap_that_binds_the_key_keeps_it),
         WITH_BOTH(the_selection_follows_its_object_among_5000),
