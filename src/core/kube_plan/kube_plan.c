@@ -211,7 +211,7 @@ static const char *quote_operands(struct plan *plan, const struct plan_request *
     return plan_keep_end(plan, &text);
 }
 
-/* A promoted stream does not name its origin, so a later process may find no stream that was moved. */
+/* Once a failover has given the streams their names back, the old region has none to plan with. */
 static void suggest_verbs(struct plan *plan)
 {
     const char *target = plan->kube->target.region;
