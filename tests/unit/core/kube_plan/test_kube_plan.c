@@ -258,7 +258,7 @@ static void objects_outside_the_configuration_get_no_step(void **state)
     }
 }
 
-/* A promoted stream does not name its origin, so a process that starts later finds no pair. */
+/* The region --from has no streams, as after a failover with --keep-names. */
 static void a_failover_without_streams_names_the_remaining_verbs(void **state)
 {
     (void)state;
