@@ -5,7 +5,7 @@
 #define FARSHORE_DRILL_DRILL_WORK_H
 
 #include "drill.h"
-#include "drill_child.h"
+#include "drill/engine/drill_child.h"
 #include "farshore/base/option.h"
 
 struct drill_objectives {
