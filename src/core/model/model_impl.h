@@ -27,6 +27,7 @@
     SOURCE(accounts) \
     SOURCE(servers) \
     SOURCE(wiring) \
+    SOURCE(transfer) \
     SOURCE(meta) \
     SOURCE(account_api) \
     SOURCE(probes) \
@@ -77,6 +78,7 @@ struct model {
     struct index server_index;
     struct link_row *links;
     uint32_t link_count, link_capacity, link_limit;
+    struct transfer_tables transfer;
     struct meta_state meta;
     struct account_table accounts;
     struct account_api_tables account_api;

@@ -6,6 +6,20 @@
 
 #include "rows.h"
 
+/* The last counters of an outbound gateway connection that were added to its link's transfer. */
+struct gateway_counters {
+    int64_t msgs, bytes, uptime_ns, mono_ns;
+    bool is_set;
+};
+
+/* The rows are in rows_transfer.h. */
+struct transfer_tables {
+    struct cost_row *cost; /* one row once the counting has started */
+    uint32_t cost_count, cost_capacity;
+    struct transfer_row *rows; /* one for each direction */
+    uint32_t count, capacity;
+};
+
 /* A server's gateways, leaf node connections or routes to a region. Times are NEVER before there is one. */
 struct gateway_row {
     uint32_t remote; /* region */
@@ -20,6 +34,7 @@ struct gateway_row {
     int64_t heard_span_ns;     /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
+    struct gateway_counters counted;
 };
 
 /* What a server reports of its leaf node connections or routes. */

@@ -144,6 +144,10 @@ const struct event *accounts_take(struct model *model, const struct event *event
 /* source_wiring.c: the region that an event is about, where there are several domains; ROW_NONE. */
 uint32_t wiring_event_region(const struct model *model, const struct event *event);
 
+/* source_transfer.c: add what a server's outbound gateway connection has sent since its last report. */
+void transfer_count(struct model *model, uint32_t from, struct gateway_row *gateway,
+                    const struct evt_gateway *event);
+
 /* source_streams.c: evaluate the mirrors of an origin, or a mirror itself. */
 void stream_judge_mirrors(struct model *model, uint32_t stream);
 

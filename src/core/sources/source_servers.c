@@ -199,6 +199,7 @@ static void apply_gateway(struct model *model, const struct event *any)
     if (gateway == NULL || model_link(model, row->region, remote) == NULL) {
         return;
     }
+    transfer_count(model, row->region, gateway, event);
     if (event->rtt_ns >= 0 && (event->rtt_ns != gateway->rtt_ns || !gateway->is_up)) {
         gateway->rtt_ns = event->rtt_ns;
         gateway->rtt_mono_ns = model->mono_ns;
@@ -493,6 +494,11 @@ static const struct state_field gateway_columns[] = {
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
     COLUMN_ADDED("is_spoke", is_spoke, STATE_BOOL),
+    COLUMN_ADDED("counted_msgs", counted.msgs, STATE_I64),
+    COLUMN_ADDED("counted_bytes", counted.bytes, STATE_I64),
+    COLUMN_ADDED("counted_uptime_ns", counted.uptime_ns, STATE_TIME),
+    COLUMN_ADDED("counted_mono_ns", counted.mono_ns, STATE_TIME),
+    COLUMN_ADDED("is_counted", counted.is_set, STATE_BOOL),
 };
 #undef ROW
 
