@@ -225,6 +225,16 @@ static bool lacks_streams(const struct executor *exec)
     return exec->failed_lanes > 0 || exec->has_left_dns || exec->skipped > 0;
 }
 
+/* Under the mutex. */
+static void start_workers(struct executor *exec, size_t wanted)
+{
+    struct run_kube *kube = &exec->kube;
+    while (kube->thread_count < wanted && kube->thread_count < RUN_KUBE_WORKERS &&
+           thread_start(&kube->threads[kube->thread_count], work, exec, NULL) == ST_OK) {
+        kube->thread_count++;
+    }
+}
+
 void run_kube_release(struct executor *exec, size_t position)
 {
     struct run_kube *kube = &exec->kube;
@@ -239,10 +249,7 @@ void run_kube_release(struct executor *exec, size_t position)
         }
         open += is_open(task) ? 1 : 0;
     }
-    while (kube->thread_count < open && kube->thread_count < RUN_KUBE_WORKERS &&
-           thread_start(&kube->threads[kube->thread_count], work, exec, NULL) == ST_OK) {
-        kube->thread_count++;
-    }
+    start_workers(exec, open);
     if (kube->released > before) {
         int64_t until_ns = clock_mono_ns() + exec->options->kubernetes.timeout_ns;
         pthread_cond_broadcast(&kube->changed);
@@ -271,11 +278,45 @@ bool run_kube_is_busy(struct executor *exec)
     return is_busy;
 }
 
-void run_kube_wait(struct executor *exec)
+/* Under the mutex. */
+static void await_required(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->mutex);
     while (has_required_open(exec)) {
         await_change(exec);
+    }
+}
+
+/* Under the mutex. */
+static bool will_change_dns(const struct executor *exec, size_t position)
+{
+    return !exec->options->is_aborting && !is_ending(exec) && exec->failed_lanes == 0 &&
+           !run_is_done(exec->options, position) && !run_kube_holds_dns(exec, position);
+}
+
+/* Under the mutex. Each is repeated once only, however many DNS steps the plan has. */
+static void repeat_refreshes(struct executor *exec)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < exec->kube.released; i++) {
+        struct run_task *task = &exec->kube.tasks[i];
+        if (step_of(exec, task)->kind == DO_KUBE_REFRESH && task->state == TASK_DONE &&
+            !task->is_repeated) {
+            task->state = TASK_UNSTARTED;
+            task->is_repeated = true;
+            count++;
+        }
+    }
+    start_workers(exec, count);
+    pthread_cond_broadcast(&exec->kube.changed);
+}
+
+void run_kube_prepare_dns(struct executor *exec, size_t position)
+{
+    pthread_mutex_lock(&exec->mutex);
+    await_required(exec);
+    if (!exec->options->kubernetes.is_left_out && will_change_dns(exec, position)) {
+        repeat_refreshes(exec);
+        await_required(exec);
     }
     pthread_mutex_unlock(&exec->mutex);
 }

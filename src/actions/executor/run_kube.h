@@ -43,6 +43,7 @@ struct run_task {
     enum run_task_state state;
     bool is_taken; /* by a worker */
     bool may_have_changed;
+    bool is_repeated; /* a refresh that was done, and runs once more before DNS */
     int64_t due_ns;
     struct step_value *values;
     struct run_kube_attempt *attempt; /* while it is active */
@@ -70,8 +71,11 @@ void run_kube_release(struct executor *exec, size_t position);
 
 /* Is a step that DNS waits for still to end? */
 bool run_kube_is_busy(struct executor *exec);
-/* Wait until none is. */
-void run_kube_wait(struct executor *exec);
+/*
+ * Wait until none is. If the DNS step at this position will then run, refresh the secrets once more:
+ * one may have been rotated while the run waited, or was interrupted.
+ */
+void run_kube_prepare_dns(struct executor *exec, size_t position);
 /* Wait for all steps and for the workers. */
 void run_kube_join(struct executor *exec);
 

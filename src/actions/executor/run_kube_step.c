@@ -214,6 +214,19 @@ static void finish(struct executor *exec, struct run_task *task, struct run_turn
     task->attempt = NULL;
 }
 
+static bool begin(struct run_task *task)
+{
+    struct step_ctx *ctx = &task->attempt->ctx;
+    bool is_first_turn = ctx->kube == NULL;
+    if (!step_kube_begin(ctx)) {
+        return false;
+    }
+    if (is_first_turn && task->is_repeated) {
+        step_kube_renew_token(ctx);
+    }
+    return true;
+}
+
 struct run_turn run_kube_turn(struct executor *exec, struct run_task *task, bool is_ending)
 {
     const struct journal_story *story = exec->options->story;
@@ -228,9 +241,9 @@ struct run_turn run_kube_turn(struct executor *exec, struct run_task *task, bool
         task->attempt->ctx.was_sent = story != NULL && story->steps[index].state == STEP_UNSURE;
         run_tell(exec, index, NULL);
     }
-    struct run_turn turn = is_ending                               ? end_with(TASK_INTERRUPTED)
-                           : !step_kube_begin(&task->attempt->ctx) ? end_with(TASK_FAILED)
-                                                                   : advance(exec, task);
+    struct run_turn turn = is_ending      ? end_with(TASK_INTERRUPTED)
+                           : !begin(task) ? end_with(TASK_FAILED)
+                                          : advance(exec, task);
     if (turn.state == TASK_ACTIVE) {
         report_progress(exec, task);
     } else {

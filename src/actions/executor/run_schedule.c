@@ -278,7 +278,7 @@ static bool has_halted(struct executor *exec)
 static void run_alone(struct executor *exec, size_t batch)
 {
     if (is_dns(exec, batch)) {
-        run_kube_wait(exec);
+        run_kube_prepare_dns(exec, exec->graph.batches[batch].first);
     }
     run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
 }

@@ -25,7 +25,7 @@ enum kube_goal_state {
 
 /* What the step has done so far. */
 struct kube_history {
-    const char *token;  /* the run's id, as its requests carry it */
+    const char *token;  /* what the step's request carries; it begins with the run's id */
     const char *marker; /* kube_goal.marker at the time of the request; NULL none */
     bool has_sent;      /* this process sent a request that may have been applied */
     bool is_accepted;   /* and the API server accepted it */

@@ -7,6 +7,7 @@
  */
 #include "step_kube.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 #include "farshore/net/kube.h"
 
 #define MARKER_VALUE "before_refresh" /* in the journal: kube_goal.marker */
+#define TOKEN_VALUE "token"           /* in the journal, unless it is the id of the run */
 #define PODS_FIRST_NS NS_PER_S        /* most waits are over by then, and need no explanation */
 #define PODS_AGAIN_NS (5 * NS_PER_S)
 
@@ -51,7 +53,18 @@ bool step_kube_begin(struct step_ctx *ctx)
         return false;
     }
     *ctx->kube = (struct step_kube){.step = step, .client = cluster->client};
+    if (!json_get_text(json_span_text(step_own_value(ctx, TOKEN_VALUE)), "", ctx->kube->token,
+                       sizeof(ctx->kube->token))) {
+        text_copy(ctx->kube->token, sizeof(ctx->kube->token), kubernetes->run);
+    }
     return true;
+}
+
+/* External Secrets ignores an annotation that it has seen, so a resumed run needs a new one too. */
+void step_kube_renew_token(struct step_ctx *ctx)
+{
+    (void)snprintf(ctx->kube->token, sizeof(ctx->kube->token), "%.64s.%" PRId64,
+                   ctx->options->kubernetes.run, clock_wall_ns());
 }
 
 static void clean_up(struct step_ctx *ctx)
@@ -156,7 +169,7 @@ static enum step_truth evaluate(struct step_ctx *ctx, const struct kube_response
     char marker[KUBE_VERSION_BYTES];
     bool has_marker = json_get_text(json_span_text(step_own_value(ctx, MARKER_VALUE)), "", marker,
                                     sizeof(marker));
-    const struct kube_history history = {.token = ctx->options->kubernetes.run,
+    const struct kube_history history = {.token = kube->token,
                                          .marker = has_marker ? marker : NULL,
                                          .has_sent = kube->has_sent,
                                          .is_accepted = kube->is_accepted};
@@ -260,17 +273,27 @@ static enum fs_status send_change(void *context, struct api_reply *reply, struct
     return ST_OK;
 }
 
-/* The patch is conditional, so this is the marker at the moment when the request takes effect. */
-static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
+static enum fs_status journal_text(struct step_ctx *ctx, const char *name, const char *text,
+                                   struct err *err)
 {
     struct strbuf json;
     strbuf_init(&json, alloc_heap());
     struct json_out out = json_out(&json);
-    json_text(&out, NULL, ctx->kube->goal.marker);
+    json_text(&out, NULL, text);
     enum fs_status status = json.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : step_keep(ctx, MARKER_VALUE, json.text, err);
+                                            : step_keep(ctx, name, json.text, err);
     strbuf_destroy(&json);
     return status;
+}
+
+/* The patch is conditional, so this is the marker at the moment when the request takes effect. */
+static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
+{
+    const struct step_kube *kube = ctx->kube;
+    enum fs_status status = journal_text(ctx, MARKER_VALUE, kube->goal.marker, err);
+    return status == ST_OK && !text_equal(kube->token, ctx->options->kubernetes.run)
+               ? journal_text(ctx, TOKEN_VALUE, kube->token, err)
+               : status;
 }
 
 static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -279,7 +302,7 @@ static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, str
     const struct kube_goal *goal = &kube->goal;
     const struct kube_step_input input = {.resource_version = goal->resource_version,
                                           .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
-                                          .token = ctx->options->kubernetes.run,
+                                          .token = kube->token,
                                           .user = ctx->options->operator_};
     struct strbuf path, body, subject;
     strbuf_init(&path, alloc_heap());

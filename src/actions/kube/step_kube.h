@@ -22,7 +22,8 @@ enum kube_setback {
 struct step_kube {
     struct kube_step step;
     struct kube_client *client;
-    struct kube_goal goal; /* of the last read that succeeded */
+    char token[KUBE_VERSION_BYTES]; /* as in struct kube_history */
+    struct kube_goal goal;          /* of the last read that succeeded */
     enum kube_setback setback;
     int64_t retry_after_ns;       /* that the API server asked for; 0 none */
     bool has_sent, is_accepted;   /* as in struct kube_history */
@@ -32,5 +33,8 @@ struct step_kube {
 
 /* Create ctx->kube unless it exists; cleanup() frees it. False: ctx->text says why the step cannot run. */
 bool step_kube_begin(struct step_ctx *ctx);
+
+/* After step_kube_begin(): let a refresh that is done send a new request, with a token of its own. */
+void step_kube_renew_token(struct step_ctx *ctx);
 
 #endif

@@ -33,7 +33,7 @@ enum fs_status lab_secrets_run_stand_in(const struct lab_kube_site *site, struct
  * `farshore lab secrets`: print each region's versions to standard output.
  *
  * rotate  NULL, or a region's name. Then every reachable store first gets the next version, and only
- *         that region is refreshed.
+ *         that region is refreshed. With "stores", no region is.
  */
 enum fs_status lab_secrets_command(const struct lab_layout *layout, const char *rotate,
                                    bool is_json, struct err *err);

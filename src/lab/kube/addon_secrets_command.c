@@ -18,6 +18,7 @@
 #define STORE_PATH NAMESPACE_API "/secretstores/" LAB_SECRETS_STORE
 #define REFRESH_TIMEOUT_MS 60000
 #define VALUE_BYTES 64
+#define NO_REGION (-1) /* is refreshed */
 
 /* A version of 0 is unknown. */
 struct secret_versions {
@@ -110,12 +111,15 @@ static enum fs_status rotate_stores(const struct lab_kube_site *sites,
     enum fs_status status = ST_OK;
     struct strbuf patch;
 
-    if (versions[refreshed].source == 0) {
+    if (refreshed != NO_REGION && versions[refreshed].source == 0) {
         return err_set(err, ST_IO, "cannot read the secret store of %s; see `farshore lab status`",
                        sites[refreshed].region_name);
     }
     for (int region = 0; region < LAB_ENDPOINTS; region++) {
         next = versions[region].source >= next ? versions[region].source + 1 : next;
+    }
+    if (next == 1) {
+        return err_set(err, ST_IO, "cannot read any secret store; see `farshore lab status`");
     }
     strbuf_init(&patch, alloc_heap());
     strbuf_put(&patch, "{\"spec\":");
@@ -129,7 +133,8 @@ static enum fs_status rotate_stores(const struct lab_kube_site *sites,
         }
     }
     strbuf_destroy(&patch);
-    return status == ST_OK ? refresh_region(&sites[refreshed], next, err) : status;
+    return status == ST_OK && refreshed != NO_REGION ? refresh_region(&sites[refreshed], next, err)
+                                                     : status;
 }
 
 static void print_versions(const struct lab_kube_site *site, struct secret_versions versions,
@@ -159,15 +164,17 @@ enum fs_status lab_secrets_command(const struct lab_layout *layout, const char *
 {
     struct lab_kube_site sites[LAB_ENDPOINTS] = {0};
     struct secret_versions versions[LAB_ENDPOINTS] = {0};
-    int refreshed = rotate != NULL ? layout_find_region(layout, rotate) : 0;
+    bool has_region = rotate != NULL && strcmp(rotate, "stores") != 0;
+    int refreshed = has_region ? layout_find_region(layout, rotate) : NO_REGION;
     enum fs_status status = ST_OK;
 
     if (!layout->has_addon[LAB_ADDON_SECRETS]) {
         return err_set(err, ST_UNSUPPORTED,
                        "this lab has no secrets; start one with `farshore lab up --secrets`");
     }
-    if (refreshed < 0 || refreshed >= LAB_ENDPOINTS) {
-        return err_set(err, ST_INVALID, "--rotate: expected rg1 or rg2, not \"%.32s\"", rotate);
+    if (has_region && (refreshed < 0 || refreshed >= LAB_ENDPOINTS)) {
+        return err_set(err, ST_INVALID, "--rotate: expected rg1, rg2 or stores, not \"%.32s\"",
+                       rotate);
     }
     for (int region = 0; region < LAB_ENDPOINTS && status == ST_OK; region++) {
         status = lab_kube_site_open(&sites[region], layout, region, err);

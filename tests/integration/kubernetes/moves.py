@@ -59,6 +59,14 @@ def check_order(scene: Scene, first: str, second: str) -> None:
     scene.say.check(bool(ends and begins) and max(ends) < min(begins), f"by the journal, each {first} ends before any {second} is sent")
 
 
+def check_refreshes(scene: Scene) -> None:
+    """Each of the two secrets is refreshed before the pods start, and again between their readiness and the flip."""
+    sent, done = numbers(scene, "intent", "kube-refresh."), numbers(scene, "outcome", "kube-refresh.")
+    scene.say.check(len(done) == 4 and done[1] < min(numbers(scene, "intent", "kube-scale.")), "the secrets are refreshed before the scale")
+    scene.say.check(max(numbers(scene, "outcome", "kube-ready.")) < sent[-2] and done[-1] < min(numbers(scene, "intent", "flip.")),
+                    "the secrets are refreshed again after the pods are Ready, and before the flip")
+
+
 def check_serves(scene: Scene, region: str, version: int) -> None:
     scene.say.check(ready_pods(scene, region) == PLANNED, f"the planned pods are Ready in {region}")
     scene.say.check(held_versions(scene)[region == "rg2"] == version, f"{region} has version {version} of the secrets")
@@ -78,7 +86,7 @@ def failover(scene: Scene) -> None:
     expect(scene, start(scene, "failover", "--no-keep-names"), "DONE", "every step is done")
     scene.say.check(scene.owner("events.x") == "EVENTS_MIRROR", "the mirror is promoted")
     check_serves(scene, "rg2", 2)
-    check_order(scene, "kube-refresh.", "kube-scale.")
+    check_refreshes(scene)
     check_order(scene, "promote.", "flip.")
 
 
@@ -120,7 +128,7 @@ def switchover(scene: Scene) -> None:
     held_versions(scene, "--rotate", "rg1")
     expect(scene, start(scene, "switchover"), "DONE", "every step is done")
     check_serves(scene, "rg2", 2)
-    check_order(scene, "kube-refresh.", "kube-scale.")
+    check_refreshes(scene)
 
 
 def failback(scene: Scene) -> None:
@@ -131,7 +139,7 @@ def failback(scene: Scene) -> None:
     admin(scene, "rg1").patch("Deployment", "shop", "web", {"spec": {"replicas": 0}})
     expect(scene, start(scene, "failback"), "DONE", "every step is done")
     check_serves(scene, "rg1", 3)
-    check_order(scene, "kube-refresh.", "kube-scale.")
+    check_refreshes(scene)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/net/kube.h"
 
@@ -20,7 +21,7 @@
 #define NO_RESPONSE (-1)
 #define LONG_NS (60 * NS_PER_S)
 
-/* Named oN. One object serves as an Application and as a workload. */
+/* Named oN. One object serves as an Application, a workload and an ExternalSecret. */
 struct object {
     atomic_bool is_patched;
     atomic_int patches, reads;
@@ -28,6 +29,8 @@ struct object {
     int failures;                  /* so many patches get patch_status; 0: all */
     bool applies_anyway, is_undone;
     int64_t retry_after_ns, patched_ns[2];
+    char force_sync[128]; /* the annotation; a refresh follows only if it changes */
+    int refreshes, held;  /* held: the version that the last refresh found in the store */
 };
 
 static struct world {
@@ -43,6 +46,7 @@ static struct world {
     void (*at_guard)(size_t step);
     size_t refused; /* a step whose guard refuses it; 0 none */
     atomic_bool is_stopping;
+    atomic_int stored; /* the version in the secret store */
     struct run_options options;
     struct run_report report;
 } world;
@@ -50,6 +54,7 @@ static struct world {
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 __typeof__(journal_outcome) __wrap_journal_outcome;
 __typeof__(journal_end) __wrap_journal_end;
+__typeof__(journal_value) __wrap_journal_value;
 __typeof__(api_pass) __wrap_api_pass;
 __typeof__(kube_call) __wrap_kube_call;
 __typeof__(kube_context) __wrap_kube_context, __wrap_kube_server;
@@ -65,6 +70,13 @@ enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const c
                                   struct err *err)
 {
     (void)journal, (void)is_done, (void)text, (void)err;
+    return ST_OK;
+}
+
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err)
+{
+    (void)journal, (void)step, (void)name, (void)json, (void)err;
     return ST_OK;
 }
 
@@ -87,12 +99,27 @@ const char *__wrap_kube_server(const struct kube_client *client)
     return "URL";
 }
 
-static int patch(struct object *object)
+static void refresh(struct object *object, const char *body)
+{
+    char token[sizeof(object->force_sync)];
+    if (json_get_text(json_span_text(body), "metadata.annotations.force-sync", token,
+                      sizeof(token)) &&
+        strcmp(token, object->force_sync) != 0) {
+        memcpy(object->force_sync, token, sizeof(token));
+        object->refreshes++;
+        object->held = world.stored;
+    }
+}
+
+static int patch(struct object *object, const char *body)
 {
     int before = object->patches++;
     int status = object->failures == 0 || before < object->failures ? object->patch_status : 0;
     object->patched_ns[before > 0] = clock_mono_ns();
     object->is_patched = (status == 0 || object->applies_anyway) && !object->is_undone;
+    if (object->is_patched) {
+        refresh(object, body);
+    }
     return status;
 }
 
@@ -106,7 +133,7 @@ enum kube_outcome __wrap_kube_call(struct kube_client *client, const struct kube
         world.before_read();
     }
     object->reads += request->method == KUBE_GET ? 1 : 0;
-    int status = request->method == KUBE_GET ? object->read_status : patch(object);
+    int status = request->method == KUBE_GET ? object->read_status : patch(object, request->body);
     *response = (struct kube_response){.outcome = status == 0             ? KUBE_OK
                                                   : status == NO_RESPONSE ? KUBE_NO_RESPONSE
                                                                           : KUBE_REJECTED,
@@ -115,11 +142,13 @@ enum kube_outcome __wrap_kube_call(struct kube_client *client, const struct kube
                                        .retry_after_ns = object->retry_after_ns};
     strbuf_init(&response->body, alloc_heap());
     strbuf_printf(&response->body,
-                  "{\"metadata\":{\"name\":\"o%ld\",\"resourceVersion\":\"7\"},\"spec\":%s,"
-                  "\"status\":{\"readyReplicas\":%d}}",
-                  number,
+                  "{\"metadata\":{\"name\":\"o%ld\",\"resourceVersion\":\"7\","
+                  "\"annotations\":{\"force-sync\":\"%s\"}},\"spec\":%s,"
+                  "\"status\":{\"readyReplicas\":%d,\"syncedResourceVersion\":\"1-%d\","
+                  "\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}",
+                  number, object->force_sync,
                   object->is_patched ? "{\"replicas\":1}" : "{\"syncPolicy\":{\"automated\":{}}}",
-                  world.are_pods_ready == NULL || world.are_pods_ready());
+                  world.are_pods_ready == NULL || world.are_pods_ready(), object->refreshes);
     return response->outcome;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -194,6 +223,7 @@ static void run(enum run_result result, const char *text)
     options.is_stopping = &world.is_stopping;
     options.kubernetes.clusters = &cluster;
     options.kubernetes.cluster_count = 1;
+    options.kubernetes.run = "run";
     options.hooks = (struct run_hooks){.judge = judge, .told = note_step};
     run_steps(&options, &world.report);
     assert_string_equal(world.report.text, text);
@@ -400,6 +430,85 @@ static void a_resumed_run_scales_again_before_it_flips(void **state)
     assert_before(1, 2);
 }
 
+/* ---- secrets ---- */
+
+static void add_secret_failover(void)
+{
+    add_kube(DO_KUBE_REFRESH, 0, false);
+    add_kube(DO_KUBE_SCALE, 1, false);
+    add_kube(DO_KUBE_READY, 1, false);
+    add(DO_FLIP, "flip.dns");
+    world.stored = 1;
+}
+
+static void rotate_before_the_pods(size_t step)
+{
+    world.stored += step == 2 ? 1 : 0;
+}
+
+static void a_secret_that_rotates_while_pods_start_is_refreshed_before_the_flip(void **state)
+{
+    (void)state;
+    add_secret_failover();
+    world.at_guard = rotate_before_the_pods;
+    run(RESULT_STOPPED, "flip.dns: a guard");
+    assert_int_equal(world.objects[0].held, 2);
+    assert_int_equal(world.objects[0].patches, 2);
+    assert_before(2, 0);
+    assert_before(0, 3);
+}
+
+static void a_resumed_run_refreshes_again_before_it_flips(void **state)
+{
+    (void)state;
+    add_secret_failover();
+    world.known[0] = world.known[1] = world.known[2] = (struct journal_step){.state = STEP_DONE};
+    world.objects[0] = (struct object){.force_sync = "run"};
+    run(RESULT_STOPPED, "flip.dns: a guard");
+    assert_int_equal(world.objects[0].held, 1);
+    assert_before(0, 3);
+}
+
+static void forbid_the_secret_before_the_pods(size_t step)
+{
+    if (step == 2) {
+        world.objects[0].patch_status = 403;
+    }
+}
+
+static void a_last_refresh_that_fails_holds_dns(void **state)
+{
+    (void)state;
+    add_secret_failover();
+    world.at_guard = forbid_the_secret_before_the_pods;
+    run(RESULT_STOPPED,
+        "kube-0: the context ops is not allowed to do this: grant it the roles that `farshore "
+        "config rbac` prints (no); the DNS flip waits for --resume (add --without-kubernetes to "
+        "flip regardless)");
+    assert_int_equal(world.begun[3], 0);
+}
+
+static void secrets_are_refreshed_once_if_dns_does_not_move(void **state)
+{
+    (void)state;
+    add_secret_failover();
+    world.refused = 2;
+    run(RESULT_STOPPED, "kube-2: a guard; the DNS flip waits for --resume (add "
+                        "--without-kubernetes to flip regardless)");
+    assert_int_equal(world.objects[0].patches, 1);
+}
+
+static void leaving_kubernetes_out_also_leaves_the_last_refresh_out(void **state)
+{
+    (void)state;
+    add_secret_failover();
+    world.known[0] = world.known[1] = world.known[2] =
+        (struct journal_step){.state = STEP_DONE, .sent = 1};
+    world.options.kubernetes.is_left_out = true;
+    run(RESULT_STOPPED, "flip.dns: a guard");
+    assert_int_equal(world.objects[0].reads, 0);
+}
+
 /* ---- requests ---- */
 
 static void conflicts_are_retried_after_a_new_read_but_not_for_ever(void **state)
@@ -477,6 +586,11 @@ int main(void)
         TEST(an_abort_says_what_stays),
         TEST(an_interruption_ends_the_wait_for_pods),
         TEST(a_resumed_run_scales_again_before_it_flips),
+        TEST(a_secret_that_rotates_while_pods_start_is_refreshed_before_the_flip),
+        TEST(a_resumed_run_refreshes_again_before_it_flips),
+        TEST(a_last_refresh_that_fails_holds_dns),
+        TEST(secrets_are_refreshed_once_if_dns_does_not_move),
+        TEST(leaving_kubernetes_out_also_leaves_the_last_refresh_out),
         TEST(conflicts_are_retried_after_a_new_read_but_not_for_ever),
         TEST(retry_after_is_honoured_unless_it_outlasts_the_patience),
         TEST(a_lost_response_is_settled_by_reading_back),
