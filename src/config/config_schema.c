@@ -289,6 +289,18 @@ static const struct config_key objective_keys[] = {
 static const struct config_map objectives_map = {
     "objectives", objective_keys, COUNT(objective_keys), sizeof(struct config_objectives)};
 
+#define STEPS(type) \
+    { \
+        .name = "steps", .kind = KIND_ROWS, .offset = AT(type, steps.list), .map = &config_step_map, \
+        .help = "your own commands, HTTP calls and approvals in this verb's plans, at most 32" \
+    }
+
+static const struct config_key move_keys[] = {STEPS(config_move)};
+static const struct config_map switchover_map = {"switchover", move_keys, COUNT(move_keys),
+                                                 sizeof(struct config_move)};
+static const struct config_map failback_map = {"failback", move_keys, COUNT(move_keys),
+                                               sizeof(struct config_move)};
+
 static const struct config_key failover_keys[] = {
     {.name = "keep_names",
      .kind = KIND_BOOL,
@@ -301,6 +313,7 @@ static const struct config_key failover_keys[] = {
      .offset = AT(config_failover, priority),
      .help = "account/stream names that come first in every plan, in this order; a trailing * "
              "matches any suffix"},
+    STEPS(config_failover),
 };
 static const struct config_map failover_map = {"failover", failover_keys, COUNT(failover_keys),
                                                sizeof(struct config_failover)};
@@ -731,6 +744,8 @@ static const struct config_key top_keys[] = {
     SECTION("verdict", verdict, verdict_map, "waiting times before a verdict changes"),
     SECTION("objectives", objectives, objectives_map, "the recovery objectives"),
     SECTION("failover", failover, failover_map, "how streams change region"),
+    SECTION("switchover", switchover, switchover_map, "what a switchover does beside moving streams"),
+    SECTION("failback", failback, failback_map, "what a failback does beside moving streams"),
     SECTION("lock", lock, lock_map, "the lock that allows one run at a time"),
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,

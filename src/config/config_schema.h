@@ -74,6 +74,8 @@ struct config_map {
 };
 
 extern const struct config_map config_schema;
+extern const struct config_map config_step_map;
+extern const struct name_table config_http_methods;
 
 /* What a kind of value looks like: "a duration such as 90s". */
 const char *config_kind_help(enum config_kind kind);
@@ -106,6 +108,13 @@ void config_check_probes(const struct config *config, struct config_problems *pr
 /* The same for the `kubernetes` section. Filling returns ST_OK or ST_NO_MEMORY. */
 enum fs_status config_fill_kube(struct config *config);
 void config_check_kube(const struct config *config, struct config_problems *problems);
+
+/* A part of the configuration that a higher folder completes. */
+struct config_part {
+    void (*check)(const struct config *config, struct config_problems *problems);
+    enum fs_status (*fill)(struct config *config); /* only of a valid file; ST_OK or ST_NO_MEMORY */
+};
+extern const struct config_part config_part_steps;
 
 /*
  * How the file has a value that was expanded from ${NAME}; NULL for any other. value is a text of the

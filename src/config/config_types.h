@@ -23,6 +23,8 @@
 #define CONFIG_MAX_ROWS 256
 #define CONFIG_MAX_REGIONS 16
 #define CONFIG_MAX_PROBES 16 /* of one region, and controls: what a verdict can list */
+#define CONFIG_MAX_STEP_VALUES 16 /* headers, or variables, of one step */
+#define CONFIG_MAX_STEP_NAME 48
 #define CONFIG_MAX_PROBLEMS 100
 
 struct config_operator {
@@ -96,10 +98,58 @@ struct config_lock {
     const char *region; /* NULL: the standby */
 };
 
+/* An HTTP header or an environment variable of a step. */
+struct config_step_value {
+    struct config_place place;
+    const char *name;
+    const char *value; /* NULL: it is the secret */
+    struct config_secret secret;
+    const char *scheme; /* "Bearer"; NULL none */
+};
+
+struct config_step_http {
+    struct config_place place; /* line 0: the step is no HTTP call */
+    unsigned method;           /* index into config_http_methods */
+    const char *url;           /* NULL: it is the secret */
+    struct config_place url_place;
+    struct config_secret secret_url;
+    struct config_list headers; /* struct config_step_value */
+    const char *body, *ca_file;
+    int64_t expect; /* 0: any of 200 to 299 */
+};
+
+/* One of the team's own steps: a command, an HTTP call or an approval. */
+struct config_step {
+    struct config_place place;
+    const char *name, *undo;
+    unsigned phase; /* enum custom_phase */
+    int64_t timeout_ns;
+    struct config_list command, verify; /* const char * */
+    struct config_place command_place, verify_place, approval_place;
+    struct config_list env; /* struct config_step_value */
+    struct config_step_http http;
+    const char *approval; /* what the second person is asked; NULL: it is no approval */
+};
+
+struct custom_step;
+
+/* The steps of one verb. steps/config_steps.h has look-ups. */
+struct config_steps {
+    struct config_list list;           /* struct config_step */
+    const struct custom_step *planned; /* one for each; NULL unless the file is valid */
+};
+
+/* The sections `switchover` and `failback`. */
+struct config_move {
+    struct config_place place;
+    struct config_steps steps;
+};
+
 struct config_failover {
     struct config_place place;
     bool keeps_names;
     struct config_list priority; /* const char *: account/stream */
+    struct config_steps steps;
 };
 
 struct config_verify {
@@ -226,6 +276,7 @@ struct config {
     struct config_verdict verdict;
     struct config_objectives objectives;
     struct config_failover failover;
+    struct config_move switchover, failback;
     struct config_lock lock;
     struct config_verify verify;
     struct config_recording recording;

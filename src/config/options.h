@@ -45,11 +45,11 @@ struct options {
     const char *from, *to, *region, *recipe, *assert_death, *unknown_floors;
     struct option_list stream_names, waive, stream_configs, mirrors;
     const char *backup;
-    bool without_dns, without_kubernetes, keep_names, no_keep_names;
+    bool without_dns, without_kubernetes, without_steps, keep_names, no_keep_names;
 
     /* run and keep */
     const char *confirm, *reason, *hash, *resume, *export_file;
-    struct option_list skip;
+    struct option_list skip, run_again, take_as_done;
     struct option_number parallel;
     bool reread, abort, detach;
 };

@@ -82,6 +82,8 @@ struct run_kubernetes {
     bool is_left_out;   /* no further Kubernetes step runs, and DNS does not wait for them */
 };
 
+struct run_custom;
+
 struct run_options {
     struct api *api;
     struct lock *lock;
@@ -99,6 +101,7 @@ struct run_options {
     size_t provider_count;
     const char *operator_; /* who stands in their comments; NULL unknown */
     struct run_kubernetes kubernetes;
+    const struct run_custom *custom; /* run_custom.h; NULL: no command or HTTP step can run */
     struct run_hooks hooks;
     bool has_no_system_account; /* steps check what the account can see, and not each server */
     bool is_aborting; /* of an interrupted switchover: only give a stream that is on its way back */

@@ -20,6 +20,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/fate.h"
 #include "farshore/core/model.h"
+#include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_facts.h"
 #include "farshore/core/plan_naming.h"
 #include "farshore/core/plan_origin.h"
@@ -71,6 +72,8 @@ struct plan_request {
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
     const char *backup; /* --backup; NULL: the newest completed one */
+    struct custom_steps custom; /* of this verb */
+    bool is_without_steps;
 };
 
 /* An origin and what takes its place. */
@@ -126,6 +129,7 @@ struct plan {
     struct text_chunk *chunks;     /* texts */
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
+    struct custom_plan custom;
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool
         is_virtual; /* a failover of virtual streams: `streams` are those that take writes in `to` */

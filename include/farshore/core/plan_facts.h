@@ -42,6 +42,7 @@ struct plan_last_run {
     const char *from, *to; /* as the writes went; NULL unknown */
     int64_t age_ns;        /* since it ended, or wrote last */
     bool is_unfinished, is_acknowledged;
+    const char *custom_step; /* the id of a command or HTTP step that it may have run; NULL none */
 };
 
 /* A stream's config, as the journal has it from before a fence, or as a server told it now. */

@@ -163,6 +163,9 @@ DECLARE(kube_sync, .list = none);
 DECLARE(kube_refresh, .list = none);
 DECLARE(kube_scale, .list = none);
 DECLARE(kube_ready, .list = none);
+DECLARE(command, .list = none);
+DECLARE(http, .list = none);
+DECLARE(approval, .list = none);
 
 #define DIRECT_GET "$JS.API.DIRECT.GET."
 const struct step_subjects step_subjects_of_run = {

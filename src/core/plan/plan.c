@@ -178,6 +178,8 @@ size_t plan_find_step(const struct plan *plan, const char *id)
 static void find_all_moved(struct plan *plan)
 {
     bool is_left = plan->kube != NULL && plan->kube->is_unfinished, is_any_moved = false;
+    /* Only the operator knows whether custom steps are left: a guard asks. */
+    is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_left = is_left ||
@@ -227,6 +229,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan_order_streams(&ctx);
         plan_take_leads(&ctx);
         plan_part_kube.take(&ctx);
+        plan_part_custom.take(&ctx);
         find_all_moved(plan);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
@@ -234,6 +237,9 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     if (plan->lack == NULL) {
         add_setup(&ctx);
         (plan->is_virtual ? plan_add_virtual : verb->add_steps)(&ctx);
+    }
+    if (plan->lack == NULL) {
+        plan_part_custom.add(&ctx, CUSTOM_AFTER_DNS);
     }
     plan_add_account_keys(&ctx);
     return plan;

@@ -493,6 +493,7 @@ void plan_add_cutover(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     plan_add_kube_steps(ctx, STEP_BESIDE_STREAMS);
+    plan_part_custom.add(ctx, CUSTOM_BEFORE_DNS);
     for (size_t i = 0; i < plan->lead_count; i++) {
         size_t first = 0; /* of those that go along with it */
         while (first < i && !(is_moving(&plan->leads[first]) && is_together(ctx, first, i))) {
@@ -578,6 +579,7 @@ void plan_take_virtual(struct plan_ctx *ctx)
 /* Without records it still states the loss and probes the streams, for those who move clients otherwise. */
 void plan_add_virtual(struct plan_ctx *ctx)
 {
+    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (ctx->plan->lead_count > 0) {
         add_flip_steps(ctx);

@@ -174,7 +174,7 @@ void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
-/* Move the users: the Kubernetes steps that DNS waits for, the flips, and then the unfreezes. */
+/* Move the users: the Kubernetes and custom steps that DNS waits for, the flips, and then the unfreezes. */
 void plan_add_cutover(struct plan_ctx *ctx);
 
 void plan_add_failover(struct plan_ctx *ctx);
@@ -213,6 +213,14 @@ extern const struct plan_part plan_part_kube;
 
 /* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);
+
+/* ---- the team's own steps ---- */
+
+struct plan_custom_part {
+    void (*take)(struct plan_ctx *ctx); /* fills in plan->custom */
+    void (*add)(struct plan_ctx *ctx, enum custom_phase phase);
+};
+extern const struct plan_custom_part plan_part_custom;
 
 /* ---- DNS records: plan_flip.c ---- */
 

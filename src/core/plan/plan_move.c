@@ -339,6 +339,7 @@ static void add_returns(struct plan_ctx *ctx)
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
+    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     (ctx->plan->keeps_names ? plan_add_relocations : add_moves)(ctx);
     plan_add_cutover(ctx); /* clients do not wait for farshore's own streams */
@@ -408,6 +409,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     add_copies(ctx);
     add_demotions(ctx);
+    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     add_returns(ctx);
     plan_add_relocations(ctx);
     plan_add_cutover(ctx);

@@ -374,6 +374,7 @@ void plan_add_failover(struct plan_ctx *ctx)
            plan->streams[listed].rank < ctx->request->priority.count) {
         listed++;
     }
+    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_rescue(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (listed > 0 && listed < plan->stream_count) {

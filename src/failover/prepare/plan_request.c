@@ -12,6 +12,7 @@
 
 #include "config/config_kube.h"
 #include "config/state_folder.h"
+#include "config/steps/config_steps.h"
 #include "farshore/base/option.h"
 #include "farshore/core/stream_ref.h"
 
@@ -108,6 +109,7 @@ enum fs_status plan_ask_config(const struct options *options, const struct confi
 {
     asked->request.priority = plan_priority_of(config);
     asked->request.kube = plan_kube_settings_of(config);
+    asked->request.custom = config_custom_steps(config, asked->request.verb);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&
         (asked->request.kube.steps & KUBE_DO_RESTORE) == 0) {
         return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");

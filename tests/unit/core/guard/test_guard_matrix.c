@@ -88,6 +88,9 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_KUBE_REFRESH] = "6 15 22",
     [DO_KUBE_SCALE] = "6 15 22",
     [DO_KUBE_READY] = "",
+    [DO_COMMAND] = "6 15 22",
+    [DO_HTTP] = "6 15 22",
+    [DO_APPROVAL] = "6 15 22",
 };
 
 static void put_id(struct strbuf *ids, const struct guard *guard)

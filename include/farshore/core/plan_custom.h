@@ -1,0 +1,65 @@
+/*
+ * plan_custom.h - the team's own steps in a plan: commands, HTTP calls and approvals.
+ *
+ * Such a step has the trait STEP_CUSTOM, an id of one of the prefixes below and its name, and no account or stream.
+ * Its `body` is a JSON object that describes the configured step without any secret (docs/FORMATS.md "Custom
+ * steps"). It is hashed and journaled, but never executed: a run takes the command from this machine's
+ * configuration, and only if that gives the same body.
+ *
+ * Custom steps run one at a time, in the order of the configuration within each phase.
+ */
+#ifndef FARSHORE_CORE_PLAN_CUSTOM_H
+#define FARSHORE_CORE_PLAN_CUSTOM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "farshore/core/plan_step.h"
+
+#define CUSTOM_STEP_PREFIX "custom."
+#define APPROVAL_STEP_PREFIX "approval."
+#define CUSTOM_STEPS_MOST 32 /* of one verb */
+
+/* A named value of every custom step: its phase, as a JSON string. */
+#define CUSTOM_STEP_PHASE "phase"
+
+enum custom_phase {
+    CUSTOM_BEFORE_DNS, /* the default: after the streams and the workloads */
+    CUSTOM_BEFORE_FENCE,
+    CUSTOM_AFTER_DNS,
+};
+extern const struct name_table names_custom_phase; /* "before-dns" */
+
+/* A configured step, as a plan takes it. */
+struct custom_step {
+    enum plan_kind kind; /* DO_COMMAND, DO_HTTP or DO_APPROVAL */
+    enum custom_phase phase;
+    const char *name, *title, *body;
+    const char *request; /* what it runs or sends, for people */
+    const char *undo;    /* NULL: it cannot be undone */
+};
+
+struct custom_steps {
+    const struct custom_step *rows;
+    size_t count;
+    /* Why a program cannot be started on this machine, or NULL; one for each row. NULL: not checked. */
+    const char *const *problems;
+};
+
+/* What a plan knows of its verb's custom steps beside the steps themselves. */
+struct custom_plan {
+    size_t configured;
+    const char *left_out; /* why the plan has none of them: "--streams was given"; NULL: it has them */
+    const char *problem;  /* the first step that cannot be started, and why; NULL none */
+    bool is_checked;      /* the programs were looked for */
+    bool is_without;      /* --without-steps */
+    bool has_moved;       /* an earlier run has moved streams, and may have run the steps */
+};
+
+/* Is it a custom step of this phase? */
+bool custom_step_is_in(const struct plan_step *step, enum custom_phase phase);
+
+/* The configured name of a custom step. */
+const char *custom_step_name(const struct plan_step *step);
+
+#endif
