@@ -289,10 +289,11 @@ static const struct config_key objective_keys[] = {
 static const struct config_map objectives_map = {
     "objectives", objective_keys, COUNT(objective_keys), sizeof(struct config_objectives)};
 
-#define STEPS(type) \
-    { \
-        .name = "steps", .kind = KIND_ROWS, .offset = AT(type, steps.list), .map = &config_step_map, \
-        .help = "your own commands, HTTP calls and approvals in this verb's plans, at most 32" \
+#define STEPS(type)                                                                                \
+    {                                                                                              \
+        .name = "steps", .kind = KIND_ROWS, .offset = AT(type, steps.list),                        \
+        .map = &config_step_map,                                                                   \
+        .help = "your own commands, HTTP calls and approvals in this verb's plans, at most 32"     \
     }
 
 static const struct config_key move_keys[] = {STEPS(config_move)};
@@ -744,7 +745,8 @@ static const struct config_key top_keys[] = {
     SECTION("verdict", verdict, verdict_map, "waiting times before a verdict changes"),
     SECTION("objectives", objectives, objectives_map, "the recovery objectives"),
     SECTION("failover", failover, failover_map, "how streams change region"),
-    SECTION("switchover", switchover, switchover_map, "what a switchover does beside moving streams"),
+    SECTION("switchover", switchover, switchover_map,
+            "what a switchover does beside moving streams"),
     SECTION("failback", failback, failback_map, "what a failback does beside moving streams"),
     SECTION("lock", lock, lock_map, "the lock that allows one run at a time"),
     SECTION("verify", verify, verify_map, "how a promotion is verified"),

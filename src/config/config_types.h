@@ -22,7 +22,7 @@
 #define CONFIG_MAX_TEXT 1024                 /* bytes of one value */
 #define CONFIG_MAX_ROWS 256
 #define CONFIG_MAX_REGIONS 16
-#define CONFIG_MAX_PROBES 16 /* of one region, and controls: what a verdict can list */
+#define CONFIG_MAX_PROBES 16      /* of one region, and controls: what a verdict can list */
 #define CONFIG_MAX_STEP_VALUES 16 /* headers, or variables, of one step */
 #define CONFIG_MAX_STEP_NAME 48
 #define CONFIG_MAX_PROBLEMS 100

@@ -71,7 +71,7 @@ struct plan_request {
     const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
-    const char *backup; /* --backup; NULL: the newest completed one */
+    const char *backup;         /* --backup; NULL: the newest completed one */
     struct custom_steps custom; /* of this verb */
     bool is_without_steps;
 };

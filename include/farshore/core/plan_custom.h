@@ -49,11 +49,12 @@ struct custom_steps {
 /* What a plan knows of its verb's custom steps beside the steps themselves. */
 struct custom_plan {
     size_t configured;
-    const char *left_out; /* why the plan has none of them: "--streams was given"; NULL: it has them */
-    const char *problem;  /* the first step that cannot be started, and why; NULL none */
-    bool is_checked;      /* the programs were looked for */
-    bool is_without;      /* --without-steps */
-    bool has_moved;       /* an earlier run has moved streams, and may have run the steps */
+    const char
+        *left_out; /* why the plan has none of them: "--streams was given"; NULL: it has them */
+    const char *problem; /* the first step that cannot be started, and why; NULL none */
+    bool is_checked;     /* the programs were looked for */
+    bool is_without;     /* --without-steps */
+    bool has_moved;      /* an earlier run has moved streams, and may have run the steps */
 };
 
 /* Is it a custom step of this phase? */

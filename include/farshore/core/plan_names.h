@@ -78,9 +78,9 @@
     STEP_KIND(DO_KUBE_SYNC, kube_sync, "KUBE_SYNC")                                                \
     STEP_KIND(DO_KUBE_REFRESH, kube_refresh, "KUBE_REFRESH")                                       \
     STEP_KIND(DO_KUBE_SCALE, kube_scale, "KUBE_SCALE")                                             \
-    STEP_KIND(DO_KUBE_READY, kube_ready, "KUBE_READY") \
-    STEP_KIND(DO_COMMAND, command, "COMMAND") \
-    STEP_KIND(DO_HTTP, http, "HTTP") \
+    STEP_KIND(DO_KUBE_READY, kube_ready, "KUBE_READY")                                             \
+    STEP_KIND(DO_COMMAND, command, "COMMAND")                                                      \
+    STEP_KIND(DO_HTTP, http, "HTTP")                                                               \
     STEP_KIND(DO_APPROVAL, approval, "APPROVAL")
 
 enum plan_verb {

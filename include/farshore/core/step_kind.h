@@ -41,7 +41,8 @@ enum step_trait {
     STEP_AFTER_STREAMS = 1 << 22,  /* it waits for all streams, and is left out if one failed */
     STEP_IN_KUBERNETES = 1 << 25,  /* it is about an object of a cluster: plan_kube.h */
     STEP_BESIDE_STREAMS = 1 << 26, /* it does not wait for the streams, and DNS waits for it */
-    STEP_CUSTOM = 1 << 27, /* the configuration defines it, and may give it an `undo`: plan_custom.h */
+    STEP_CUSTOM =
+        1 << 27, /* the configuration defines it, and may give it an `undo`: plan_custom.h */
 };
 
 struct step_kind_def {

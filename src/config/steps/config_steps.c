@@ -72,7 +72,8 @@ static void put_values(struct strbuf *out, const struct config *config, const ch
     for (size_t i = 0; i < list->count; i++) {
         strbuf_printf(out, i == 0 ? ",\"%s\":[{\"name\":" : ",{\"name\":", name);
         strbuf_put_json(out, rows[i].name);
-        put_member(out, "value", rows[i].value != NULL ? config_shown(config, rows[i].value) : NULL);
+        put_member(out, "value",
+                   rows[i].value != NULL ? config_shown(config, rows[i].value) : NULL);
         put_member(out, "scheme", rows[i].scheme);
         strbuf_put(out, rows[i].value == NULL ? ",\"secret\":true}" : "}");
     }
@@ -174,16 +175,16 @@ static bool fill_step(struct config *config, struct config_step *step, struct cu
     if (step->timeout_ns == 0) {
         step->timeout_ns = (is_approval ? 15 : 1) * NS_PER_MINUTE;
     }
-    *out = (struct custom_step){
-        .kind = is_approval               ? DO_APPROVAL
-                : step->command.count > 0 ? DO_COMMAND
-                                          : DO_HTTP,
-        .phase = (enum custom_phase)step->phase,
-        .name = step->name,
-        .title = describe(config, step, put_action),
-        .body = describe(config, step, put_body),
-        .request = describe(config, step, put_request),
-        .undo = is_approval ? "nothing to undo: an approval changes nothing" : step->undo};
+    *out = (struct custom_step){.kind = is_approval               ? DO_APPROVAL
+                                        : step->command.count > 0 ? DO_COMMAND
+                                                                  : DO_HTTP,
+                                .phase = (enum custom_phase)step->phase,
+                                .name = step->name,
+                                .title = describe(config, step, put_action),
+                                .body = describe(config, step, put_body),
+                                .request = describe(config, step, put_request),
+                                .undo = is_approval ? "nothing to undo: an approval changes nothing"
+                                                    : step->undo};
     return out->title != NULL && out->body != NULL && out->request != NULL;
 }
 

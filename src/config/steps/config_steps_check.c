@@ -32,16 +32,18 @@ static void check_value(const struct config *config, const struct config_step_va
 {
     bool has_secret = row->secret.source != SECRET_NONE;
     if ((row->value != NULL) == has_secret) {
-        ERROR(row->place, "%.64s needs exactly one of value, value_file, value_env and value_command",
+        ERROR(row->place,
+              "%.64s needs exactly one of value, value_file, value_env and value_command",
               row->name);
     } else if (row->scheme != NULL && !has_secret) {
         ERROR(row->place, "%.64s: \"scheme\" is only for a secret value", row->name);
     } else if (!has_secret && is_named_like_secret(row->name) &&
                config_written(config, row->value) == NULL) {
-        ERROR(row->place,
-              "%.64s is named like a secret, and plans and journals show \"value\": use value_file, "
-              "value_env or value_command",
-              row->name);
+        ERROR(
+            row->place,
+            "%.64s is named like a secret, and plans and journals show \"value\": use value_file, "
+            "value_env or value_command",
+            row->name);
     }
 }
 
@@ -98,13 +100,15 @@ static void check_step(const struct config *config, const struct config_step *st
 {
     bool is_approval = step->approval_place.line != 0, is_http = step->http.place.line != 0;
     if ((step->command_place.line != 0) + is_http + is_approval != 1) {
-        ERROR(step->place, "step %.64s needs exactly one of command, http and approval", step->name);
+        ERROR(step->place, "step %.64s needs exactly one of command, http and approval",
+              step->name);
         return;
     }
     if (strlen(step->name) > CONFIG_MAX_STEP_NAME) {
         ERROR(step->place, "a step's name has at most %d characters", CONFIG_MAX_STEP_NAME);
     }
-    if (is_approval && (step->verify_place.line != 0 || step->env.count > 0 || step->undo != NULL)) {
+    if (is_approval &&
+        (step->verify_place.line != 0 || step->env.count > 0 || step->undo != NULL)) {
         ERROR(step->place, "step %.64s is an approval, which takes no verify, env or undo",
               step->name);
     } else if (is_http && step->env.count > 0 && step->verify_place.line == 0) {

@@ -8,8 +8,9 @@
 
 #include "core/plan/plan_impl.h"
 
-#define DEFINE_CUSTOM_KIND(id, undo, prefix) \
-    DEFINE_STEP_KIND(id, STEP_SENDS, STEP_KEEPS_META, undo, .traits = STEP_CUSTOM, .non_stream_prefix = (prefix))
+#define DEFINE_CUSTOM_KIND(id, undo, prefix)                                                       \
+    DEFINE_STEP_KIND(id, STEP_SENDS, STEP_KEEPS_META, undo, .traits = STEP_CUSTOM,                 \
+                     .non_stream_prefix = (prefix))
 
 DEFINE_CUSTOM_KIND(command, STEP_IRREVERSIBLE, CUSTOM_STEP_PREFIX);
 DEFINE_CUSTOM_KIND(http, STEP_IRREVERSIBLE, CUSTOM_STEP_PREFIX);
@@ -74,7 +75,8 @@ static void add_custom(struct plan_ctx *ctx, enum custom_phase phase)
             continue;
         }
         struct plan_step *step = plan_add_step(
-            ctx, row->kind, JOIN(plan, step_kind_of(row->kind)->non_stream_prefix, row->name), plan_keep(plan, row->title));
+            ctx, row->kind, JOIN(plan, step_kind_of(row->kind)->non_stream_prefix, row->name),
+            plan_keep(plan, row->title));
         step->subject = row->kind == DO_APPROVAL ? "$KV.FARSHORE_LOCK.approval" : NULL;
         step->region = plan_led_to(plan);
         step->body = plan_keep(plan, row->body);

@@ -82,7 +82,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     check_plans(&dns_facts, is_seen);
     for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
         if (!is_seen[kind] && /* test_kube_plan.c and test_custom_plan.c have these. */
- !step_kind_has(kind, STEP_IN_KUBERNETES | STEP_CUSTOM)) {
+            !step_kind_has(kind, STEP_IN_KUBERNETES | STEP_CUSTOM)) {
             fail_msg("no plan of this test has a step %s", name_of(&names_plan_kind, kind));
         }
     }
