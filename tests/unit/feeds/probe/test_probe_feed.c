@@ -221,8 +221,9 @@ static void what_cannot_begin_is_an_error_every_interval(void **state)
     (void)state;
     struct fixture fixture;
     begin(&fixture, PEER_REPLIES, OK_REPLY);
-    fixture.target.pin = "x012345678901234567890123456789012345678901234567890123456789012345678901"
-                         "23456789012345678901234567890123456789012345678901234567890123456789";
+    char pin[400] = ""; /* longer than any address or host name */
+    memset(pin, 'x', sizeof(pin) - 1);
+    fixture.target.pin = pin;
     open_feed(&fixture, 1);
     see(&fixture, 2);
     assert_int_equal(fixture.seen.result, PROBE_ERROR);
