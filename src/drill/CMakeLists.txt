@@ -1,1 +1,1 @@
-fs_module(drill USES report core base)
+fs_module(drill USES report config lab core base)

@@ -37,7 +37,7 @@ DIRECT = {
     "failover": ["report", "session"],
     "setup": ["connect", "feeds", "report"],
     "console": ["failover", "lab"],
-    "drill": ["report"],
+    "drill": ["report", "lab"],
     "cli": ["console", "drill", "setup", "discovery"],
 }
 MODULES = {}

@@ -17,6 +17,7 @@
 #include "farshore/base/file.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/plan_origin.h"
+#include "drill/drill_list.h"
 #include "farshore/core/verb.h"
 #include "replay/assets.h"
 #include "report/incident/export.h"
@@ -75,6 +76,13 @@ static void offer_verbs(struct candidates *found)
     }
     offer(found, "return", "restart a region after a failover");
     strbuf_destroy(&help);
+}
+
+static void offer_drills(struct candidates *found)
+{
+    for (const struct drill_kind *const *kind = drill_list; *kind != NULL; kind++) {
+        offer(found, (*kind)->name, (*kind)->summary);
+    }
 }
 
 static void offer_recipes(struct candidates *found)
@@ -211,9 +219,11 @@ static const struct value_source value_sources[] = {
     {"--unknown-floors", .offer = offer_floors},
     {"COMMAND", .offer = offer_commands},
     {"DIR", .paths = "dirs"},
+    {"DRILL", .offer = offer_drills},
     {"FILE", .paths = "files"},
     {"PATH", .paths = "files"},
     {"REGION", .offer = offer_regions},
+    {"REPORT", .paths = "files"},
     {"RUN", .offer = offer_runs},
     {"VAR", .offer = offer_variables},
     {"VERB", .offer = offer_verbs},

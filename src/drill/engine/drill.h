@@ -35,7 +35,7 @@ struct drill_step {
 struct drill_objective_spec {
     const char *key; /* NULL ends the list */
     enum drill_unit unit;
-    int64_t fallback; /* without a value from the command line or the configuration */
+    int64_t fallback; /* unless the command line or the configuration sets it; -1: none */
 };
 
 /* These three also come from `objectives` in the configuration. */
@@ -85,7 +85,7 @@ struct drill_settings {
     struct drill_objective_value {
         const char *key;
         int64_t value;
-    } objectives[DRILL_OBJECTIVES]; /* of two with one key, the later one counts */
+    } objectives[DRILL_OBJECTIVES]; 
     size_t objective_count;
     const struct options *options;   /* the shared options of the command line */
     const struct config *deployment; /* only for a live drill */
@@ -151,6 +151,8 @@ enum fs_status drill_succeed(struct drill *drill, const char *const *words, int6
 /* `lab status --json`, `lab audit --json`. *json is valid until the next command. */
 enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span *json,
                          struct err *err);
+
+/* ---- drill_audit.c ---- */
 
 /*
  * Audit the lab, and put the counts into report->messages and report->apps. It fails unless every

@@ -28,6 +28,7 @@
 #define READ_BYTES 16384
 
 static volatile sig_atomic_t signal_number;
+static bool are_signals_masked;
 
 static void on_signal(int number)
 {
@@ -36,7 +37,12 @@ static void on_signal(int number)
 
 int drill_signal(void)
 {
-    return signal_number;
+    return are_signals_masked ? 0 : signal_number;
+}
+
+void drill_mask_signals(bool is_masked)
+{
+    are_signals_masked = is_masked;
 }
 
 void drill_take_signals(void)
@@ -95,7 +101,7 @@ static void child_read(struct drill_child *child)
 
 /* ---- the watch ---- */
 
-/* Keep the last whole line, and what came behind it. */
+/* Pass each whole line to the hook, and keep the last one and any incomplete rest. */
 static void take_lines(struct drill_hands *hands)
 {
     struct strbuf *out = &hands->watch.out;
@@ -104,12 +110,17 @@ static void take_lines(struct drill_hands *hands)
         return;
     }
     *end = '\0';
-    const char *line = strrchr(out->text, '\n');
-    line = line != NULL ? line + 1 : out->text;
-    if (json_is_valid(json_span_text(line))) {
+    char *next = out->text;
+    for (const char *line = strsep(&next, "\n"); line != NULL; line = strsep(&next, "\n")) {
+        if (!json_is_valid(json_span_text(line))) {
+            continue;
+        }
         strbuf_reset(&hands->seen);
         strbuf_put(&hands->seen, line);
         hands->lines++;
+        if (hands->on_line != NULL) {
+            hands->on_line(hands->context, json_span_buf(&hands->seen));
+        }
     }
     size_t rest = out->length - (size_t)(end + 1 - out->text);
     memmove(out->text, end + 1, rest + 1);
@@ -121,6 +132,9 @@ static void read_both(struct drill_hands *hands, struct drill_child *child)
 {
     struct pollfd fds[2] = {{.fd = hands->watch.out_fd, .events = POLLIN},
                             {.fd = child != NULL ? child->out_fd : -1, .events = POLLIN}};
+    if (hands->on_wait != NULL) {
+        hands->on_wait(hands->context);
+    }
     if (poll(fds, 2, POLL_MS) <= 0) {
         return;
     }
@@ -269,6 +283,8 @@ void drill_last_words(const struct drill_hands *hands, char *out, size_t out_byt
 
 void drill_hands_end(struct drill_hands *hands)
 {
+    hands->on_line = NULL;
+    hands->on_wait = NULL;
     if (hands->watch.pid > 0) {
         child_end(hands, &hands->watch);
     }

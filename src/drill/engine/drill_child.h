@@ -26,6 +26,11 @@ struct drill_hands {
     struct strbuf seen;       /* its newest line; empty before the first */
     uint64_t lines;           /* how many it printed */
     struct strbuf output;     /* of the last command */
+
+    /* Optional hooks, which a phase may set and clear. Neither may wait or run a command here. */
+    void (*on_line)(void *context, struct json_span status); /* for every line of the watch */
+    void (*on_wait)(void *context); /* at least every 100 ms while anything here waits */
+    void *context;
 };
 
 /* Set log_fd afterwards. */
@@ -34,6 +39,9 @@ void drill_hands_begin(struct drill_hands *hands);
 /* INT, TERM and HUP end what waits here; 0: none came. */
 int drill_signal(void);
 void drill_take_signals(void);
+
+/* While signals are masked, drill_signal() returns 0, so that a cleanup can finish. */
+void drill_mask_signals(bool is_masked);
 
 /*
  * Run farshore with these words (NULL-terminated, without "farshore") until it ends.

@@ -238,16 +238,24 @@ const char *drill_value_text(char out[DRILL_VALUE_BYTES], enum drill_unit unit, 
 const char *drill_unit_name(enum drill_unit unit);
 const char *drill_better_name(enum drill_better better);
 
+/* A value in the unit that drill_unit_name() names; null for DRILL_UNKNOWN. */
+void drill_json_value(struct json_out *out, const char *key, enum drill_unit unit, int64_t value);
+
 /* Is a measurement within its objective? True where it has none. */
 bool drill_is_met(const struct drill_measurement *measurement);
 
-/* The first phase that did not succeed or that missed an objective; NULL: the drill passed. */
+/* The first measurement of a phase that missed its objective, or NULL. */
+const struct drill_measurement *drill_missed(const struct drill_report *report,
+                                             const struct drill_phase *phase);
+
+/* The first phase that failed or missed an objective, else the first that is not done, else NULL. */
 const struct drill_phase *drill_trouble(const struct drill_report *report);
 
 enum drill_result drill_result(const struct drill_report *report);
 
-/* "passed", "failed" or "inconclusive". */
+/* "passed", "failed" or "inconclusive"; the same in capitals. */
 const char *drill_result_name(enum drill_result result);
+const char *drill_result_heading(enum drill_result result);
 
 /* 0, 2 or 3. */
 int drill_exit_code(enum drill_result result);
@@ -257,6 +265,10 @@ int64_t drill_longest_pause(const struct drill_report *report, const char *phase
 
 /* One sentence: whether the streams keep their names, and why not. */
 const char *drill_names_text(enum drill_names names);
+
+/* One sentence of plain text: why the drill did not pass, or "". Returns out. */
+#define DRILL_REASON_BYTES (2 * DRILL_TEXT_BYTES)
+const char *drill_reason(const struct drill_report *report, char out[DRILL_REASON_BYTES]);
 
 void drill_markdown(const struct drill_report *report, struct strbuf *out);
 

@@ -10,7 +10,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "drill/drill.h"
+#include "drill/drill_list.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "support/ui/golden.h"
@@ -44,24 +44,28 @@ static void add_gap(struct drill_report *report, const char *subject, const char
 /* A region that died at 03:12:44 and whose streams moved. */
 static void begin(struct drill_report *report)
 {
-    memset(report, 0, sizeof(*report));
+    drill_report_init(report, "region-loss", "the loss of rg1");
+    report->names = DRILL_NAMES_NOT_WANTED;
     text_copy(report->from, sizeof(report->from), "rg1");
     text_copy(report->to, sizeof(report->to), "rg2");
     text_copy(report->server, sizeof(report->server), "2.15.3");
-    report->at_ns = INT64_C(1795403564) * NS_PER_S;
+    report->at_ns = report->killed_ns = INT64_C(1795403564) * NS_PER_S;
     report->rate_per_s = 100;
-    report->messages =
-        (struct drill_messages){.high = -1, .missing = -1, .acked = -1, .missing_at_end = -1};
     add_phase(report, "kill", 0, 140, "SIGKILL to every server of rg1");
-    add_phase(report, "verdict", 140, 10200, "SUSPECT after 0.6s, DOWN after 10.3s")->figures[0] =
-        (struct drill_figure){.name = "DOWN", .was_ns = 10340 * MS};
+    drill_measure(report,
+                  add_phase(report, "verdict", 140, 10200, "SUSPECT after 0.6s, DOWN after 10.3s"),
+                  (struct drill_measurement){.name = "DOWN", .value = 10340 * MS});
 }
 
 static void compare(const char *name, const struct drill_report *report)
 {
+    static struct drill_entry entry;
+    const struct drill_suite suite = {.entries = &entry, .count = 1};
     struct strbuf out;
+    entry.report = *report;
+    drill_list[0]->finish(&(struct drill){.report = &entry.report});
     strbuf_init(&out, alloc_heap());
-    drill_json(report, &out);
+    drill_suite_json(&suite, &out);
     cJSON *tree = cJSON_Parse(out.text);
     assert_int_equal(cJSON_GetArraySize(cJSON_GetObjectItem(tree, "phases")),
                      (int)report->phase_count);
@@ -70,7 +74,7 @@ static void compare(const char *name, const struct drill_report *report)
     (void)snprintf(file, sizeof(file), "%s.json", name);
     golden_compare(file, &out);
     strbuf_reset(&out);
-    drill_markdown(report, &out);
+    drill_suite_markdown(&suite, &out);
     for (const char *line = out.text; *line != '\0'; line += strcspn(line, "\n") + 1) {
         bool is_table = line[0] == '|';
         assert_true(!is_table || strcspn(line, "\n") <= 80);
@@ -86,13 +90,10 @@ static void a_drill_that_passed_says_so_first(void **state)
     begin(&report);
     struct drill_phase *phase =
         add_phase(&report, "failover", 10340, 7900, "12 of 12 steps are done");
-    phase->figures[0] = (struct drill_figure){
-        .name = "streams RTO", .was_ns = 16420 * MS, .objective_ns = 15 * NS_PER_MINUTE};
+    drill_measure(&report, phase, (struct drill_measurement){.name = "streams RTO", .value = 16420 * MS, .objective = DRILL_LIMIT(15 * NS_PER_MINUTE)});
     phase = add_phase(&report, "verify", 18240, 810, "rg2 is OK");
-    phase->figures[0] = (struct drill_figure){
-        .name = "API RTO", .was_ns = 16410 * MS, .objective_ns = 5 * NS_PER_MINUTE};
-    phase->figures[1] =
-        (struct drill_figure){.name = "RPO", .was_ns = 60 * MS, .objective_ns = 5 * NS_PER_MINUTE};
+    drill_measure(&report, phase, (struct drill_measurement){.name = "API RTO", .value = 16410 * MS, .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
+    drill_measure(&report, phase, (struct drill_measurement){.name = "RPO", .value = 60 * MS, .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
     add_gap(&report, "agentese.>", "AGENTESE", -8, "AGENTESE_MIRROR", 16300);
     add_gap(&report, "events.>", "EVENTS", -10, "EVENTS_MIRROR", 16410);
     report.messages = (struct drill_messages){
@@ -169,10 +170,9 @@ static void a_missed_objective_fails_a_drill(void **state)
     (void)state;
     begin(&report);
     assert_null(drill_trouble(&report));
-    report.phases[1].figures[0].objective_ns = 10 * NS_PER_S;
+    report.measurements[0].objective = DRILL_LIMIT(10 * NS_PER_S);
     assert_string_equal(drill_trouble(&report)->name, "verdict");
-    report.phases[1].figures[0] = (struct drill_figure){
-        .name = "RPO", .was_ns = -1, .objective_ns = 10 * NS_PER_S}; /* unknown is not met */
+    report.measurements[0].value = DRILL_UNKNOWN; /* unknown is not met */
     assert_string_equal(drill_trouble(&report)->name, "verdict");
 }
 

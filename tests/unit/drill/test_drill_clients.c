@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "drill/drill_work.h"
+#include "drill/engine/drill.h"
 #include "farshore/base/duration.h"
 
 #define KILLED_MS 100000

@@ -8,13 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "drill_work.h"
+#include "drill.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
 #define PLAN_NS (60 * NS_PER_S)
-#define LAB_NS (180 * NS_PER_S) /* an audit reads every message, key and object */
 #define RUN_NS (600 * NS_PER_S)
 #define OPEN_NS (90 * NS_PER_S) /* for what stands in the way to go */
 #define WRITES_NS (90 * NS_PER_S)
@@ -87,6 +86,14 @@ static void begin_words(struct words *words, const struct drill *drill, const ch
     add(words, "--json");
 }
 
+enum fs_status drill_query(struct drill *drill, const char *command, const char *const *words,
+                           struct json_span *json, int *code, struct err *err)
+{
+    struct words line;
+    begin_words(&line, drill, command, words);
+    return drill_ask(&drill->hands, line.rows, PLAN_NS, json, code, err);
+}
+
 /* ---- the plan ---- */
 
 /* The first guard that says STOP, or why there is no plan. */
@@ -107,11 +114,9 @@ static enum fs_status refuse_plan(struct json_span plan, struct err *err)
 static enum fs_status plan(struct drill *drill, const char *const *words, int64_t until_ns,
                            struct json_span *out, struct err *err)
 {
-    struct words line;
-    begin_words(&line, drill, "plan", words);
     while (true) {
         int code = 0;
-        enum fs_status status = drill_ask(&drill->hands, line.rows, PLAN_NS, out, &code, err);
+        enum fs_status status = drill_query(drill, "plan", words, out, &code, err);
         if (status != ST_OK || code <= 1) {
             return status;
         }
@@ -139,7 +144,7 @@ static void add_waiver(struct words *line, const char *id)
     }
 }
 
-/* Accept what the plan calls waivable, by name. */
+/* Accept what the plan calls waivable, by name. With a phase, the report lists each waiver. */
 static void waive(struct drill_report *report, const struct drill_phase *phase,
                   struct json_span plan, struct words *line)
 {
@@ -159,7 +164,7 @@ static void waive(struct drill_report *report, const struct drill_phase *phase,
         if (!is_same_guard) {
             add_waiver(line, guard.id);
         }
-        if (report->waiver_count < DRILL_WAIVERS) {
+        if (phase != NULL && report->waiver_count < DRILL_WAIVERS) {
             struct drill_waiver *row = &report->waivers[report->waiver_count++];
             char text[2 * DRILL_TEXT_BYTES + 2];
             row->phase = phase->name;
@@ -210,23 +215,38 @@ static enum fs_status resume(struct drill *drill, struct json_span *end, int *co
     return status;
 }
 
+static enum fs_status run_once(struct drill *drill, const struct drill_phase *phase,
+                               const char *const *words, struct json_span plan,
+                               struct json_span *end, int *code, struct err *err)
+{
+    struct words line;
+    char phrase[PHRASE_BYTES] = "";
+    begin_words(&line, drill, "run", words);
+    add(&line, "--reason");
+    add(&line, "drill");
+    (void)json_get_text(plan, "confirm", phrase, sizeof(phrase));
+    if (phrase[0] != '\0') {
+        add(&line, "--confirm");
+        add(&line, phrase);
+    }
+    waive(drill->report, phase, plan, &line);
+    return drill_ask(&drill->hands, line.rows, RUN_NS, end, code, err);
+}
+
+enum fs_status drill_try_run(struct drill *drill, const char *const *words, struct json_span plan,
+                             struct json_span *end, int *code, struct err *err)
+{
+    return run_once(drill, NULL, words, plan, end, code, err);
+}
+
 /* ST_AGAIN: it was refused, and nothing was sent. */
 static enum fs_status run(struct drill *drill, struct drill_phase *phase, const char *const *words,
                           struct json_span plan, struct err *err)
 {
-    struct words line;
     struct json_span end;
-    char phrase[PHRASE_BYTES] = "";
     int code = 0, resumes = 0;
     size_t waivers = drill->report->waiver_count;
-    begin_words(&line, drill, "run", words);
-    add(&line, "--reason");
-    add(&line, "drill");
-    add(&line, "--confirm");
-    (void)json_get_text(plan, "confirm", phrase, sizeof(phrase));
-    add(&line, phrase);
-    waive(drill->report, phase, plan, &line);
-    enum fs_status status = drill_ask(&drill->hands, line.rows, RUN_NS, &end, &code, err);
+    enum fs_status status = run_once(drill, phase, words, plan, &end, &code, err);
     status = status == ST_OK ? resume(drill, &end, &code, &resumes, err) : status;
     if (status == ST_OK && code != 0) {
         status = drill_run_failed(end, code == EXIT_REFUSED && resumes == 0 ? ST_AGAIN : ST_REFUSED,
@@ -265,14 +285,6 @@ enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
 }
 
 /* ---- what the lab says ---- */
-
-enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span *json,
-                         struct err *err)
-{
-    const char *const words[] = {"lab", word, "--dir", drill->lab, "--json", NULL};
-    int code = 0;
-    return drill_ask(&drill->hands, words, LAB_NS, json, &code, err);
-}
 
 /* Times of the worker are wall time, as the kill's. */
 static int64_t from_kill(const struct drill *drill, int64_t at_ms)

@@ -5,12 +5,12 @@
  *        failover has worked only when consumers, work queues and buckets work too.
  * How:   `lab status` has each client's last success and its longest pauses. A client works again
  *        once it has had a success after the run; its longest pause during the phase is its outage.
- * See:   docs/LAB.md "What a drill measures"; tests/unit/drill/test_drill_clients.c
+ * See:   docs/DRILLS.md "region-loss"; tests/unit/drill/test_drill_clients.c
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "drill_work.h"
+#include "drill.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

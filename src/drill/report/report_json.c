@@ -1,14 +1,22 @@
 /*
- * drill_json.c - a drill's report for programs: one object, the fields of docs/FORMATS.md "Drill report".
+ * report_json.c - a drill's report for programs: one object, the fields of docs/FORMATS.md "Drill report".
  *
- * Rules: times are whole milliseconds from the kill on, counts exact, unknown is null.
+ * Rules: times are whole milliseconds from the first phase on, counts exact, unknown is null.
  */
-#include "drill.h"
-#include "farshore/core/json_out.h"
+#include <string.h>
 
-static void put_phase(struct json_out *out, const struct drill_phase *phase)
+#include "report.h"
+
+static int64_t objective_of(const struct drill_measurement *measurement)
 {
-    static const char *const states[] = {"not reached", "done", "failed"};
+    return measurement->objective.is_set ? measurement->objective.value : DRILL_UNKNOWN;
+}
+
+/* "figures" are the phase's times, in the form of the first release. */
+static void put_phase(struct json_out *out, const struct drill_report *report,
+                      const struct drill_phase *phase)
+{
+    static const char *const states[] = {"not reached", "done", "failed", "not measured"};
     bool is_reached = phase->state != DRILL_NOT_REACHED;
     json_open(out, NULL, '{');
     json_text(out, "phase", phase->name);
@@ -17,16 +25,60 @@ static void put_phase(struct json_out *out, const struct drill_phase *phase)
     json_age(out, "took_ms", is_reached ? phase->took_ns : -1);
     json_text(out, "text", phase->text[0] != '\0' ? phase->text : NULL);
     json_open(out, "figures", '[');
-    for (size_t i = 0; i < DRILL_FIGURES && phase->figures[i].name != NULL; i++) {
-        const struct drill_figure *figure = &phase->figures[i];
+    for (size_t i = 0; i < report->measurement_count; i++) {
+        const struct drill_measurement *figure = &report->measurements[i];
+        if (figure->unit == DRILL_TIME && strcmp(figure->phase, phase->name) == 0) {
+            json_open(out, NULL, '{');
+            json_text(out, "name", figure->name);
+            json_age(out, "ms", figure->value);
+            json_age(out, "objective_ms", objective_of(figure));
+            json_bool(out, "met", drill_is_met(figure));
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
+    json_close(out, '}');
+}
+
+static void put_measurements(struct json_out *out, const struct drill_report *report)
+{
+    json_open(out, "measurements", '[');
+    for (size_t i = 0; i < report->measurement_count; i++) {
+        const struct drill_measurement *measurement = &report->measurements[i];
         json_open(out, NULL, '{');
-        json_text(out, "name", figure->name);
-        json_age(out, "ms", figure->was_ns);
-        json_age(out, "objective_ms", figure->objective_ns > 0 ? figure->objective_ns : -1);
-        json_bool(out, "met", is_reached && drill_is_met(figure));
+        json_text(out, "phase", measurement->phase);
+        json_text(out, "name", measurement->name);
+        json_text(out, "unit", drill_unit_name(measurement->unit));
+        drill_json_value(out, "value", measurement->unit, measurement->value);
+        drill_json_value(out, "objective", measurement->unit, objective_of(measurement));
+        json_text(out, "better", drill_better_name(measurement->better));
+        json_bool(out, "met", drill_is_met(measurement));
         json_close(out, '}');
     }
     json_close(out, ']');
+}
+
+static void put_table(struct json_out *out, const struct drill_table *table)
+{
+    json_open(out, NULL, '{');
+    json_text(out, "table", table->key);
+    json_text(out, "title", table->title);
+    json_open(out, "rows", '[');
+    for (size_t row = 0; row < table->row_count; row++) {
+        const struct drill_cell *cell = table->rows[row];
+        json_open(out, NULL, '{');
+        for (const struct drill_column *column = table->columns; column->key != NULL;
+             column++, cell++) {
+            if (column->unit == DRILL_TEXT) {
+                json_text(out, column->key, cell->text);
+            } else {
+                drill_json_value(out, column->key, column->unit, cell->value);
+            }
+        }
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_uint(out, "dropped_rows", table->dropped_rows);
     json_close(out, '}');
 }
 
@@ -127,31 +179,39 @@ static void put_runs(struct json_out *out, const struct drill_report *report)
     json_close(out, ']');
 }
 
-void drill_json(const struct drill_report *report, struct strbuf *buf)
+void drill_json_members(const struct drill_report *report, struct json_out *out)
 {
-    struct json_out out = {.buf = buf};
+    char reason[DRILL_REASON_BYTES];
     const struct drill_phase *trouble = drill_trouble(report);
-    json_open(&out, NULL, '{');
-    json_text(&out, "scenario", "region-loss");
-    json_bool(&out, "passed", trouble == NULL);
-    json_text(&out, "trouble", trouble != NULL ? trouble->name : NULL);
-    json_text(&out, "from", report->from);
-    json_text(&out, "to", report->to);
-    json_text(&out, "nats_server", report->server);
-    json_int(&out, "rate_per_s", report->rate_per_s);
-    json_bool(&out, "keep_names", report->names == DRILL_NAMES_KEPT);
-    json_time(&out, "killed", report->at_ns);
-    json_open(&out, "phases", '[');
+    json_text(out, "scenario", report->scenario);
+    json_bool(out, "passed", trouble == NULL);
+    json_text(out, "trouble", trouble != NULL ? trouble->name : NULL);
+    json_text(out, "from", report->from);
+    json_text(out, "to", report->to);
+    json_text(out, "nats_server", report->server);
+    json_int(out, "rate_per_s", report->rate_per_s);
+    json_bool(out, "keep_names", report->names == DRILL_NAMES_KEPT);
+    json_time(out, "killed", report->killed_ns);
+    json_open(out, "phases", '[');
     for (size_t i = 0; i < report->phase_count; i++) {
-        put_phase(&out, &report->phases[i]);
+        put_phase(out, report, &report->phases[i]);
     }
-    json_close(&out, ']');
-    put_gaps(&out, report);
-    put_outages(&out, report);
-    put_messages(&out, &report->messages);
-    put_apps(&out, &report->apps);
-    put_runs(&out, report);
-    json_text(&out, "folder", report->folder[0] != '\0' ? report->folder : NULL);
-    json_close(&out, '}');
-    strbuf_put_char(buf, '\n');
+    json_close(out, ']');
+    put_gaps(out, report);
+    put_outages(out, report);
+    put_messages(out, &report->messages);
+    put_apps(out, &report->apps);
+    put_runs(out, report);
+    json_text(out, "folder", report->folder[0] != '\0' ? report->folder : NULL);
+    json_text(out, "result", drill_result_name(drill_result(report)));
+    json_text(out, "reason", trouble != NULL ? drill_reason(report, reason) : NULL);
+    json_time(out, "started", report->at_ns);
+    json_text(out, "setup", report->setup);
+    json_text(out, "conclusion", report->conclusion);
+    put_measurements(out, report);
+    json_open(out, "tables", '[');
+    for (size_t i = 0; i < report->table_count; i++) {
+        put_table(out, &report->tables[i]);
+    }
+    json_close(out, ']');
 }

@@ -1,15 +1,16 @@
 /*
- * drill_markdown.c - a drill's report for people: what happened in the first line, then the figures.
+ * report_markdown.c - a drill's report for people: what happened in the first line, then the figures.
  *
  * How:   Markdown whose tables are aligned, so that a terminal shows them, too, in 80 columns.
- * See:   docs/LAB.md "Drills"; tests/golden/drill
+ * See:   docs/DRILLS.md "The report"; tests/golden/drill
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "drill.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "grid.h"
+#include "report.h"
 #include "report/format/markdown.h"
 
 /* "13.9s"; "?" when it is unknown. */
@@ -31,98 +32,80 @@ static void put_count(struct strbuf *out, int64_t count)
 
 /* ---- the first lines ---- */
 
-static int64_t worst_gap(const struct drill_report *report)
-{
-    int64_t worst_ns = -1;
-    for (size_t i = 0; i < report->gap_count; i++) {
-        const struct drill_gap *gap = &report->gaps[i];
-        if (strcmp(gap->phase, report->gaps[0].phase) == 0 &&
-            gap->since_ns - gap->until_ns > worst_ns) {
-            worst_ns = gap->since_ns - gap->until_ns;
-        }
-    }
-    return worst_ns;
-}
-
 static void put_head(const struct drill_report *report, struct strbuf *out)
 {
-    char time[DURATION_TEXT_BYTES];
+    char time[DURATION_TEXT_BYTES], reason[DRILL_REASON_BYTES];
     const struct drill_phase *trouble = drill_trouble(report);
-    strbuf_printf(out, "# Drill: the loss of %s: %s\n\n", report->from,
-                  trouble == NULL ? "PASSED" : "FAILED");
+    strbuf_printf(out, "# Drill: %s: %s\n", report->title,
+                  drill_result_heading(drill_result(report)));
     if (trouble != NULL) {
-        strbuf_printf(out, "**%s** ", trouble->name);
-        strbuf_put(out, trouble->state == DRILL_DONE ? "missed its objective: " : "failed: ");
-        markdown_text(out, trouble->text[0] != '\0' ? trouble->text : "it was not reached");
-        strbuf_put(out, report->gap_count > 0 ? "\n\n" : "\n");
+        strbuf_printf(out, "\n**%s**", trouble->name);
+        markdown_text(out, drill_reason(report, reason) + strlen(trouble->name));
+        strbuf_put(out, "\n");
     }
-    if (report->gap_count > 0) {
-        strbuf_printf(out, "%s died under load. Clients could write again after **%s**.\n",
-                      report->from, time_text(time, worst_gap(report)));
+    if (report->conclusion[0] != '\0') {
+        strbuf_put(out, "\n");
+        markdown_text(out, report->conclusion);
+        strbuf_put(out, "\n");
     }
-    int64_t pause_ns = drill_longest_pause(report, "failover");
-    if (pause_ns >= 0) {
-        strbuf_printf(out, "Every kind of client worked again after **%s**.\n",
-                      time_text(time, pause_ns));
-    }
-    if (report->messages.missing >= 0) {
-        strbuf_put(out, "Missing then: **");
-        put_count(out, report->messages.missing);
-        strbuf_put(out, "** acknowledged messages");
-        if (report->messages.missing_at_end >= 0) {
-            strbuf_put(out, "; at the end: **");
-            put_count(out, report->messages.missing_at_end);
-            strbuf_put(out, "**");
-        }
-        strbuf_put(out, ".\n");
-    }
-    if (report->at_ns > 0) {
-        (void)time_print_iso(time, report->at_ns);
-        strbuf_printf(out,
-                      "\n"
-                      "nats-server %s, %lld messages per second, %s\n",
-                      report->server, (long long)report->rate_per_s, time);
+    (void)time_print_iso(time, report->at_ns);
+    strbuf_put(out, "\nnats-server ");
+    markdown_text(out, report->server[0] != '\0' ? report->server : "?");
+    strbuf_printf(out, ", %lld messages per second, %s\n", (long long)report->rate_per_s, time);
+    if (report->names != DRILL_NAMES_UNUSED) {
         strbuf_printf(out, "\n%s\n", drill_names_text(report->names));
     }
 }
 
 /* ---- tables ---- */
 
-static void put_phase(const struct drill_phase *phase, struct strbuf *out)
+/* measurement is NULL for a phase without any. */
+static void add_phase_row(struct grid *grid, const struct drill_phase *phase, bool is_first,
+                          const struct drill_measurement *measurement)
 {
-    char begin[DURATION_TEXT_BYTES], took[DURATION_TEXT_BYTES], was[DURATION_TEXT_BYTES];
-    char objective[DURATION_TEXT_BYTES], measured[64];
-    bool is_reached = phase->state != DRILL_NOT_REACHED;
-    for (size_t i = 0; i < DRILL_FIGURES; i++) {
-        const struct drill_figure *figure = &phase->figures[i];
-        if (i > 0 && figure->name == NULL) {
-            break;
-        }
-        measured[0] = '\0';
-        if (figure->name != NULL) {
-            (void)snprintf(measured, sizeof(measured), "%s %s", figure->name,
-                           time_text(was, figure->was_ns));
-        }
-        bool is_judged = figure->name != NULL && figure->objective_ns > 0;
-        strbuf_printf(out, "| %-9s | %6s | %6s | %-18s | %9s | %-4s |\n", i == 0 ? phase->name : "",
-                      i == 0 && is_reached ? time_text(begin, phase->begin_ns) : "",
-                      i == 0 && is_reached ? time_text(took, phase->took_ns) : "", measured,
-                      is_judged ? time_text(objective, figure->objective_ns) : "",
-                      phase->state == DRILL_FAILED        ? "FAIL"
-                      : phase->state == DRILL_NOT_REACHED ? "-"
-                      : !drill_is_met(figure)             ? "NO"
-                      : is_judged                         ? "yes"
-                                                          : "");
+    char value[DRILL_VALUE_BYTES], text[DRILL_NAME_BYTES + DRILL_VALUE_BYTES] = "";
+    bool has_times = is_first && phase->state != DRILL_NOT_REACHED;
+    bool is_judged = measurement != NULL && measurement->objective.is_set;
+    grid_add(grid, is_first ? phase->name : "");
+    grid_add(grid, has_times ? time_text(value, phase->begin_ns) : "");
+    grid_add(grid, has_times ? time_text(value, phase->took_ns) : "");
+    if (measurement != NULL) {
+        (void)snprintf(text, sizeof(text), "%s %s", measurement->name,
+                       drill_value_text(value, measurement->unit, measurement->value));
     }
+    grid_add(grid, text);
+    if (is_judged) {
+        (void)snprintf(text, sizeof(text), "%s%s", measurement->better == DRILL_HIGHER ? ">= " : "",
+                       drill_value_text(value, measurement->unit, measurement->objective.value));
+    }
+    grid_add(grid, is_judged ? text : "");
+    grid_add(grid, phase->state == DRILL_FAILED        ? "FAIL"
+                   : phase->state == DRILL_NOT_REACHED ? "-"
+                   : phase->state == DRILL_UNMEASURED  ? "?"
+                   : !is_judged                        ? ""
+                   : drill_is_met(measurement)         ? "yes"
+                                                       : "NO");
 }
 
 static void put_phases(const struct drill_report *report, struct strbuf *out)
 {
-    strbuf_put(out, "\n| phase     |  begin |   took | measured           | objective | met  |\n"
-                    "|-----------|-------:|-------:|--------------------|----------:|------|\n");
+    struct grid grid;
+    grid_begin(&grid, "lrrlrl");
+    grid_add_all(&grid, (const char *const[]){"phase", "begin", "took", "measured", "objective",
+                                              "met", NULL});
     for (size_t i = 0; i < report->phase_count; i++) {
-        put_phase(&report->phases[i], out);
+        const struct drill_phase *phase = &report->phases[i];
+        size_t rows = 0;
+        for (size_t k = 0; k < report->measurement_count; k++) {
+            if (strcmp(report->measurements[k].phase, phase->name) == 0) {
+                add_phase_row(&grid, phase, rows++ == 0, &report->measurements[k]);
+            }
+        }
+        if (rows == 0) {
+            add_phase_row(&grid, phase, true, NULL);
+        }
     }
+    grid_end(&grid, out);
     strbuf_put(out, "\n");
     for (size_t i = 0; i < report->phase_count; i++) {
         if (report->phases[i].text[0] != '\0') {
@@ -130,6 +113,33 @@ static void put_phases(const struct drill_report *report, struct strbuf *out)
             markdown_text(out, report->phases[i].text);
             strbuf_put(out, "\n");
         }
+    }
+}
+
+static void put_table(const struct drill_table *table, struct strbuf *out)
+{
+    char alignment[DRILL_COLUMNS + 1] = "", value[DRILL_VALUE_BYTES];
+    struct grid grid;
+    size_t count = 0;
+    for (; count < DRILL_COLUMNS && table->columns[count].key != NULL; count++) {
+        alignment[count] = table->columns[count].unit == DRILL_TEXT ? 'l' : 'r';
+    }
+    grid_begin(&grid, alignment);
+    for (size_t i = 0; i < count; i++) {
+        grid_add(&grid, table->columns[i].title);
+    }
+    for (size_t row = 0; row < table->row_count; row++) {
+        for (size_t i = 0; i < count; i++) {
+            const struct drill_cell *cell = &table->rows[row][i];
+            enum drill_unit unit = table->columns[i].unit;
+            grid_add(&grid,
+                     unit == DRILL_TEXT ? cell->text : drill_value_text(value, unit, cell->value));
+        }
+    }
+    strbuf_printf(out, "\n## %s\n", table->title);
+    grid_end(&grid, out);
+    if (table->dropped_rows > 0) {
+        strbuf_printf(out, "\nRows that did not fit: %zu.\n", table->dropped_rows);
     }
 }
 
@@ -179,17 +189,20 @@ static void put_gaps(const struct drill_report *report, struct strbuf *out)
 static void put_messages(const struct drill_report *report, struct strbuf *out)
 {
     const struct drill_messages *messages = &report->messages;
-    if (messages->missing < 0) {
+    if (messages->missing < 0 && messages->missing_at_end < 0) {
         return;
     }
-    strbuf_put(out, "\n## Messages\n\n- predicted loss: ");
-    if (messages->is_predicted) {
-        put_count(out, messages->low);
-        strbuf_put(out, " to ");
+    strbuf_put(out, "\n## Messages\n");
+    if (messages->missing >= 0) {
+        strbuf_put(out, "\n- predicted loss: ");
+        if (messages->is_predicted) {
+            put_count(out, messages->low);
+            strbuf_put(out, " to ");
+        }
+        put_count(out, messages->is_predicted ? messages->high : -1);
+        strbuf_put(out, "; missing after the failover: ");
+        put_count(out, messages->missing);
     }
-    put_count(out, messages->is_predicted ? messages->high : -1);
-    strbuf_put(out, "; missing after the failover: ");
-    put_count(out, messages->missing);
     if (messages->missing_at_end >= 0) {
         strbuf_put(out, "\n- acknowledged in total: ");
         put_count(out, messages->acked);
@@ -257,6 +270,9 @@ void drill_markdown(const struct drill_report *report, struct strbuf *out)
 {
     put_head(report, out);
     put_phases(report, out);
+    for (size_t i = 0; i < report->table_count; i++) {
+        put_table(&report->tables[i], out);
+    }
     put_outages(report, out);
     put_gaps(report, out);
     put_messages(report, out);

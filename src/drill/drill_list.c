@@ -1,0 +1,18 @@
+/*
+ * drill_list.c - the list of drills. A new drill is its descriptor and one line here.
+ */
+#include "drill_list.h"
+
+/* clang-format off */
+#define DRILLS(DRILL) \
+    DRILL(drill_region_loss) \
+    /* end of the list */
+/* clang-format on */
+
+#define DECLARE(kind) extern const struct drill_kind kind;
+DRILLS(DECLARE)
+
+#define ADDRESS(kind) &(kind),
+const struct drill_kind *const drill_list[] = {DRILLS(ADDRESS) NULL};
+
+_Static_assert(sizeof(drill_list) / sizeof(drill_list[0]) <= DRILL_KINDS, "too many drills");

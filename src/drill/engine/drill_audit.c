@@ -1,0 +1,118 @@
+/*
+ * drill_audit.c - the last check of a drill: no message is lost, and the streams are as before.
+ *
+ * See: docs/LAB.md "Workload"
+ */
+#include <string.h>
+
+#include "drill.h"
+
+/* Both come from one writer, so equal values have equal bytes. */
+static bool is_same_member(struct json_span a, struct json_span b, const char *key)
+{
+    a = json_get(a, key);
+    b = json_get(b, key);
+    return a.length > 0 && a.length == b.length && memcmp(a.text, b.text, a.length) == 0;
+}
+
+static bool is_unchanged(struct json_span stream, struct json_span audit)
+{
+    for (struct json_list now = json_list(audit, "streams"); json_list_object(&now);) {
+        if (is_same_member(stream, now.item, "account") &&
+            is_same_member(stream, now.item, "name")) {
+            return is_same_member(stream, now.item, "region") &&
+                   is_same_member(stream, now.item, "mirror_of") &&
+                   is_same_member(stream, now.item, "subjects") &&
+                   is_same_member(stream, now.item, "consumers");
+        }
+    }
+    return false;
+}
+
+static enum fs_status judge_count(const struct drill *drill, struct json_span audit,
+                                  struct err *err)
+{
+    unsigned long long missing = json_u64(audit, "missing");
+    unsigned long long unexplained = json_u64(audit, "twice_unexplained");
+    int before = 0, after = 0;
+    if (missing > 0) {
+        return err_set(err, ST_CORRUPT, "%llu acknowledged messages are missing", missing);
+    }
+    if (unexplained > 0) {
+        return err_set(err, ST_CORRUPT,
+                       "%llu messages are stored twice, although no client resent them",
+                       unexplained);
+    }
+    for (struct json_list streams = json_list(json_span_buf(&drill->before), "streams");
+         json_list_object(&streams); before++) {
+        if (!is_unchanged(streams.item, audit)) {
+            char account[DRILL_NAME_BYTES] = "", name[DRILL_NAME_BYTES] = "";
+            (void)json_get_text(streams.item, "account", account, sizeof(account));
+            (void)json_get_text(streams.item, "name", name, sizeof(name));
+            return err_set(err, ST_CORRUPT, "%s/%s is not as it was before", account, name);
+        }
+    }
+    for (struct json_list streams = json_list(audit, "streams"); json_list_object(&streams);) {
+        after++;
+    }
+    return before == after
+               ? ST_OK
+               : err_set(err, ST_CORRUPT, "there are %d streams instead of %d", after, before);
+}
+
+static void take_apps(struct json_span audit, struct drill_apps *out)
+{
+    static const struct json_field bucket_fields[] = {
+        {"entries", JSON_AS_I64(struct drill_bucket, entries)},
+        {"lost", JSON_AS_I64(struct drill_bucket, lost)},
+        {"stale_reads", JSON_AS_I64(struct drill_bucket, stale_reads)},
+        {"corrupt_reads", JSON_AS_I64(struct drill_bucket, corrupt_reads)},
+        {0},
+    };
+    out->is_audited = json_get_i64(audit, "work_queue.acked", &out->jobs) &&
+                      json_get_i64(audit, "work_queue.lost", &out->jobs_lost) &&
+                      json_get_i64(audit, "work_queue.repeated", &out->jobs_repeated) &&
+                      json_decode(json_get(audit, "kv"), bucket_fields, &out->kv) &&
+                      json_decode(json_get(audit, "object_store"), bucket_fields, &out->objects);
+}
+
+static enum fs_status judge_bucket(const char *title, const struct drill_bucket *bucket,
+                                   struct err *err)
+{
+    return bucket->lost + bucket->stale_reads + bucket->corrupt_reads == 0
+               ? ST_OK
+               : err_set(err, ST_CORRUPT,
+                         "the %s lost %lld writes; %lld reads were stale and %lld corrupt", title,
+                         (long long)bucket->lost, (long long)bucket->stale_reads,
+                         (long long)bucket->corrupt_reads);
+}
+
+static enum fs_status judge_apps(const struct drill_apps *apps, struct err *err)
+{
+    if (!apps->is_audited) {
+        return err_set(err, ST_CORRUPT, "the audit did not cover the work queue and the buckets");
+    }
+    if (apps->jobs_lost > 0) {
+        return err_set(err, ST_CORRUPT, "%lld acknowledged jobs are lost",
+                       (long long)apps->jobs_lost);
+    }
+    enum fs_status status = judge_bucket("KV bucket", &apps->kv, err);
+    return status == ST_OK ? judge_bucket("object store", &apps->objects, err) : status;
+}
+
+enum fs_status drill_audit(struct drill *drill, struct err *err)
+{
+    struct json_span audit;
+    struct drill_report *report = drill->report;
+    enum fs_status status = drill_lab(drill, "audit", &audit, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    report->messages.acked = (int64_t)json_u64(audit, "acked");
+    report->messages.missing_at_end = (int64_t)json_u64(audit, "missing");
+    report->messages.twice = (int64_t)json_u64(audit, "twice");
+    take_apps(audit, &report->apps);
+    status = judge_count(drill, audit, err);
+    bool has_apps = report->names == DRILL_NAMES_KEPT;
+    return status == ST_OK && has_apps ? judge_apps(&report->apps, err) : status;
+}

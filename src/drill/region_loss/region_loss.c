@@ -1,0 +1,396 @@
+/*
+ * region_loss.c - the drill region-loss: kill the primary region, fail over, and fail back.
+ *
+ * See: docs/DRILLS.md "region-loss"
+ */
+#include "region_loss.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+
+#define WELL_NS (120 * NS_PER_S)
+#define DOWN_NS (120 * NS_PER_S)
+#define RETURN_NS (300 * NS_PER_S)
+#define LEAD_NS (60 * NS_PER_S)
+#define BETWEEN_NS (200 * NS_PER_MS)
+#define MISSING_NOISE 10 /* messages that were in flight at the kill */
+
+static bool keeps_names(const struct drill *drill)
+{
+    return drill->report->names == DRILL_NAMES_KEPT;
+}
+
+/* Add a time to the report. objective is a key, or NULL. */
+static void measure(struct drill *drill, const struct drill_phase *phase, const char *name,
+                    int64_t ns, const char *objective)
+{
+    struct drill_measurement measurement = {.value = ns};
+    text_copy(measurement.name, sizeof(measurement.name), name);
+    if (objective != NULL) {
+        measurement.objective = drill_objective(drill, objective);
+    }
+    drill_measure(drill->report, phase, measurement);
+}
+
+/* ---- the phases ---- */
+
+enum fs_status region_loss_kill(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    FS_ASSERT(phase == &drill->report->phases[0]);
+    drill->report->killed_ns = drill->report->at_ns;
+    drill_note(phase, "SIGKILL to every server of %s", drill->report->from);
+    return drill_fault(drill, err, "kill", drill->report->from, NULL);
+}
+
+struct verdict_wait {
+    const struct drill *drill;
+    int64_t suspect_ns, down_ns;
+};
+
+static bool is_down(void *context, struct json_span seen)
+{
+    struct verdict_wait *wait = context;
+    int64_t now_ns = drill_elapsed_ns(wait->drill);
+    const char *region = wait->drill->report->from;
+    bool is_found = drill_has_verdict(seen, region, "DOWN");
+    if (wait->suspect_ns < 0 && (is_found || drill_has_verdict(seen, region, "SUSPECT"))) {
+        wait->suspect_ns = now_ns;
+    }
+    wait->down_ns = now_ns;
+    return is_found;
+}
+
+enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct verdict_wait wait = {.drill = drill, .suspect_ns = -1, .down_ns = -1};
+    char suspect[DURATION_TEXT_BYTES], down[DURATION_TEXT_BYTES];
+    enum fs_status status =
+        drill_await(&drill->hands, "the verdict is not DOWN", is_down, &wait, DOWN_NS, err);
+    if (status == ST_OK) {
+        (void)duration_print_lag(suspect, wait.suspect_ns);
+        (void)duration_print_lag(down, wait.down_ns);
+        (void)snprintf(phase->text, sizeof(phase->text), "SUSPECT after %s, DOWN after %s", suspect,
+                       down);
+        measure(drill, phase, "DOWN", wait.down_ns, NULL);
+    }
+    return status;
+}
+
+/* The longest time without an acknowledgement, and the last begin, of a phase's gaps; -1: none. */
+static void find_worst_gap(const struct drill *drill, const char *phase, int64_t *gap_ns,
+                           int64_t *since_ns)
+{
+    *gap_ns = *since_ns = -1;
+    for (size_t i = 0; i < drill->report->gap_count; i++) {
+        const struct drill_gap *gap = &drill->report->gaps[i];
+        if (strcmp(gap->phase, phase) == 0) {
+            int64_t length_ns = gap->since_ns - gap->until_ns;
+            *gap_ns = length_ns > *gap_ns ? length_ns : *gap_ns;
+            *since_ns = gap->since_ns > *since_ns ? gap->since_ns : *since_ns;
+        }
+    }
+}
+
+static void say_outages(const struct drill *drill, const struct drill_phase *phase)
+{
+    for (size_t i = 0; i < drill->report->outage_count; i++) {
+        const struct drill_outage *outage = &drill->report->outages[i];
+        char pause[DURATION_TEXT_BYTES];
+        (void)duration_print_lag(pause, outage->pause_ns);
+        if (outage->phase == phase->name && outage->down == 0) {
+            drill_say(drill, "%-9s %s: %s%s", "", outage->kind->title,
+                      outage->pause_ns > 0 ? "working again after " : "not interrupted",
+                      outage->pause_ns > 0 ? pause : "");
+        }
+    }
+}
+
+/* Run a verb that moves the streams, and measure what it does to the clients after since_ms. */
+static enum fs_status move_streams(struct drill *drill, struct drill_phase *phase, const char *verb,
+                                   int64_t since_ms, struct err *err)
+{
+    const char *const words[] = {verb, NULL};
+    int64_t gap_ns = -1, since_ns = -1;
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
+    if (status == ST_OK) {
+        status = keeps_names(drill) ? drill_await_clients(drill, phase, since_ms, err)
+                                    : drill_await_writes(drill, phase, since_ms, err);
+    }
+    find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
+    if (status == ST_OK && gap_ns < 0) {
+        gap_ns = 0; /* no publisher was interrupted */
+    }
+    measure(drill, phase, "streams RTO", gap_ns, "stream_rto");
+    if (keeps_names(drill)) {
+        measure(drill, phase, "clients RTO", drill_longest_pause(drill->report, phase->name), "stream_rto");
+        say_outages(drill, phase);
+    }
+    return status;
+}
+
+enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    return move_streams(drill, phase, "failover", drill->report->at_ns / NS_PER_MS, err);
+}
+
+/*
+ * Streams that take writes are of no use to clients who are still sent to the dead region. The
+ * workload queries each DNS server several times a second, and `lab status` has since when its
+ * answer is what it is.
+ */
+
+/* Moments after the kill at which they began to lead elsewhere; -1: not yet. */
+struct leads {
+    int count, moved;
+    int64_t primary_ns, zone_ns, resolver_ns; /* zone: the last of the zone's servers */
+};
+
+static void take_leads(const struct drill *drill, struct json_span status, struct leads *out)
+{
+    *out = (struct leads){.primary_ns = -1, .zone_ns = -1, .resolver_ns = -1};
+    for (struct json_list rows = json_list(status, "workload.worker.leads");
+         json_list_object(&rows);) {
+        int64_t since_ns =
+            (int64_t)json_u64(rows.item, "since_ms") * NS_PER_MS - drill->report->at_ns;
+        out->count++;
+        if (since_ns <= 0) {
+            continue;
+        }
+        out->moved++;
+        if (json_is_text(rows.item, "server", "resolver")) {
+            out->resolver_ns = since_ns;
+        } else {
+            out->zone_ns = since_ns > out->zone_ns ? since_ns : out->zone_ns;
+        }
+        if (json_is_text(rows.item, "server", "ns1")) {
+            out->primary_ns = since_ns;
+        }
+    }
+}
+
+enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + LEAD_NS;
+    int64_t gap_ns = -1, since_ns = -1;
+    enum fs_status status = ST_OK;
+    struct leads leads = {.count = 0};
+    do {
+        struct json_span json;
+        drill_pause(&drill->hands, leads.count > 0 ? BETWEEN_NS : 0);
+        status = drill_lab(drill, "status", &json, err);
+        take_leads(drill, json, &leads);
+        if (status == ST_OK && leads.moved < leads.count && clock_mono_ns() > until_ns) {
+            status = err_set(err, ST_TIMEOUT, "%d of %d DNS servers still point to %s",
+                             leads.count - leads.moved, leads.count, drill->report->from);
+        }
+    } while (status == ST_OK && leads.moved < leads.count);
+    if (status != ST_OK || leads.count == 0) {
+        (void)snprintf(phase->text, sizeof(phase->text),
+                       "the lab has no DNS: its clients know every server");
+        return status;
+    }
+    find_worst_gap(drill, "failover", &gap_ns, &since_ns);
+    measure(drill, phase, "provider", leads.primary_ns, NULL);
+    measure(drill, phase, "AUTH n/n", leads.zone_ns, NULL);
+    measure(drill, phase, "resolver", leads.resolver_ns, NULL);
+    measure(drill, phase, "clients", since_ns, NULL);
+    (void)snprintf(phase->text, sizeof(phase->text),
+                   "DNS points to %s, and every client writes there", drill->report->to);
+    return ST_OK;
+}
+
+struct serving_wait {
+    const char *region;
+    char lack[2 * DRILL_TEXT_BYTES]; /* what is not so yet */
+};
+
+/* The standby is well, its application too, and each subject's writes are taken. */
+static bool is_serving(void *context, struct json_span seen)
+{
+    struct write_row {
+        char via[DRILL_NAME_BYTES], subject[DRILL_NAME_BYTES], result[DRILL_NAME_BYTES],
+            detail[DRILL_TEXT_BYTES];
+    };
+    static const struct json_field fields[] = {
+        {"via", JSON_AS_TEXT(struct write_row, via)},
+        {"subject", JSON_AS_TEXT(struct write_row, subject)},
+        {"result", JSON_AS_TEXT(struct write_row, result)},
+        {"detail", JSON_AS_TEXT(struct write_row, detail)},
+        {0},
+    };
+    struct serving_wait *wait = context;
+    char verdict[DRILL_NAME_BYTES] = "";
+    size_t taken = 0;
+    for (struct json_list writes = json_list(seen, "writes"); json_list_object(&writes);) {
+        struct write_row row = {.via = ""};
+        (void)json_decode(writes.item, fields, &row);
+        bool is_through = strcmp(row.via, wait->region) == 0 &&
+                          row.subject[0] != '_'; /* no client's: a restore's own */
+        if (is_through && strcmp(row.result, "taken") != 0) {
+            (void)snprintf(wait->lack, sizeof(wait->lack), "writes to %s through %s: %s %s",
+                           row.subject, row.via, row.result, row.detail);
+            return false;
+        }
+        taken += is_through ? 1 : 0;
+    }
+    (void)json_get_text(drill_find_row(json_list(seen, "regions"), "name", wait->region), "verdict",
+                        verdict, sizeof(verdict));
+    (void)snprintf(wait->lack, sizeof(wait->lack), "%s is %s, and accepts writes to %zu subjects",
+                   wait->region, verdict, taken);
+    return taken > 0 && strcmp(verdict, "OK") == 0;
+}
+
+enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct json_span audit;
+    int64_t gap_ns = -1, since_ns = -1, lost_ns = 0;
+    struct drill_messages *messages = &drill->report->messages;
+    struct serving_wait wait = {.region = drill->report->to};
+    enum fs_status status = drill_await(&drill->hands, wait.lack, is_serving, &wait, DOWN_NS, err);
+    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    messages->missing = (int64_t)json_u64(audit, "missing");
+    find_worst_gap(drill, "failover", &gap_ns, &since_ns);
+    if (messages->missing > 0) {
+        int64_t oldest_ns = (int64_t)json_u64(audit, "oldest_missing_ms") * NS_PER_MS;
+        lost_ns = since_ns - gap_ns - (oldest_ns - drill->report->at_ns);
+    }
+    measure(drill, phase, "API RTO", since_ns, "api_rto");
+    measure(drill, phase, "RPO", lost_ns > 0 ? lost_ns : 0, "rpo");
+    drill_measure(drill->report, phase, (struct drill_measurement){.name = "missing", .unit = DRILL_COUNT, .value = messages->missing, .noise = MISSING_NOISE});
+    (void)snprintf(phase->text, sizeof(phase->text),
+                   "%s is OK, its application responds, and every subject accepts writes",
+                   drill->report->to);
+    return ST_OK;
+}
+
+struct return_wait {
+    const char *region;
+    int64_t strays; /* -1: unknown */
+};
+
+static bool is_back(void *context, struct json_span seen)
+{
+    struct return_wait *wait = context;
+    struct json_span moved = drill_find_row(json_list(seen, "moved"), "region", wait->region);
+    wait->strays = -1;
+    (void)json_get_i64(moved, "strays", &wait->strays);
+    return json_is_text(moved, "state", "FENCED") && drill_has_verdict(seen, wait->region, "OK");
+}
+
+/* The lab owns its servers, so that `run return` starts them as `plan return` tells people to. */
+static enum fs_status bring_back(struct drill *drill, struct err *err)
+{
+    const char *const words[] = {"--config", drill->config,       "run",    "return",
+                                 "--region", drill->report->from, "--json", NULL};
+    struct json_span end;
+    int code = 0;
+    enum fs_status status = drill_ask(&drill->hands, words, RETURN_NS, &end, &code, err);
+    return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
+}
+
+/* The failover deleted the region's old origins, so there is no fence to wait for. */
+static enum fs_status start_all_at_once(struct drill *drill, struct drill_phase *phase,
+                                        struct err *err)
+{
+    const char *region = drill->report->from;
+    enum fs_status status = drill_fault(drill, err, "start", region, NULL);
+    drill_note(phase, "%s is OK; its servers started all at once", region);
+    return status == ST_OK ? drill_await_verdict(drill, region, "OK", WELL_NS, err) : status;
+}
+
+static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct return_wait wait = {.region = drill->report->from, .strays = -1};
+    if (keeps_names(drill)) {
+        return start_all_at_once(drill, phase, err);
+    }
+    enum fs_status status = bring_back(drill, err);
+    status = status == ST_OK ? drill_await(&drill->hands, "the old region is not OK, or not fenced",
+                                           is_back, &wait, WELL_NS, err)
+                             : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    if (wait.strays > 0) {
+        return err_set(err, ST_CORRUPT, "the old region accepted %lld split-brain writes",
+                       (long long)wait.strays);
+    }
+    (void)snprintf(phase->text, sizeof(phase->text), "%s is back and fenced%s", wait.region,
+                   wait.strays == 0 ? ", and accepted no split-brain write" : "");
+    return ST_OK;
+}
+
+static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *phase,
+                                     struct err *err)
+{
+    static const char *const words[] = {"reconcile", NULL};
+    return drill_run_plan(drill, phase, words, err);
+}
+
+static enum fs_status make_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    return move_streams(drill, phase, "failback", clock_wall_ns() / NS_PER_MS, err);
+}
+
+static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    drill_note(phase, "every message is stored; names, regions, subjects and consumers are as before");
+    return drill_audit(drill, err);
+}
+
+static void conclude(struct drill *drill)
+{
+    char value[DRILL_VALUE_BYTES];
+    struct drill_report *report = drill->report;
+    int64_t gap_ns = -1, since_ns = -1, pause_ns = drill_longest_pause(report, "failover");
+    find_worst_gap(drill, "failover", &gap_ns, &since_ns);
+    if (gap_ns >= 0) {
+        drill_conclude(report, "%s died under load. Clients could write again after %s.",
+                       report->from, drill_value_text(value, DRILL_TIME, gap_ns));
+    }
+    if (pause_ns >= 0) {
+        drill_conclude(report, "Every kind of client worked again after %s.",
+                       drill_value_text(value, DRILL_TIME, pause_ns));
+    }
+    if (report->messages.missing >= 0) {
+        drill_conclude(report, "Acknowledged messages missing after the failover: %s.",
+                       drill_value_text(value, DRILL_COUNT, report->messages.missing));
+    }
+    if (report->messages.missing_at_end >= 0) {
+        drill_conclude(report, "Missing at the end: %s.",
+                       drill_value_text(value, DRILL_COUNT, report->messages.missing_at_end));
+    }
+}
+
+static const struct drill_step phases[] = {
+    {"kill", "kill the primary region", .run = region_loss_kill},
+    {"verdict", "wait for the verdict DOWN", .run = region_loss_verdict},
+    {"failover", "fail the streams over to the standby", .run = region_loss_failover},
+    {"dns", "point DNS to the standby", .run = region_loss_dns},
+    {"verify", "verify the standby, and count the missing messages", .run = region_loss_verify},
+    {"return", "start the old region again", .run = make_return},
+    {"reconcile", "copy the messages that only the old region has", .run = make_reconcile},
+    {"failback", "fail the streams back", .run = make_failback},
+    {"count", "verify that every acknowledged message is stored once", .run = make_count},
+    {0},
+};
+
+static const struct drill_objective_spec objectives[] = {DRILL_API_RTO, DRILL_STREAM_RTO, DRILL_RPO, {0}};
+
+const struct drill_kind drill_region_loss = {
+    .name = "region-loss",
+    .title = "the loss of rg1",
+    .summary = "kill the primary region, fail over, and fail back",
+    .lab = {.keeps_names = true},
+    .objectives = objectives,
+    .phases = phases,
+    .finish = conclude,
+};
