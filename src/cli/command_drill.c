@@ -72,9 +72,10 @@ static int choose_drills(const struct options *options, struct drill_session *se
         !ends_with(args->report, ".json")) {
         return usage_error("--report %s: the file name must end in .md or .json", args->report);
     }
-    const char *lab_option = option_first_given(
-        own_table, args,
-        (const char *const[]){"--auth", "--tls", "--accounts", "--no-keep-names", "--server", NULL});
+    const char *lab_option =
+        option_first_given(own_table, args,
+                           (const char *const[]){"--auth", "--tls", "--accounts", "--no-keep-names",
+                                                 "--server", NULL});
     if (session->kinds[0]->is_live && lab_option != NULL) {
         return usage_error("%s is an option of the lab, and the drill %s uses no lab", lab_option,
                            session->kinds[0]->name);
@@ -243,8 +244,10 @@ const struct command cmd_drill = {
     .arguments = "DRILL|all|list",
     .summary = "rehearse a disaster, and check the objectives",
     .details =
-        "A lab drill starts its own lab, injects a fault under load, and does what an operator would\n"
-        "do, unattended. It touches nothing but its lab. The report compares what it measured with\n"
+        "A lab drill starts its own lab, injects a fault under load, and does what an operator "
+        "would\n"
+        "do, unattended. It touches nothing but its lab. The report compares what it measured "
+        "with\n"
         "the objectives of the configuration or of --objective. `all` runs every lab drill, and\n"
         "`list` names the drills and their objectives. See docs/DRILLS.md. Exit codes:\n"
         "  0  every phase succeeded, and the objectives were met\n"

@@ -55,7 +55,8 @@ static enum fs_status parse_value(const struct drill_objective_spec *spec, const
     } else {
         is_valid = number_parse_i64(text, length, out) && *out >= 0;
     }
-    return is_valid ? ST_OK : err_set(err, ST_INVALID, "--objective %s needs %s", spec->key, wanted);
+    return is_valid ? ST_OK
+                    : err_set(err, ST_INVALID, "--objective %s needs %s", spec->key, wanted);
 }
 
 enum fs_status drill_parse_objective(struct drill_session *session, const char *text,

@@ -14,10 +14,10 @@
 
 #include "completion.h"
 #include "config/state_folder.h"
+#include "drill/drill_list.h"
 #include "farshore/base/file.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/plan_origin.h"
-#include "drill/drill_list.h"
 #include "farshore/core/verb.h"
 #include "replay/assets.h"
 #include "report/incident/export.h"

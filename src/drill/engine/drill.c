@@ -42,7 +42,7 @@ int64_t drill_elapsed_ns(const struct drill *drill)
 }
 
 static const struct drill_objective_spec *find_objective(const struct drill_kind *kind,
-                                                        const char *key)
+                                                         const char *key)
 {
     for (const struct drill_objective_spec *spec = kind->objectives;
          spec != NULL && spec->key != NULL; spec++) {
@@ -78,7 +78,8 @@ enum fs_status drill_cannot_measure(struct drill *drill, struct err *err, const 
     return err_set(err, ST_TIMEOUT, "%s", text);
 }
 
-static bool play_phase(struct drill *drill, const struct drill_step *step, struct drill_phase *phase)
+static bool play_phase(struct drill *drill, const struct drill_step *step,
+                       struct drill_phase *phase)
 {
     struct err err = {.status = ST_OK};
     int64_t begin_ns = phase == drill->report->phases ? 0 : drill_elapsed_ns(drill);

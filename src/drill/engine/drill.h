@@ -85,7 +85,7 @@ struct drill_settings {
     struct drill_objective_value {
         const char *key;
         int64_t value;
-    } objectives[DRILL_OBJECTIVES]; 
+    } objectives[DRILL_OBJECTIVES];
     size_t objective_count;
     const struct options *options;   /* the shared options of the command line */
     const struct config *deployment; /* only for a live drill */

@@ -19,7 +19,8 @@ struct json_span drill_find_row(struct json_list rows, const char *key, const ch
 
 bool drill_has_verdict(struct json_span status, const char *region, const char *verdict)
 {
-    return json_is_text(drill_find_row(json_list(status, "regions"), "name", region), "verdict", verdict);
+    return json_is_text(drill_find_row(json_list(status, "regions"), "name", region), "verdict",
+                        verdict);
 }
 
 static bool are_all(struct json_list rows, const char *key, const char *value)

@@ -127,7 +127,8 @@ static enum fs_status move_streams(struct drill *drill, struct drill_phase *phas
     }
     measure(drill, phase, "streams RTO", gap_ns, "stream_rto");
     if (keeps_names(drill)) {
-        measure(drill, phase, "clients RTO", drill_longest_pause(drill->report, phase->name), "stream_rto");
+        measure(drill, phase, "clients RTO", drill_longest_pause(drill->report, phase->name),
+                "stream_rto");
         say_outages(drill, phase);
     }
     return status;
@@ -264,7 +265,11 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
     }
     measure(drill, phase, "API RTO", since_ns, "api_rto");
     measure(drill, phase, "RPO", lost_ns > 0 ? lost_ns : 0, "rpo");
-    drill_measure(drill->report, phase, (struct drill_measurement){.name = "missing", .unit = DRILL_COUNT, .value = messages->missing, .noise = MISSING_NOISE});
+    drill_measure(drill->report, phase,
+                  (struct drill_measurement){.name = "missing",
+                                             .unit = DRILL_COUNT,
+                                             .value = messages->missing,
+                                             .noise = MISSING_NOISE});
     (void)snprintf(phase->text, sizeof(phase->text),
                    "%s is OK, its application responds, and every subject accepts writes",
                    drill->report->to);
@@ -342,7 +347,8 @@ static enum fs_status make_failback(struct drill *drill, struct drill_phase *pha
 
 static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    drill_note(phase, "every message is stored; names, regions, subjects and consumers are as before");
+    drill_note(phase,
+               "every message is stored; names, regions, subjects and consumers are as before");
     return drill_audit(drill, err);
 }
 
@@ -383,7 +389,8 @@ static const struct drill_step phases[] = {
     {0},
 };
 
-static const struct drill_objective_spec objectives[] = {DRILL_API_RTO, DRILL_STREAM_RTO, DRILL_RPO, {0}};
+static const struct drill_objective_spec objectives[] = {
+    DRILL_API_RTO, DRILL_STREAM_RTO, DRILL_RPO, {0}};
 
 const struct drill_kind drill_region_loss = {
     .name = "region-loss",

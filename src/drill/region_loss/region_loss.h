@@ -11,7 +11,8 @@
 
 enum fs_status region_loss_kill(struct drill *drill, struct drill_phase *phase, struct err *err);
 enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phase, struct err *err);
-enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *phase, struct err *err);
+enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *phase,
+                                    struct err *err);
 enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, struct err *err);
 enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase, struct err *err);
 

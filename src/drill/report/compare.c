@@ -29,10 +29,8 @@ enum change {
 static const struct {
     const char *name, *text;
 } changes[CHANGE_KINDS] = {
-    [CHANGE_BETTER] = {"better", "better"},
-    [CHANGE_WORSE] = {"worse", "WORSE"},
-    [CHANGE_SAME] = {"same", "within noise"},
-    [CHANGE_UNRATED] = {"changed", "changed"},
+    [CHANGE_BETTER] = {"better", "better"},           [CHANGE_WORSE] = {"worse", "WORSE"},
+    [CHANGE_SAME] = {"same", "within noise"},         [CHANGE_UNRATED] = {"changed", "changed"},
     [CHANGE_UNKNOWN] = {"unknown", "not comparable"},
 };
 
@@ -155,7 +153,8 @@ void compare_markdown(const struct drill_report *report, const struct baseline *
         strbuf_put(out, "\n");
     }
     grid_begin(&grid, "llrrl");
-    grid_add_all(&grid, (const char *const[]){"phase", "measured", "before", "now", "change", NULL});
+    grid_add_all(&grid,
+                 (const char *const[]){"phase", "measured", "before", "now", "change", NULL});
     for (size_t i = 0; i < found.row_count; i++) {
         const struct compared *row = &found.rows[i];
         grid_add(&grid, row->phase);

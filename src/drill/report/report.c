@@ -152,8 +152,12 @@ const char *drill_value_text(char out[DRILL_VALUE_BYTES], enum drill_unit unit, 
 const char *drill_unit_name(enum drill_unit unit)
 {
     static const char *const names[] = {
-        [DRILL_TIME] = "ms",     [DRILL_COUNT] = "count",             [DRILL_PER_S] = "per_s",
-        [DRILL_BYTES] = "bytes", [DRILL_BYTES_PER_S] = "bytes_per_s", [DRILL_TEXT] = "text",
+        [DRILL_TIME] = "ms",
+        [DRILL_COUNT] = "count",
+        [DRILL_PER_S] = "per_s",
+        [DRILL_BYTES] = "bytes",
+        [DRILL_BYTES_PER_S] = "bytes_per_s",
+        [DRILL_TEXT] = "text",
     };
     return names[unit];
 }

@@ -77,8 +77,8 @@ static void put_summary(const struct drill_suite *suite, struct strbuf *out)
     for (size_t i = 0; i < suite->count; i++) {
         const struct drill_entry *entry = &suite->entries[i];
         grid_add(&grid, entry->report.scenario);
-        grid_add(&grid,
-                 is_skipped(entry) ? "SKIPPED" : drill_result_heading(drill_result(&entry->report)));
+        grid_add(&grid, is_skipped(entry) ? "SKIPPED"
+                                          : drill_result_heading(drill_result(&entry->report)));
     }
     grid_end(&grid, out);
     for (size_t i = 0; i < suite->count; i++) {

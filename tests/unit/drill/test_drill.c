@@ -90,10 +90,19 @@ static void a_drill_that_passed_says_so_first(void **state)
     begin(&report);
     struct drill_phase *phase =
         add_phase(&report, "failover", 10340, 7900, "12 of 12 steps are done");
-    drill_measure(&report, phase, (struct drill_measurement){.name = "streams RTO", .value = 16420 * MS, .objective = DRILL_LIMIT(15 * NS_PER_MINUTE)});
+    drill_measure(&report, phase,
+                  (struct drill_measurement){.name = "streams RTO",
+                                             .value = 16420 * MS,
+                                             .objective = DRILL_LIMIT(15 * NS_PER_MINUTE)});
     phase = add_phase(&report, "verify", 18240, 810, "rg2 is OK");
-    drill_measure(&report, phase, (struct drill_measurement){.name = "API RTO", .value = 16410 * MS, .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
-    drill_measure(&report, phase, (struct drill_measurement){.name = "RPO", .value = 60 * MS, .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
+    drill_measure(&report, phase,
+                  (struct drill_measurement){.name = "API RTO",
+                                             .value = 16410 * MS,
+                                             .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
+    drill_measure(&report, phase,
+                  (struct drill_measurement){.name = "RPO",
+                                             .value = 60 * MS,
+                                             .objective = DRILL_LIMIT(5 * NS_PER_MINUTE)});
     add_gap(&report, "agentese.>", "AGENTESE", -8, "AGENTESE_MIRROR", 16300);
     add_gap(&report, "events.>", "EVENTS", -10, "EVENTS_MIRROR", 16410);
     report.messages = (struct drill_messages){
