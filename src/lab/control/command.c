@@ -302,6 +302,7 @@ static const struct subcommand fault_subcommand = {
         "  app 503|down|ok REGION   what the region's application answers to GET /healthz\n"
         "  control down|up          the control, which tests the console's own network\n"
         "  disk full|ok REGION      no space left on the region's disks\n"
+        "  rate N                   the workload publishes N messages per second from now on\n"
         "\n"
         "kill, term, stop, cont and start wait at most 10 s for the processes to follow.\n"
         "Exit codes: 0 done; 1 failed, or not supported here; 64 usage error or unknown name\n",

@@ -72,6 +72,7 @@ static bool act_on_node(struct supervisor *supervisor, enum fault_kind kind, int
     case FAULT_APP:
     case FAULT_CONTROL:
     case FAULT_DISK:
+    case FAULT_RATE:
         break;
     }
     return false;
@@ -98,6 +99,7 @@ static const char *done_text(enum fault_kind kind)
     case FAULT_APP:
     case FAULT_CONTROL:
     case FAULT_DISK:
+    case FAULT_RATE:
         break;
     }
     return "";
@@ -240,6 +242,19 @@ static enum fs_status inject_disk(struct supervisor *supervisor, const struct fa
                          err);
 }
 
+static enum fs_status inject_rate(struct supervisor *supervisor, const struct fault *fault,
+                                  struct strbuf *reply, struct err *err)
+{
+    if (!supervisor->is_work_wanted) {
+        return err_set(err, ST_REFUSED,
+                       "this lab runs no workload; start it with a --rate above 0");
+    }
+    workload_set_rate(supervisor, (int)fault->value);
+    strbuf_printf(reply, "the workload publishes %lld messages per second",
+                  (long long)fault->value);
+    return ST_OK;
+}
+
 enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *fault,
                             struct strbuf *reply, struct err *err)
 {
@@ -265,6 +280,8 @@ enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *f
         return ST_OK;
     case FAULT_DISK:
         return inject_disk(supervisor, fault, err);
+    case FAULT_RATE:
+        return inject_rate(supervisor, fault, reply, err);
     }
     return ST_OK;
 }

@@ -128,6 +128,7 @@ const char *node_state_text(const struct supervised_node *node);
 
 /* workload.c: the workers and the provisioner. */
 void workload_start(struct supervisor *supervisor);
+void workload_set_rate(struct supervisor *supervisor, int rate_per_s);
 enum fs_status provision_start(struct supervisor *supervisor, struct err *err);
 void helpers_kill(struct supervisor *supervisor);
 bool helpers_are_gone(const struct supervisor *supervisor);

@@ -36,10 +36,10 @@
 #include "lab/env/resolve.h"
 #include "lab/env/server_find.h"
 #include "lab/kube/clusters.h"
+#include "lab/wan/fault.h"
 #include "monitor.h"
 
 #define DEFAULT_RATE 100
-#define RATE_MAX 100000
 #define STREAMS_MAX 10000
 
 #define LOCK_FD 3
@@ -75,8 +75,9 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
         return err_set(err, ST_INVALID, "--topology: expected 3+3+1 or 3+3");
     }
-    if (rate < 0 || rate > RATE_MAX) {
-        return err_set(err, ST_INVALID, "--rate: expected 0 to %d messages per second", RATE_MAX);
+    if (rate < 0 || rate > FAULT_RATE_MAX) {
+        return err_set(err, ST_INVALID, "--rate: expected 0 to %d messages per second",
+                       FAULT_RATE_MAX);
     }
     if (options->extra_streams.value < 0 || options->extra_streams.value > STREAMS_MAX) {
         return err_set(err, ST_INVALID, "--streams: expected 0 to %d", STREAMS_MAX);

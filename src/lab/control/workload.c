@@ -186,6 +186,7 @@ static enum fs_status helper_start(struct supervisor *supervisor, struct supervi
         return status;
     }
     (void)fcntl(out[0], F_SETFL, O_NONBLOCK);
+    (void)fcntl(in[1], F_SETFL, O_NONBLOCK);
     helper->supervisor = supervisor;
     helper->fd = out[0];
     helper->stdin_fd = in[1];
@@ -207,6 +208,26 @@ static void helper_watch(struct supervised_helper *helper,
     helper->child.data = helper;
     ev_child_start(loop, &helper->child);
     supervisor_save_processes(helper->supervisor);
+}
+
+/* A worker starts at the rate of `lab up`. A frozen one must not block the supervisor. */
+static void send_rate(const struct supervisor *supervisor, const struct supervised_worker *worker)
+{
+    int32_t rate_per_s = layout_account_rate(&supervisor->layout, worker->account);
+
+    if (worker->helper.process.pid > 0 &&
+        write(worker->helper.stdin_fd, &rate_per_s, sizeof(rate_per_s)) < 0) {
+        log_write(LOG_LEVEL_ERROR, "lab", "cannot send the rate to the worker of %s, errno %d",
+                  accounts_name(worker->account), errno);
+    }
+}
+
+void workload_set_rate(struct supervisor *supervisor, int rate_per_s)
+{
+    supervisor->layout.rate_per_s = rate_per_s;
+    for (int i = 0; i < layout_account_count(&supervisor->layout); i++) {
+        send_rate(supervisor, &supervisor->workers[i]);
+    }
 }
 
 static void worker_start(struct supervisor *supervisor, struct supervised_worker *worker)
@@ -235,6 +256,7 @@ static void worker_start(struct supervisor *supervisor, struct supervised_worker
         return;
     }
     helper_watch(&worker->helper, on_worker_line, on_worker_exit);
+    send_rate(supervisor, worker);
 }
 
 static void on_restart(struct ev_loop *loop, ev_timer *timer, int events)

@@ -26,6 +26,7 @@ enum fault_form {
     FORM_APP,    /* 503|down|ok REGION */
     FORM_CONTROL,
     FORM_DISK,
+    FORM_MESSAGES, /* N */
 };
 
 struct fault_verb {
@@ -48,14 +49,15 @@ static const struct fault_verb fault_table[] = {
     {.name = "app", .kind = FAULT_APP, .form = FORM_APP},
     {.name = "control", .kind = FAULT_CONTROL, .form = FORM_CONTROL},
     {.name = "disk", .kind = FAULT_DISK, .form = FORM_DISK},
+    {.name = "rate", .kind = FAULT_RATE, .form = FORM_MESSAGES},
 };
 
 #define FAULT_VERBS (sizeof(fault_table) / sizeof(fault_table[0]))
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill", "term",  "stop",      "cont", "start",   "cut",  "stall",
-    "heal", "delay", "bandwidth", "app",  "control", "disk", NULL,
+    "kill",  "term",      "stop", "cont",    "start", "cut",  "stall", "heal",
+    "delay", "bandwidth", "app",  "control", "disk",  "rate", NULL,
 };
 
 const char *const *fault_verbs(void)
@@ -181,12 +183,12 @@ static enum fs_status parse_way(const struct lab_layout *layout, const char *wor
     return status;
 }
 
-static enum fs_status parse_value(const char *word, int64_t most, const char *unit, int64_t *out,
-                                  struct err *err)
+static enum fs_status parse_value(const char *word, int64_t least, int64_t most, const char *unit,
+                                  int64_t *out, struct err *err)
 {
-    if (!number_parse_i64(word, strlen(word), out) || *out < 0 || *out > most) {
-        return err_set(err, ST_INVALID, "expected a whole number of %s from 0 to %lld", unit,
-                       (long long)most);
+    if (!number_parse_i64(word, strlen(word), out) || *out < least || *out > most) {
+        return err_set(err, ST_INVALID, "expected a whole number of %s from %lld to %lld", unit,
+                       (long long)least, (long long)most);
     }
     return ST_OK;
 }
@@ -243,13 +245,17 @@ static const char *form_usage(enum fault_form form)
         return "down|up";
     case FORM_DISK:
         return "full|ok REGION";
+    case FORM_MESSAGES:
+        return "N";
     }
     return "";
 }
 
 static int form_words(enum fault_form form)
 {
-    return form == FORM_TARGET || form == FORM_WAY || form == FORM_CONTROL ? 1 : 2;
+    return form == FORM_TARGET || form == FORM_WAY || form == FORM_CONTROL || form == FORM_MESSAGES
+               ? 1
+               : 2;
 }
 
 static enum fs_status parse_form(const struct lab_layout *layout, enum fault_form form,
@@ -266,16 +272,18 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
         status = parse_way(layout, words[0], out, err);
         return status != ST_OK
                    ? status
-                   : parse_value(words[1], WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
+                   : parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
     case FORM_RATE:
         status = parse_way(layout, words[0], out, err);
-        return status != ST_OK
-                   ? status
-                   : parse_value(words[1], WAN_BANDWIDTH_MAX, "bytes per second", &out->value, err);
+        return status != ST_OK ? status
+                               : parse_value(words[1], 0, WAN_BANDWIDTH_MAX, "bytes per second",
+                                             &out->value, err);
     case FORM_APP:
     case FORM_CONTROL:
     case FORM_DISK:
         return parse_state(layout, form, words, out, err);
+    case FORM_MESSAGES:
+        return parse_value(words[0], 1, FAULT_RATE_MAX, "messages per second", &out->value, err);
     }
     return status;
 }
@@ -288,7 +296,7 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
     if (count < 1) {
         return err_set(err, ST_INVALID,
                        "a fault is needed: kill, term, stop, cont, start, cut, stall, heal, delay, "
-                       "bandwidth, app, control or disk");
+                       "bandwidth, app, control, disk or rate");
     }
     for (size_t i = 0; i < FAULT_VERBS; i++) {
         if (strcmp(words[0], fault_table[i].name) != 0) {

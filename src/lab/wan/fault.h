@@ -9,6 +9,8 @@
 #include "farshore/base/err.h"
 #include "lab/env/layout.h"
 
+#define FAULT_RATE_MAX 100000 /* messages a second, also for `lab up --rate` */
+
 enum fault_kind {
     FAULT_KILL,
     FAULT_TERM,
@@ -23,6 +25,7 @@ enum fault_kind {
     FAULT_APP,
     FAULT_CONTROL,
     FAULT_DISK,
+    FAULT_RATE,
 };
 
 enum fault_mode {
@@ -38,7 +41,7 @@ struct fault {
     int node;    /* kill … start: -1 for the whole region */
     int place_a; /* cut … bandwidth */
     int place_b;
-    int64_t value; /* milliseconds or bytes a second */
+    int64_t value; /* milliseconds, bytes a second or messages a second */
     enum fault_mode mode;
 };
 

@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_out.h"
@@ -162,6 +163,7 @@ static bool print_line(struct workload *workload, int wait_ms)
     worker_publisher_read(workload->publisher, &published);
     strbuf_reset(line);
     struct json_out out = json_out_object(line);
+    json_int(&out, "time_ms", clock_wall_ns() / NS_PER_MS);
     put_published(&out, &published);
     put_taken(&out, workload->account, &published);
     put_consumed(&out, workload);
@@ -185,7 +187,7 @@ static bool print_line(struct workload *workload, int wait_ms)
 /* Wait a tick; true when standard input has closed or a signal came. */
 static bool wait_for_end(struct workload *workload)
 {
-    char thrown_away[256];
+    int32_t rate_per_s = 0;
     struct pollfd fds[2] = {{.fd = STDIN_FILENO, .events = POLLIN},
                             {.fd = workload->signal_fd, .events = POLLIN}};
     if (poll(fds, 2, workload->tick_ms) <= 0) {
@@ -194,7 +196,11 @@ static bool wait_for_end(struct workload *workload)
     if (fds[1].revents != 0) {
         return true;
     }
-    return fds[0].revents != 0 && read(STDIN_FILENO, thrown_away, sizeof thrown_away) <= 0;
+    ssize_t count = read(STDIN_FILENO, &rate_per_s, sizeof rate_per_s);
+    if (count == (ssize_t)sizeof rate_per_s && rate_per_s > 0) {
+        worker_publisher_set_rate(workload->publisher, rate_per_s);
+    }
+    return count <= 0;
 }
 
 static void run_until_end(struct workload *workload)

@@ -26,8 +26,10 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
 
 /*
  * Run until standard input closes or TERM or INT comes; then end within a second.
+ * An int32_t above 0 on standard input is the new rate_per_s.
  *
  * Prints one line of JSON a second, and a last one at the end, on standard output:
+ *   time_ms     when the counts were read (ms since 1970)
  *   published   messages begun, each with its own Nats-Msg-Id; published = acked + in_flight
  *   acked       of those, acknowledged by a stream: each counted once, whatever was sent again
  *   in_flight   published and not acknowledged yet; sent again until they are

@@ -177,6 +177,12 @@ static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, vo
     natsMsg_Destroy(msg);
 }
 
+static size_t slots_for_rate(int rate_per_s)
+{
+    int64_t slots = (int64_t)rate_per_s * 2;
+    return (size_t)(slots < SLOTS_MIN ? SLOTS_MIN : slots > SLOTS_MAX ? SLOTS_MAX : slots);
+}
+
 struct worker_publisher *worker_publisher_open(struct worker_link *link,
                                                const struct lab_account *account, int rate_per_s,
                                                const char *ledger_dir)
@@ -185,10 +191,8 @@ struct worker_publisher *worker_publisher_open(struct worker_link *link,
     if (publisher == NULL) {
         return NULL;
     }
-    int64_t slots = (int64_t)rate_per_s * 2;
-    slots = slots < SLOTS_MIN ? SLOTS_MIN : slots > SLOTS_MAX ? SLOTS_MAX : slots;
-    publisher->slot_count = (size_t)slots;
-    publisher->slots = calloc(publisher->slot_count, sizeof *publisher->slots);
+    publisher->slot_count = slots_for_rate(rate_per_s);
+    publisher->slots = calloc(SLOTS_MAX, sizeof *publisher->slots);
     if (publisher->slots == NULL) {
         free(publisher);
         return NULL;
@@ -374,6 +378,16 @@ static void send_new(struct worker_publisher *publisher, natsConnection *nc, int
             send_slot(publisher, nc, index, publisher->next_number++);
         }
     }
+}
+
+/* The table never shrinks, because any of its slots may be waiting for an ack. */
+void worker_publisher_set_rate(struct worker_publisher *publisher, int rate_per_s)
+{
+    size_t slots = slots_for_rate(rate_per_s);
+    pthread_mutex_lock(&publisher->mutex);
+    publisher->rate_per_s = rate_per_s;
+    publisher->slot_count = slots > publisher->slot_count ? slots : publisher->slot_count;
+    pthread_mutex_unlock(&publisher->mutex);
 }
 
 void worker_publisher_tick(struct worker_publisher *publisher, int64_t now_mono_ms)

@@ -46,6 +46,9 @@ struct worker_publisher *worker_publisher_open(struct worker_link *link,
                                                const struct lab_account *account, int rate_per_s,
                                                const char *ledger_dir);
 
+/* Change the rate, which must be above 0. Only the thread that ticks may call this. */
+void worker_publisher_set_rate(struct worker_publisher *publisher, int rate_per_s);
+
 /* Send what is due at now_mono_ms; never waits longer than a write to a socket may. */
 void worker_publisher_tick(struct worker_publisher *publisher, int64_t now_mono_ms);
 

@@ -527,6 +527,31 @@ def test_bandwidth(lab):
     wait("mirrors caught up after the narrow way", lab.caught_up, 90)
 
 
+def test_rate(lab):
+    last = [lab.status()["workload"]]
+    normal = last[0]["rate"]
+
+    def is_rate_between(low, high):
+        before, now = last[0]["worker"], lab.status()["workload"]
+        if before is None or now["pid"] != last[0]["pid"] or now["worker"]["acked"] < before["acked"]:
+            last[0] = now
+            return False
+        span_ms = now["worker"]["time_ms"] - before["time_ms"]
+        if span_ms < 2000:
+            return False
+        last[0] = now
+        return low <= (now["worker"]["published"] - before["published"]) * 1000 / span_ms <= high
+
+    lab.fault("rate", str(4 * normal))
+    check(lab.status()["workload"]["rate"] == 4 * normal, "lab status shows the new rate")
+    wait("the workload publishes at the new rate", lambda: is_rate_between(2 * normal, 5 * normal), 30)
+    os.kill(last[0]["pid"], signal.SIGKILL)
+    wait("the worker is restarted", lambda: lab.status()["workload"]["pid"] not in (0, last[0]["pid"]), 30)
+    wait("a restarted worker keeps the new rate", lambda: is_rate_between(2 * normal, 5 * normal), 30)
+    lab.fault("rate", str(normal))
+    wait("the workload slows down again", lambda: is_rate_between(1, 1.5 * normal), 30)
+
+
 def test_disk(lab):
     done = lab.fault("disk", "full", "rg1", code=None)
     if done.returncode == 1 and "unsupported" in done.stderr:
@@ -710,7 +735,7 @@ def finish(lab):
 
 SHARED = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_cut,
           test_stall, test_delay, test_bandwidth, test_kill_and_start, test_term_stop_cont,
-          test_crash, test_disk]
+          test_crash, test_rate, test_disk]
 ALONE = [test_lost_supervisor, test_killed_up, test_side_by_side, test_observer, test_production, test_each_option_alone]
 
 # What the matrix of faults does not see from outside; the rest is for FARSHORE_TEST_CUT=full.

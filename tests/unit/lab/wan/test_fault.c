@@ -59,6 +59,9 @@ static void every_fault_is_understood(void **state)
     assert_int_equal(fault.mode, FAULT_MODE_OK);
     assert_int_equal(parse("disk full rg1", &fault, &err), ST_OK);
     assert_int_equal(fault.mode, FAULT_MODE_FULL);
+    assert_int_equal(parse("rate 400", &fault, &err), ST_OK);
+    assert_int_equal(fault.kind, FAULT_RATE);
+    assert_int_equal(fault.value, 400);
 }
 
 static void mistakes_name_the_nearest_name(void **state)
@@ -75,6 +78,8 @@ static void mistakes_name_the_nearest_name(void **state)
         {"delay rg1-rg2 1.5", "whole number"},
         {"delay rg1-rg2 60001", "whole number"},
         {"bandwidth rg1-rg2 -1", "whole number"},
+        {"rate 0", "messages per second from 1 to"},
+        {"rate rg1 5", "usage: fault rate N"},
         {"heal", "usage: fault heal A-B"},
         {"disk full", "usage: fault disk"},
         {"explode rg1", "expected kill, term"},
@@ -103,7 +108,7 @@ static void the_verbs_for_completion_are_all_parsed(void **state)
         assert_non_null(strstr(err.text, "usage: fault"));
         count++;
     }
-    assert_int_equal(count, 13);
+    assert_int_equal(count, 14);
 }
 
 static void kubernetes_processes_are_targets_in_their_own_region(void **state)
