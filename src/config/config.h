@@ -40,6 +40,8 @@ struct config_problems {
 };
 
 extern const struct name_table config_provider_types;
+extern const struct name_table config_webhook_types, config_webhook_severities,
+    config_webhook_events;
 extern const struct name_table config_record_types;
 
 /*

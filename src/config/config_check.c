@@ -17,6 +17,7 @@
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
+#include "farshore/net/url.h"
 
 #define NAME_BYTES 260 /* of a domain name, its last dot and some more */
 
@@ -487,12 +488,97 @@ static void add_notes(const struct config *config, struct config_problems *probl
     add_note(problems, config->verify.place, "verify");
 }
 
+void config_fill_webhooks(struct config *config)
+{
+    static const unsigned min_severities[] = {
+        [WEBHOOK_JSON] = 0, [WEBHOOK_SLACK] = 1, [WEBHOOK_PAGERDUTY] = 2};
+    struct config_webhook *rows = config->notifications.webhooks.rows;
+    for (size_t i = 0; i < config->notifications.webhooks.count; i++) {
+        rows[i].timeout_ns = rows[i].timeout_ns != 0 ? rows[i].timeout_ns : 10 * NS_PER_S;
+        if (rows[i].min_severity_place.line == 0) {
+            rows[i].min_severity = min_severities[rows[i].type];
+        }
+    }
+}
+
+static void check_webhook_lists(const struct config *config, const struct config_webhook *row,
+                                struct config_problems *problems)
+{
+    const char *const *events = row->events.rows;
+    const struct config_webhook_header *headers = row->headers.rows;
+    if (row->events_place.line != 0 && row->events.count == 0) {
+        config_problem_add(
+            problems, CONFIG_ERROR, row->events_place,
+            "\"events\" is empty; list verdict, blind or run, or remove the key to post all");
+    }
+    for (size_t i = 0; i < row->events.count; i++) {
+        bool is_known = events[i] == NULL;
+        for (size_t k = 0; k < config_webhook_events.count; k++) {
+            is_known = is_known || text_equal(events[i], config_webhook_events.words[k]);
+        }
+        if (!is_known) {
+            config_problem_add(problems, CONFIG_ERROR, row->events_place,
+                               "\"events\" takes verdict, blind and run, not \"%.40s\"",
+                               config_shown(config, events[i]));
+        }
+    }
+    if (row->headers.count > CONFIG_MAX_WEBHOOK_HEADERS) {
+        config_problem_add(problems, CONFIG_ERROR, row->place, "a webhook has at most %d headers",
+                           CONFIG_MAX_WEBHOOK_HEADERS);
+    }
+    for (size_t i = 0; i < row->headers.count; i++) {
+        const char *name = headers[i].name != NULL ? headers[i].name : "";
+        if (headers[i].value.source == SECRET_NONE) {
+            config_problem_add(problems, CONFIG_ERROR, headers[i].place,
+                               "a header needs value, value_file, value_env or value_command");
+        } else if (strcasecmp(name, "Content-Type") == 0 ||
+                   strcasecmp(name, "Content-Length") == 0 ||
+                   strcasecmp(name, "Transfer-Encoding") == 0) {
+            config_problem_add(problems, CONFIG_ERROR, headers[i].place,
+                               "farshore decides the header %s; remove it",
+                               config_shown(config, name));
+        }
+    }
+}
+
+static void check_webhooks(const struct config *config, struct config_problems *problems)
+{
+    const struct config_webhook *rows = config->notifications.webhooks.rows;
+    for (size_t i = 0; i < config->notifications.webhooks.count; i++) {
+        const struct config_webhook *row = &rows[i];
+        bool is_pagerduty = row->type == WEBHOOK_PAGERDUTY;
+        const char *problem = NULL;
+        if (i == CONFIG_MAX_WEBHOOKS) {
+            problem = "there may be at most 16 webhooks";
+        } else if (!is_pagerduty && row->routing_key.source != SECRET_NONE) {
+            problem = "only a webhook of type pagerduty has a routing key";
+        } else if (is_pagerduty && row->routing_key.source == SECRET_NONE) {
+            problem =
+                "type pagerduty needs routing_key_file, routing_key_env or routing_key_command";
+        } else if (!is_pagerduty && row->url.source == SECRET_NONE) {
+            problem = "a webhook needs url, url_file, url_env or url_command";
+        } else if (row->url.source == SECRET_INLINE && !url_is_web(row->url.text)) {
+            problem = "a webhook's url must be " URL_WEB_FORM;
+        }
+        for (size_t k = 0; k < i && problem == NULL; k++) {
+            if (row->name != NULL && text_equal(rows[k].name, row->name)) {
+                problem = "another webhook has the same name";
+            }
+        }
+        if (problem != NULL) {
+            config_problem_add(problems, CONFIG_ERROR, row->place, "%s", problem);
+        }
+        check_webhook_lists(config, row, problems);
+    }
+}
+
 void config_cross_check(const struct config *config, struct config_problems *problems)
 {
     check_regions(config, problems);
     need_region(config, problems, config->lock.place, "lock.region", config->lock.region);
     config_check_probes(config, problems);
     check_providers(config, problems);
+    check_webhooks(config, problems);
     const struct config_record *records = config->dns.records.rows;
     for (size_t i = 0; i < config->dns.records.count; i++) {
         check_record(config, &records[i], problems);

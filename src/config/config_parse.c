@@ -146,6 +146,7 @@ enum fs_status config_parse_env(const char *text, size_t length, config_getenv *
     if (status == ST_OK) {
         config_share_nats(out);
         config_fill_probes(out);
+        config_fill_webhooks(out);
         config_cross_check(out, problems);
         config_part_steps.check(out, problems);
     }

@@ -686,6 +686,103 @@ static const struct config_key kubernetes_keys[] = {
 static const struct config_map kubernetes_map = {
     "kubernetes", kubernetes_keys, COUNT(kubernetes_keys), sizeof(struct config_kubernetes)};
 
+static const char *const webhook_words[] = {"json", "slack", "pagerduty"};
+const struct name_table config_webhook_types = {webhook_words, COUNT(webhook_words)};
+
+static const char *const severity_words[] = {"info", "warning", "critical"};
+const struct name_table config_webhook_severities = {severity_words, COUNT(severity_words)};
+
+static const char *const event_words[] = {"verdict", "blind", "run"};
+const struct name_table config_webhook_events = {event_words, COUNT(event_words)};
+
+#define SECRET_IN(type, key, member, from, text)                                                   \
+    {                                                                                              \
+        .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(type, member), .help = text \
+    }
+
+static const struct config_key webhook_header_keys[] = {
+    {.name = "name",
+     .kind = KIND_NAME,
+     .is_required = true,
+     .offset = AT(config_webhook_header, name),
+     .help = "name of the HTTP header"},
+    SECRET_IN(config_webhook_header, "value", value, SECRET_INLINE,
+              "its value; only in a file of mode 0600"),
+    SECRET_IN(config_webhook_header, "value_file", value, SECRET_FILE, "file that holds the value"),
+    SECRET_IN(config_webhook_header, "value_env", value, SECRET_ENV,
+              "variable that holds the value"),
+    SECRET_IN(config_webhook_header, "value_command", value, SECRET_COMMAND,
+              "command that prints the value"),
+};
+static const struct config_map webhook_header_map = {"a webhook's header", webhook_header_keys,
+                                                     COUNT(webhook_header_keys),
+                                                     sizeof(struct config_webhook_header)};
+
+static const struct config_key webhook_keys[] = {
+    {.name = "name",
+     .kind = KIND_NAME,
+     .is_required = true,
+     .offset = AT(config_webhook, name),
+     .help = "name of the webhook in the log and the metrics"},
+    {.name = "type",
+     .kind = KIND_WORD,
+     .is_required = true,
+     .offset = AT(config_webhook, type),
+     .words = &config_webhook_types,
+     .help = "json, slack or pagerduty"},
+    SECRET_IN(config_webhook, "url", url, SECRET_INLINE,
+              "URL to post to; only in a file of mode 0600"),
+    SECRET_IN(config_webhook, "url_file", url, SECRET_FILE, "file that holds the URL"),
+    SECRET_IN(config_webhook, "url_env", url, SECRET_ENV, "variable that holds the URL"),
+    SECRET_IN(config_webhook, "url_command", url, SECRET_COMMAND, "command that prints the URL"),
+    SECRET_IN(config_webhook, "routing_key_file", routing_key, SECRET_FILE,
+              "file that holds the integration key (pagerduty)"),
+    SECRET_IN(config_webhook, "routing_key_env", routing_key, SECRET_ENV,
+              "variable that holds that key"),
+    SECRET_IN(config_webhook, "routing_key_command", routing_key, SECRET_COMMAND,
+              "command that prints that key"),
+    {.name = "headers",
+     .kind = KIND_ROWS,
+     .offset = AT(config_webhook, headers),
+     .map = &webhook_header_map,
+     .help = "further HTTP headers, at most 16"},
+    {.name = "events",
+     .kind = KIND_LIST,
+     .item = KIND_NAME,
+     .offset = AT(config_webhook, events),
+     .place_offset = AT(config_webhook, events_place),
+     .help = "what is posted: any of verdict, blind and run (all)"},
+    {.name = "min_severity",
+     .kind = KIND_WORD,
+     .offset = AT(config_webhook, min_severity),
+     .place_offset = AT(config_webhook, min_severity_place),
+     .words = &config_webhook_severities,
+     .help = "info, warning or critical (json: info; slack: warning; pagerduty: critical)"},
+    {.name = "timeout",
+     .kind = KIND_DURATION,
+     .offset = AT(config_webhook, timeout_ns),
+     .least = 100 * NS_PER_MS,
+     .most = 5 * NS_PER_MINUTE,
+     .help = "how long one request may take (10s)"},
+    {.name = "ca_file",
+     .kind = KIND_PATH,
+     .offset = AT(config_webhook, ca_file),
+     .help = "PEM file with the CAs to trust, instead of the system's"},
+};
+static const struct config_map webhook_map = {"a webhook", webhook_keys, COUNT(webhook_keys),
+                                              sizeof(struct config_webhook)};
+
+static const struct config_key notifications_keys[] = {
+    {.name = "webhooks",
+     .kind = KIND_ROWS,
+     .offset = AT(config_notifications, webhooks),
+     .map = &webhook_map,
+     .help = "the webhooks, at most 16"},
+};
+static const struct config_map notifications_map = {"notifications", notifications_keys,
+                                                    COUNT(notifications_keys),
+                                                    sizeof(struct config_notifications)};
+
 #define SECTION(key, member, table, text)                                                          \
     {                                                                                              \
         .name = key, .kind = KIND_MAP, .offset = AT(config, member), .map = &(table), .help = text \
@@ -752,6 +849,8 @@ static const struct config_key top_keys[] = {
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,
             "what consoles, wallboards and observers record"),
+    SECTION("notifications", notifications, notifications_map,
+            "where the observer posts verdict changes and runs"),
     SECTION("dns", dns, dns_map, "DNS providers, records and resolvers"),
     {.name = "kubernetes",
      .kind = KIND_MAP,

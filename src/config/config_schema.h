@@ -105,7 +105,10 @@ void config_share_nats(struct config *config);
 void config_fill_probes(struct config *config);
 void config_check_probes(const struct config *config, struct config_problems *problems);
 
-/* The same for the `kubernetes` section. Filling returns ST_OK or ST_NO_MEMORY. */
+/* Give each webhook its defaults. */
+void config_fill_webhooks(struct config *config);
+
+/* Defaults and checks of the `kubernetes` section. Filling returns ST_OK or ST_NO_MEMORY. */
 enum fs_status config_fill_kube(struct config *config);
 void config_check_kube(const struct config *config, struct config_problems *problems);
 

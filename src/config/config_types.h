@@ -25,6 +25,8 @@
 #define CONFIG_MAX_PROBES 16      /* of one region, and controls: what a verdict can list */
 #define CONFIG_MAX_STEP_VALUES 16 /* headers, or variables, of one step */
 #define CONFIG_MAX_STEP_NAME 48
+#define CONFIG_MAX_WEBHOOKS 16
+#define CONFIG_MAX_WEBHOOK_HEADERS 16
 #define CONFIG_MAX_PROBLEMS 100
 
 struct config_operator {
@@ -257,6 +259,36 @@ struct config_kubernetes {
     struct config_argocd argocd;
 };
 
+enum webhook_type {
+    WEBHOOK_JSON,
+    WEBHOOK_SLACK,
+    WEBHOOK_PAGERDUTY,
+};
+
+struct config_webhook_header {
+    struct config_place place;
+    const char *name;
+    struct config_secret value;
+};
+
+struct config_webhook {
+    struct config_place place;
+    const char *name;
+    unsigned type; /* enum webhook_type */
+    struct config_secret url, routing_key;
+    struct config_list headers; /* struct config_webhook_header */
+    struct config_list events;  /* const char *; empty: all */
+    unsigned min_severity;      /* index into config_webhook_severities */
+    struct config_place events_place, min_severity_place;
+    int64_t timeout_ns;
+    const char *ca_file;
+};
+
+struct config_notifications {
+    struct config_place place;
+    struct config_list webhooks; /* struct config_webhook */
+};
+
 struct config_chunk;
 struct config_expansion;
 
@@ -282,6 +314,7 @@ struct config {
     struct config_recording recording;
     struct config_dns dns;
     struct config_kubernetes kubernetes;
+    struct config_notifications notifications;
     struct config_place inline_secret; /* the first one; line 0 none */
     bool expands_env;
     const struct config_expansion *expansions; /* see config_written() */

@@ -275,6 +275,20 @@ static void drop_stronger_logins(struct config_nats *nats)
     memset(&nats->operator_login, 0, sizeof(nats->operator_login));
 }
 
+static void drop_webhooks(struct config_list *list)
+{
+    struct config_webhook *webhooks = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        struct config_webhook_header *headers = webhooks[i].headers.rows;
+        wipe(&webhooks[i].url);
+        wipe(&webhooks[i].routing_key);
+        for (size_t k = 0; k < webhooks[i].headers.count; k++) {
+            wipe(&headers[k].value);
+        }
+    }
+    memset(list, 0, sizeof(*list));
+}
+
 void wall_config_strip(struct config *config)
 {
     struct config_region *regions = config->regions.rows;
@@ -294,4 +308,5 @@ void wall_config_strip(struct config *config)
         wipe(&providers[i].secret);
         providers[i].is_stripped = true;
     }
+    drop_webhooks(&config->notifications.webhooks);
 }

@@ -21,3 +21,17 @@ void url_public(char *out, size_t out_bytes, const char *url)
              from[length] == '?' ? "?..." : "");
     (void)text_clean(out, out_bytes, text, strlen(text));
 }
+
+bool url_is_web(const char *url)
+{
+    size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
+    const char *host = url + scheme;
+    size_t host_length = strcspn(host, "/?#");
+    for (const char *at = url; *at != '\0'; at++) {
+        if (*at <= ' ' || *at > '~') {
+            return false;
+        }
+    }
+    return scheme > 0 && host_length > 0 && host[0] != ':' &&
+           memchr(host, '@', host_length) == NULL;
+}
