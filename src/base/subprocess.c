@@ -15,6 +15,7 @@
 #include <spawn.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -30,6 +31,8 @@
 struct child {
     const struct subprocess *program;
     pid_t pid;
+    pid_t watchdog; /* of a job: the leader of its process group; 0 none */
+    int life_fd; /* the watchdog kills the group once this is closed */
     int output_fd, error_fd, exit_fd; /* -1 once ended */
     siginfo_t exit;                   /* si_pid is 0 while it runs */
 };
@@ -55,8 +58,45 @@ static int open_input(const char *input)
     return fd;
 }
 
+/*
+ * PR_SET_PDEATHSIG would reach only the program, and not its children. The watchdog has a name of its own, so that
+ * it survives a `pkill farshore`. It calls only what is safe after a fork in a process with threads.
+ */
+static _Noreturn void watch(int fd)
+{
+    sigset_t all;
+    char byte = 0;
+    sigfillset(&all);
+    (void)sigprocmask(SIG_SETMASK, &all, NULL);
+    (void)prctl(PR_SET_NAME, "step-watchdog");
+    if (setpgid(0, 0) == 0 && dup2(fd, 0) == 0) {
+        closefrom(1);
+        (void)!read(0, &byte, 1);
+        (void)kill(0, SIGKILL);
+    }
+    _exit(1);
+}
+
+/* Returns 0 or an errno value. */
+static int start_watchdog(struct child *child)
+{
+    int life[2];
+    if (pipe2(life, O_CLOEXEC) != 0) {
+        return errno;
+    }
+    pid_t pid = fork();
+    if (pid == 0) {
+        watch(life[0]);
+    }
+    int cause = pid < 0 || setpgid(pid, pid) != 0 ? errno : 0;
+    child->watchdog = pid > 0 ? pid : 0;
+    child->life_fd = life[1];
+    close_fd(&life[0]);
+    return cause;
+}
+
 /* fds become its standard input, output and error. Returns 0 or an errno value. */
-static int spawn(const struct subprocess *program, const int fds[3], pid_t *pid)
+static int spawn(const struct subprocess *program, const int fds[3], pid_t group, pid_t *pid)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -69,7 +109,7 @@ static int spawn(const struct subprocess *program, const int fds[3], pid_t *pid)
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
                                               POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setpgroup(&attributes, 0);
+    posix_spawnattr_setpgroup(&attributes, group);
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setsigdefault(&attributes, &standard);
     posix_spawn_file_actions_init(&actions);
@@ -98,9 +138,12 @@ static enum fs_status start(struct child *child, struct err *err)
     int errors[2] = {-1, -1};
     int input = open_input(child->program->input);
     bool is_open = input >= 0 && pipe2(output, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC) == 0;
-    int cause = is_open
-                    ? spawn(child->program, (const int[]){input, output[1], errors[1]}, &child->pid)
-                    : errno;
+    bool is_job = child->program->is_job;
+    int cause = !is_open ? errno : is_job ? start_watchdog(child) : 0;
+    if (is_open && cause == 0) {
+        const int fds[] = {input, output[1], is_job ? output[1] : errors[1]};
+        cause = spawn(child->program, fds, child->watchdog, &child->pid);
+    }
     close_fd(&input);
     close_fd(&output[1]);
     close_fd(&errors[1]);
@@ -145,6 +188,9 @@ static enum fs_status check_exit(struct child *child, struct err *err)
     if (info->si_pid == 0 &&
         waitid(P_PID, (id_t)child->pid, info, WEXITED | WNOHANG | WNOWAIT) != 0) {
         /* SIGCHLD is ignored, so the kernel has discarded the status. Only the output is left. */
+        if (child->program->is_job) {
+            return err_set(err, ST_IO, "%s: its exit status is unknown", name);
+        }
         *info = (siginfo_t){.si_code = CLD_EXITED};
         info->si_pid = child->pid;
     }
@@ -178,13 +224,13 @@ static enum fs_status wait_for_end(struct child *child, struct subprocess_result
         }
         /* The exit is checked first, so that this round still reads what it wrote last. */
         enum fs_status exit_status = check_exit(child, err);
-        bool is_over = exit_status != ST_OK || (child->exit.si_pid != 0 && child->output_fd < 0);
+        bool is_over = exit_status != ST_OK || (child->exit.si_pid != 0 && (child->output_fd < 0 || program->is_job));
         (void)poll(ready, 4, is_over ? 0 : left_ms < POLL_MS ? (int)left_ms : POLL_MS);
         if (ready[1].revents != 0) {
             (void)collect(&child->error_fd, &result->errors, ERRORS_BYTES);
         }
         if (ready[0].revents != 0 &&
-            !collect(&child->output_fd, &result->output, program->max_output_bytes)) {
+            !collect(&child->output_fd, &result->output, program->max_output_bytes) && !program->is_job) {
             return err_set(err, ST_INVALID, "%s: its output is larger than %zu bytes",
                            program->name, program->max_output_bytes);
         }
@@ -201,23 +247,34 @@ static enum fs_status wait_for_end(struct child *child, struct subprocess_result
     }
 }
 
+static void reap(pid_t pid)
+{
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+}
+
 enum fs_status subprocess_run(const struct subprocess *program, struct subprocess_result *result,
                               struct err *err)
 {
-    struct child child = {.program = program, .output_fd = -1, .error_fd = -1, .exit_fd = -1};
+    struct child child = {.program = program, .life_fd = -1, .output_fd = -1, .error_fd = -1, .exit_fd = -1};
     enum fs_status status = start(&child, err);
-    *result = (struct subprocess_result){.has_started = status == ST_OK};
+    *result = (struct subprocess_result){.has_started = status == ST_OK, .exit_status = -1};
     strbuf_init(&result->output, alloc_wiped());
     strbuf_init(&result->errors, alloc_wiped());
     if (result->has_started) {
         status = wait_for_end(&child, result, err);
         if (status != ST_OK) {
-            (void)kill(-child.pid, SIGKILL);
+            (void)kill(program->is_job ? -child.watchdog : -child.pid, SIGKILL);
             (void)kill(child.pid, SIGKILL); /* it may have left its group */
         }
-        while (waitpid(child.pid, NULL, 0) < 0 && errno == EINTR) {
-        }
+        reap(child.pid);
+        result->exit_status = child.exit.si_code == CLD_EXITED ? child.exit.si_status : -1;
     }
+    if (child.watchdog > 0) {
+        (void)kill(child.watchdog, SIGKILL); /* alone: a job that succeeded may leave a daemon */
+        reap(child.watchdog);
+    }
+    close_fd(&child.life_fd);
     close_fd(&child.output_fd);
     close_fd(&child.error_fd);
     close_fd(&child.exit_fd);

@@ -338,6 +338,10 @@ static const struct option_spec plan_table[] = {
      "failover, switchover, failback: leave out the Kubernetes steps, so that DNS does not wait "
      "for them; also with --resume",
      SHARED(without_kubernetes)},
+    {"--without-steps", NULL,
+     "failover, switchover, failback: leave out the commands, HTTP calls and approvals of the "
+     "configuration's `steps`",
+     SHARED(without_steps)},
     {"--backup", "NAME", "the Velero backup to restore (default: the newest completed one)",
      SHARED(backup)},
     {"--keep-names", NULL,

@@ -81,7 +81,7 @@ static void on_told(void *context, const struct run_news *news)
     struct strbuf line;
     bool is_waiting =
         !news->has_ended && news->text != NULL &&
-        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES | STEP_IN_KUBERNETES);
+        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES | STEP_IN_KUBERNETES | STEP_CUSTOM);
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }
@@ -344,6 +344,10 @@ static int start(const struct options *options, const struct config *config,
             return usage_error("--skip %s", err.text);
         }
     }
+    if (cmd.story != NULL && live_run_check_decisions(cmd.story, options, &err) != ST_OK) {
+        journal_story_free(cmd.story);
+        return usage_error("%s", err.text);
+    }
     cmd.loop = ev_loop_new(EVFLAG_AUTO);
     if (cmd.loop != NULL) {
         plain_out_begin(&cmd.out);
@@ -384,6 +388,13 @@ static int check_words(const struct options *options)
     }
     if ((options->skip.count > 0) + options->reread + options->abort > 1) {
         return usage_error("give only one of --skip, --reread and --abort");
+    }
+    if (options->run_again.count + options->take_as_done.count > 0 &&
+        (options->resume == NULL || options->reread || options->abort)) {
+        return usage_error("--run-again and --take-as-done need --resume RUN, without --reread or --abort");
+    }
+    if (options->resume != NULL && options->without_steps) {
+        return usage_error("--resume RUN takes no --without-steps; --take-as-done STEP passes over one step");
     }
     if (options->resume != NULL) {
         return check_resume(options);
@@ -439,6 +450,12 @@ static const struct option_spec run_table[] = {
     {"--skip", "STREAM",
      "with --resume: skip the steps of this STREAM or ACCOUNT/STREAM; may be repeated",
      SHARED(skip)},
+    {"--run-again", "STEP",
+     "with --resume: run this custom step although it may have run already; may be repeated",
+     SHARED(run_again)},
+    {"--take-as-done", "STEP",
+     "with --resume: take this custom step as done, without running it; may be repeated",
+     SHARED(take_as_done)},
     {"--abort", NULL,
      "with --resume: abort a switchover, and unfence the streams that are being moved",
      SHARED(abort)},

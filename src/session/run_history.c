@@ -130,6 +130,27 @@ static bool has_moved(const struct journal_story *story)
     return has_sent && !verb_name_has(story->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
 }
 
+/* A command or HTTP step that the newest runs started, back to the last one that went elsewhere. */
+static const char *find_custom_step(const struct plan_past *past, const char *target)
+{
+    for (size_t i = 0; i < past->run_count; i++) {
+        const struct journal_story *story = past->runs[i];
+        const char *from = story->head.from, *to = story->head.to;
+        run_turn_way(story->head.verb, &from, &to);
+        if (has_moved(story) && !text_equal(to, target)) {
+            return NULL;
+        }
+        for (size_t k = 0; k < story->step_count; k++) {
+            const struct journal_step *step = &story->steps[k];
+            if ((step->plan.kind == DO_COMMAND || step->plan.kind == DO_HTTP) &&
+                step->state != STEP_NOT_STARTED && text_equal(to, target)) {
+                return step->plan.id;
+            }
+        }
+    }
+    return NULL;
+}
+
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts)
 {
     size_t newest = 0;
@@ -150,5 +171,6 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
                                .from = from,
                                .to = to,
                                .age_ns = at_ns > last->last_at_ns ? at_ns - last->last_at_ns : 0,
-                               .is_unfinished = last->state == RUN_UNFINISHED};
+                               .is_unfinished = last->state == RUN_UNFINISHED,
+ .custom_step = find_custom_step(past, to)};
 }

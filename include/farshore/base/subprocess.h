@@ -23,6 +23,11 @@ struct subprocess {
     int64_t timeout_ns;
     size_t max_output_bytes;
     bool inherits_descriptors;      /* otherwise it gets only 0, 1 and 2 */
+    /*
+     * It is run for its effect. Both of its streams go to `output`, which keeps the last max_output_bytes; it is over
+     * when it exits; and its process group is killed if this process dies first, even by SIGKILL.
+     */
+    bool is_job;
     const int *cancel_fd;           /* cancels it once readable; NULL or -1: none */
     const atomic_bool *is_stopping; /* cancels it once true; NULL: none */
 };
@@ -32,6 +37,7 @@ struct subprocess_result {
     struct strbuf output;
     struct strbuf errors; /* the last 16 KiB of its standard error */
     bool has_started;     /* false: the program has not run, so it has done nothing */
+    int exit_status; /* -1: it did not exit by itself, or its status is unknown */
 };
 
 /*

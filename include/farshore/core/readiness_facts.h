@@ -19,6 +19,13 @@
 #include "farshore/core/readiness_account.h"
 #include "farshore/core/readiness_control_plane.h"
 
+/* The steps of failover.steps, switchover.steps and failback.steps. */
+struct ready_custom_steps {
+    int64_t configured, failing; /* failing: this machine cannot start them */
+    bool fails_failover;
+    char problem[384]; /* of the first that fails */
+};
+
 /* What a stream discards messages by; 0 is no limit. */
 struct ready_limits {
     int64_t msgs, bytes, age_ns, msgs_per_subject, msg_bytes;
@@ -134,6 +141,7 @@ struct ready_facts {
     bool keeps_names;
     struct stream_priority priority;
     struct ready_control_plane control_plane;
+    struct ready_custom_steps custom;
     int64_t silent_streams; /* without the system account: listed, but they did not respond */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;

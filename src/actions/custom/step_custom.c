@@ -1,13 +1,143 @@
 /*
- * step_custom.c - run one of the team's own commands or HTTP calls.
+ * step_custom.c - one of the team's own commands or HTTP calls as a step of a run.
+ *
+ * Rules: a step that may have run is run again only if its verify command reports that it is not done, or if the
+ *        operator says so. It is never repeated within one process.
+ * See:   include/farshore/actions/run_custom.h; tests/unit/actions/custom/test_step_custom.c
  */
-#include "actions/steps/step.h"
+#include <stdio.h>
 
-static enum fs_status refuse(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+#include "actions/client/api_impl.h"
+#include "custom_call.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/plan_custom.h"
+
+static enum fs_status open_call(struct step_ctx *ctx, struct err *err)
 {
-    (void)reply;
-    return err_set(err, ST_UNSUPPORTED, "cannot run %s", ctx->step->id);
+    const struct run_custom *custom = ctx->options->custom;
+    if (custom == NULL) {
+        return err_set(err, ST_UNSUPPORTED, "this run has no configuration of custom steps");
+    }
+    return ctx->custom != NULL ? ST_OK : custom->open(custom->context, ctx->step, &ctx->custom, err);
 }
 
-const struct step_ops step_ops_command = {.execute = refuse};
-const struct step_ops step_ops_http = {.execute = refuse};
+static void close_call(struct step_ctx *ctx)
+{
+    if (ctx->custom != NULL) {
+        ctx->options->custom->close(ctx->custom);
+        ctx->custom = NULL;
+    }
+}
+
+static enum custom_decision decision_of(const struct step_ctx *ctx)
+{
+    const struct run_custom *custom = ctx->options->custom;
+    return custom != NULL ? custom->decision(custom->context, ctx->step) : CUSTOM_UNDECIDED;
+}
+
+static const char *operator_of(const struct step_ctx *ctx)
+{
+    return ctx->options->operator_ != NULL ? ctx->options->operator_ : "the operator";
+}
+
+/* The decision counts only once the journal has it. */
+static enum step_truth take_decision(struct step_ctx *ctx, bool is_done)
+{
+    struct err err = {0};
+    struct strbuf json;
+    strbuf_init(&json, alloc_heap());
+    struct json_out out = json_out_object(&json);
+    json_text(&out, "action", is_done ? "take-as-done" : "run-again");
+    json_text(&out, "operator", ctx->options->operator_);
+    json_close(&out, '}');
+    enum fs_status status = json.has_failed ? err_set(&err, ST_NO_MEMORY, "out of memory")
+                                            : step_keep(ctx, CUSTOM_DECISION, json.text, &err);
+    strbuf_destroy(&json);
+    if (status != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return TRUTH_UNTOLD;
+    }
+    (void)snprintf(ctx->text, sizeof(ctx->text), "taken as done by %s, without running it",
+                   operator_of(ctx));
+    return is_done ? TRUTH_YES : TRUTH_NO;
+}
+
+/* What the operator can do comes first, because a report cuts the end. */
+static void describe_unsettled(struct step_ctx *ctx, const char *attempt, const char *verdict)
+{
+    const char *name = custom_step_name(ctx->step);
+    char cause[ERR_TEXT_BYTES];
+    text_copy(cause, sizeof(cause), attempt);
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   "check it, then resume with --run-again %.48s or --take-as-done %.48s; %.170s; "
+                   "%.170s",
+                   name, name, cause, verdict);
+}
+
+static enum step_truth check_custom(struct step_ctx *ctx)
+{
+    enum custom_decision decision = ctx->has_run ? CUSTOM_UNDECIDED : decision_of(ctx);
+    char verdict[ERR_TEXT_BYTES] = "the step has no verify command";
+    struct err err = {0};
+    if (decision != CUSTOM_UNDECIDED) {
+        return take_decision(ctx, decision == CUSTOM_TAKE_AS_DONE);
+    }
+    if (open_call(ctx, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return TRUTH_UNTOLD;
+    }
+    enum step_truth truth =
+        ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict) : TRUTH_UNTOLD;
+    if (truth == TRUTH_YES) {
+        text_copy(ctx->text, sizeof(ctx->text), verdict);
+        return TRUTH_YES;
+    }
+    if (!ctx->has_run && (truth == TRUTH_NO || !ctx->was_sent)) {
+        return TRUTH_NO;
+    }
+    describe_unsettled(ctx, ctx->has_run ? ctx->text : "an earlier attempt may have run", verdict);
+    return TRUTH_UNTOLD;
+}
+
+static enum fs_status send_call(void *context, struct api_reply *reply, struct err *err)
+{
+    struct step_ctx *ctx = context;
+    (void)err;
+    if (ctx->tell != NULL) {
+        ctx->tell(ctx->listener, ctx->step->title);
+    }
+    custom_call_run(ctx->custom, reply);
+    reply->is_confirmed = reply->outcome == OUTCOME_OK;
+    ctx->has_run = true;
+    return ST_OK;
+}
+
+static enum fs_status execute_custom(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct api_passing passing = {.region = ctx->step->region,
+                                        .subject = name_of(&names_plan_kind, ctx->step->kind),
+                                        .body = ctx->step->body,
+                                        .send = send_call,
+                                        .context = ctx};
+    enum fs_status status = open_call(ctx, err);
+    status = status == ST_OK ? api_pass(&ctx->right, &passing, reply, err) : status;
+    if (status == ST_OK && decision_of(ctx) == CUSTOM_RUN_AGAIN) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "run again by %.64s: %.420s", operator_of(ctx),
+                       reply->text);
+    } else if (status == ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), reply->text);
+    }
+    return status;
+}
+
+#define CUSTOM_OPS                                                                                 \
+    {                                                                                              \
+        .check = check_custom, .execute = execute_custom, .render = step_fill_later,               \
+        .cleanup = close_call, .is_one_request = true, .is_never_retried = true,                   \
+        .is_checked_once = true                                                                    \
+    }
+
+const struct step_ops step_ops_command = CUSTOM_OPS;
+const struct step_ops step_ops_http = CUSTOM_OPS;

@@ -142,7 +142,7 @@ bool run_is_skipped(const struct run_options *options, size_t index)
         return false;
     }
     /* Users are led to a region once all of its streams take the writes. */
-    bool is_it = step_kind_has(step->kind, STEP_CHANGES_DNS) || is_named_by_skip(options, step);
+    bool is_it = run_is_cutover(step) || is_named_by_skip(options, step);
     for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
         is_it = (made->kind == DO_MIRROR || made->kind == DO_CLONE) &&

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/actions/run.h"
+#include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_kube.h"
 #include "farshore/core/step_kind.h"
 
@@ -119,6 +120,12 @@ bool run_is_precondition(const struct plan_step *step)
     return plan_step_value(step, PLAN_BEFORE) != NULL;
 }
 
+bool run_is_cutover(const struct plan_step *step)
+{
+    return step_kind_has(step->kind, STEP_CHANGES_DNS) ||
+           (step_kind_has(step->kind, STEP_CUSTOM) && !custom_step_is_in(step, CUSTOM_BEFORE_FENCE));
+}
+
 static bool is_before_streams(const struct plan_step *step)
 {
     return run_is_precondition(step) || step_kind_has(step->kind, STEP_BEFORE_STREAMS);
@@ -160,7 +167,7 @@ static size_t find_kube_start(const struct plan_step *steps, size_t count)
                                                                       STEP_AFTER_STREAMS);
          i++) {
         if (run_is_precondition(&steps[i]) || steps[i].kind == DO_SETUP ||
-            steps[i].kind == DO_RESCUE) {
+            steps[i].kind == DO_RESCUE || custom_step_is_in(&steps[i], CUSTOM_BEFORE_FENCE)) {
             start = i + 1;
         }
     }

@@ -59,4 +59,7 @@ void run_graph_end(struct run_graph *graph);
 /* Is it a check that every stream must pass before the run changes any of them? */
 bool run_is_precondition(const struct plan_step *step);
 
+/* Does it wait for all streams and workloads? DNS does, and so do the custom steps around it. */
+bool run_is_cutover(const struct plan_step *step);
+
 #endif

@@ -28,7 +28,7 @@
 
 struct batch_state {
     bool is_begun, is_over;
-    bool is_deferred; /* a DNS step that runs after all other stages */
+    bool is_deferred; /* a cutover step that runs after all other stages */
     int64_t bytes;
 };
 
@@ -93,16 +93,16 @@ static bool lacks_streams(struct executor *exec, size_t index)
         return false;
     }
     exec->has_left_dns = exec->has_left_dns || step_kind_has(kind, STEP_CHANGES_DNS);
-    return step_kind_has(kind, STEP_AFTER_STREAMS) ||
+    return step_kind_has(kind, STEP_AFTER_STREAMS) || run_is_cutover(&exec->options->steps[index]) ||
            exec->failed_lanes == exec->graph.lane_count - 1;
 }
 
-/* Under the mutex. Is it a DNS step that must wait for a Kubernetes step? */
+/* Under the mutex. Is it a DNS or custom step that must wait for a Kubernetes step? */
 static bool lacks_kubernetes(struct executor *exec, size_t index)
 {
-    bool is_held = step_kind_has(exec->options->steps[index].kind, STEP_CHANGES_DNS) &&
-                   !exec->options->is_aborting && run_kube_holds_dns(exec, index);
-    exec->has_left_dns = exec->has_left_dns || is_held;
+    const struct plan_step *step = &exec->options->steps[index];
+    bool is_held = run_is_cutover(step) && !exec->options->is_aborting && run_kube_holds_dns(exec, index);
+    exec->has_left_dns = exec->has_left_dns || (is_held && step_kind_has(step->kind, STEP_CHANGES_DNS));
     return is_held;
 }
 
@@ -241,10 +241,10 @@ static void run_stage(struct stage *stage)
     }
 }
 
-static bool is_dns(const struct executor *exec, size_t batch)
+static bool is_cutover(const struct executor *exec, size_t batch)
 {
     size_t index = exec->graph.batches[batch].first;
-    return step_kind_has(exec->options->steps[index].kind, STEP_CHANGES_DNS);
+    return run_is_cutover(&exec->options->steps[index]);
 }
 
 /* Is a reclaim left after this step, and will it be over soon? */
@@ -277,7 +277,7 @@ static bool has_halted(struct executor *exec)
 /* Run one batch on this thread, as a stage of its own. */
 static void run_alone(struct executor *exec, size_t batch)
 {
-    if (is_dns(exec, batch)) {
+    if (is_cutover(exec, batch)) {
         run_kube_prepare_dns(exec, exec->graph.batches[batch].first);
     }
     run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
@@ -297,7 +297,7 @@ static void run_all_stages(struct stage *stage)
         if (!is_deferring) {
             run_kube_release(exec, first);
         }
-        if (!is_dns(exec, stage->next)) {
+        if (!is_cutover(exec, stage->next)) {
             run_stage(stage);
             continue;
         }

@@ -1,7 +1,7 @@
 /*
  * forms_words.c - what is typed behind the word of a danger key.
  *
- * How:   [waive IDS] [REGION] [without-kubernetes] [dead REASON | STREAMS | OBJECTS | BACKUP].
+ * How:   [waive IDS] [REGION] [without-kubernetes] [without-steps] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        The region is the one that the sentence names.
  * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
@@ -51,13 +51,25 @@ static char *take_region(struct plan_request *request, const struct model *model
 }
 
 /* Returns what follows the word, if it is there. */
-static char *take_without_kubernetes(struct plan_request *request, char *words)
+static char *take_flag(enum plan_verb verb, const char *word, bool *is_given, char *words)
 {
-    static const char word[] = "without-kubernetes";
     size_t length = strcspn(words, " ");
-    request->is_without_kubernetes = verb_has(request->verb, VERB_MOVES_WORKLOADS) &&
-                                     length == strlen(word) && memcmp(words, word, length) == 0;
-    return request->is_without_kubernetes ? words + length + strspn(words + length, " ") : words;
+    if (!verb_has(verb, VERB_MOVES_WORKLOADS) || length != strlen(word) ||
+        memcmp(words, word, length) != 0) {
+        return words;
+    }
+    *is_given = true;
+    return words + length + strspn(words + length, " ");
+}
+
+/* In either order. */
+static char *take_flags(struct plan_request *request, char *words)
+{
+    for (int i = 0; i < 2; i++) {
+        words = take_flag(request->verb, "without-kubernetes", &request->is_without_kubernetes, words);
+        words = take_flag(request->verb, "without-steps", &request->is_without_steps, words);
+    }
+    return words;
 }
 
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words)
@@ -71,7 +83,7 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
     out->death = NULL;
     request->verb = verb;
     request->streams = out->asked.streams;
-    rest = take_without_kubernetes(request, take_region(request, model, rest));
+    rest = take_flags(request, take_region(request, model, rest));
     if (verb == VERB_RESTORE) {
         request->backup = rest[0] != '\0' ? strsep(&rest, " ") : NULL;
         return;

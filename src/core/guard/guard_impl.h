@@ -85,7 +85,9 @@ struct guard {
     GUARD(kube_workloads)                                                                          \
     GUARD(kube_backup)                                                                             \
     GUARD(kube_argocd)                                                                             \
-    GUARD(controllers)
+    GUARD(controllers) \
+    GUARD(custom_programs) \
+    GUARD(custom_repeats)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -20,6 +20,7 @@
 #include "config/config.h"
 #include "config/disk_check.h"
 #include "config/state_folder.h"
+#include "connect/custom_steps.h"
 #include "connect/login.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
@@ -180,6 +181,7 @@ void check_take_config(const struct config *config, struct ready_facts *facts)
     facts->keeps_names = config->failover.keeps_names;
     facts->priority = plan_priority_of(config);
     check_find_control_plane(config, &facts->control_plane);
+    custom_steps_survey(config, &facts->custom);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;
     facts->stream_rto_ns = config->objectives.stream_rto_ns;
 }

@@ -12,7 +12,6 @@
 
 #include "config/config_kube.h"
 #include "config/state_folder.h"
-#include "config/steps/config_steps.h"
 #include "farshore/base/option.h"
 #include "farshore/core/stream_ref.h"
 
@@ -109,7 +108,7 @@ enum fs_status plan_ask_config(const struct options *options, const struct confi
 {
     asked->request.priority = plan_priority_of(config);
     asked->request.kube = plan_kube_settings_of(config);
-    asked->request.custom = config_custom_steps(config, asked->request.verb);
+    asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&
         (asked->request.kube.steps & KUBE_DO_RESTORE) == 0) {
         return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");
@@ -146,7 +145,7 @@ static enum fs_status take_records(const struct options *options, struct plan_as
     return ST_OK;
 }
 
-/* `scale NAME…`, and the options about Kubernetes. */
+/* `scale NAME…`, and the options about Kubernetes and custom steps. */
 static enum fs_status take_kube(const struct options *options, enum plan_verb verb,
                                 struct plan_asked *out, struct err *err)
 {
@@ -155,6 +154,9 @@ static enum fs_status take_kube(const struct options *options, enum plan_verb ve
     if (options->without_kubernetes && !is_move) {
         return err_set(err, ST_INVALID,
                        "--without-kubernetes is for failover, switchover and failback");
+    }
+    if (options->without_steps && !is_move) {
+        return err_set(err, ST_INVALID, "--without-steps is for failover, switchover and failback");
     }
     if (options->backup != NULL && verb != VERB_RESTORE &&
         (!is_move || options->without_kubernetes)) {
@@ -171,6 +173,7 @@ static enum fs_status take_kube(const struct options *options, enum plan_verb ve
         out->streams[out->request.stream_count++] = options->operands[i];
     }
     out->request.is_without_kubernetes = options->without_kubernetes;
+    out->request.is_without_steps = options->without_steps;
     out->request.backup = options->backup;
     return ST_OK;
 }

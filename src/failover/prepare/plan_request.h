@@ -7,6 +7,7 @@
 #include "config/config_types.h"
 #include "config/disk_check.h"
 #include "config/options.h"
+#include "connect/custom_steps.h"
 #include "farshore/core/plan.h"
 #include "plan_files.h"
 #include "session/run_history.h"
@@ -19,6 +20,7 @@ struct plan_asked {
     struct plan_waiver waivers[OPTIONS_LIST];
     char *names; /* the words of --streams */
     struct plan_files *files;
+    struct custom_problems problems; /* of request.custom */
 };
 
 /*

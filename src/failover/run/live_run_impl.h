@@ -18,6 +18,7 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/run_copy.h"
+#include "farshore/actions/run_custom.h"
 #include "farshore/core/guard_accepted.h"
 #include "live_run.h"
 #include "session/session_state.h"
@@ -52,6 +53,7 @@ struct live_run {
     struct dns_records *records;      /* NULL: none is configured, or concerned */
     struct dns_told told;             /* before the plan was made */
     struct run_kubernetes kubernetes; /* from the confirmation on */
+    struct run_custom custom;
     struct plan_facts facts;
     struct plan_waiver
         waivers[OPTIONS_LIST];      /* of an interrupted run: those it was confirmed with */
@@ -121,6 +123,10 @@ void live_run_list_obstacles(const struct live_run *live, const struct guard_rep
 /* Fill in live->kubernetes for the steps that are run. Fails only without memory. */
 enum fs_status live_run_open_clusters(struct live_run *live, struct err *err);
 void live_run_close_clusters(struct live_run *live);
+
+/* ---- live_run_custom.c ---- */
+
+struct run_custom live_run_custom(struct live_run *live);
 
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
 

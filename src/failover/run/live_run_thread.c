@@ -186,6 +186,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .providers = providers,
         .provider_count = provider_count,
         .kubernetes = live->kubernetes,
+        .custom = &live->custom,
         .has_no_system_account = live->order.config->has_no_system_account,
         .hooks = {.context = live, .told = live_run_tell_step, .served = live_run_served}};
     live_run_tell_begin(live);
@@ -235,6 +236,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
         .providers = providers,
         .provider_count = provider_count,
         .kubernetes = live->kubernetes,
+        .custom = &live->custom,
         .operator_ = live->user,
         .hooks = {.context = live,
                   .judge = live_run_judge,
@@ -345,6 +347,7 @@ void live_run_work(struct live_run *live)
     strbuf_init(&sentence, alloc_heap());
     find_actor(live);
     name_run(live);
+    live->custom = live_run_custom(live);
     enum fs_status status = connect_operator(live, &err);
     status = status == ST_OK ? find_cluster(live, &err) : status;
     status = status == ST_OK ? live_run_plan(live, &err) : status;

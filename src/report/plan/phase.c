@@ -58,6 +58,8 @@ static const struct step_prefix {
     {"kube-scale", PHASE_SCALE, true},
     {"kube-ready", PHASE_READY, true},
     {"kube-unfreeze", PHASE_UNFREEZE, true},
+    {"custom", PHASE_CUSTOM_FIRST, true},
+    {"approval", PHASE_APPROVAL, true},
 };
 
 static const struct {
@@ -81,6 +83,10 @@ static const struct {
     [PHASE_NUDGE] = {"reconnect", "mirror"},
     [PHASE_LEADER] = {"move the meta leader", NULL},
     [PHASE_OWN_STREAMS] = {"move farshore's buckets", NULL},
+    [PHASE_APPROVAL] = {"wait for", "approval"},
+    [PHASE_CUSTOM_FIRST] = {"run", "custom step"},
+    [PHASE_CUSTOM_SECOND] = {"run", "custom step"},
+    [PHASE_CUSTOM_THIRD] = {"run", "custom step"},
     [PHASE_FREEZE] = {"freeze", "Argo CD app"},
     [PHASE_BACKUP] = {"restore the backup", NULL},
     [PHASE_SYNC] = {"sync", "Argo CD app"},
@@ -102,14 +108,27 @@ static struct step_prefix prefix_of(const char *step_id)
     return (struct step_prefix){.phase = PHASE_OTHER};
 }
 
+/* Adjacent custom steps are one phase. A plan has at most three such groups. */
+static enum phase custom_phase_of(const struct phases *phases)
+{
+    enum phase phase = PHASE_CUSTOM_FIRST;
+    while (phase < PHASE_CUSTOM_THIRD && phases->steps[phase] > 0 && phases->last != phase) {
+        phase++;
+    }
+    return phase;
+}
+
 enum phase phases_add(struct phases *phases, const char *step_id)
 {
     struct step_prefix step = prefix_of(step_id);
-    /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
-    if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
+    if (step.phase == PHASE_CUSTOM_FIRST) {
+        step.phase = custom_phase_of(phases);
+    } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES && step.phase != PHASE_APPROVAL &&
         step.phase != PHASE_CONSUMERS) {
+        /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
         step = (struct step_prefix){.phase = PHASE_NAMES};
     }
+    phases->last = step.phase != PHASE_APPROVAL ? step.phase : phases->last;
     if (phases->steps[step.phase]++ == 0) {
         phases->order[phases->count++] = step.phase;
     }

@@ -37,6 +37,10 @@ enum phase {
     PHASE_SCALE,
     PHASE_READY,
     PHASE_UNFREEZE,
+    PHASE_APPROVAL,
+    PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
+    PHASE_CUSTOM_SECOND,
+    PHASE_CUSTOM_THIRD,
     PHASES,
 };
 
@@ -46,6 +50,7 @@ struct phases {
     uint32_t count;
     uint32_t steps[PHASES];
     uint32_t objects[PHASES]; /* the streams or consumers that a phase is about */
+    enum phase last; /* of the last step but approvals */
 };
 
 /* Count the next step, and return its phase. */

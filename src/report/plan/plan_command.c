@@ -42,6 +42,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     put_option("--to", plan->to, out);
     strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
     strbuf_put(out, plan->is_without_kubernetes ? " --without-kubernetes" : "");
+    strbuf_put(out, plan->custom.is_without ? " --without-steps" : "");
     put_option("--backup", plan->kube != NULL ? plan->kube->backup : NULL, out);
     strbuf_put(out, plan->keeps_names && verb_has(plan->verb, VERB_TAKES_KEEP_NAMES)
                         ? " --keep-names"

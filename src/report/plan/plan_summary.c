@@ -360,6 +360,31 @@ static void add_kube(struct summary *summary)
     }
 }
 
+/* ---- the team's own steps ---- */
+
+static void add_custom(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const char *label = "Custom";
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        if (!step_kind_has(step->kind, STEP_CUSTOM)) {
+            continue;
+        }
+        strbuf_printf(&summary->text, "%s, %s: %s", custom_step_name(step),
+                      custom_step_is_in(step, CUSTOM_BEFORE_FENCE) ? "before the fence"
+                      : custom_step_is_in(step, CUSTOM_AFTER_DNS)  ? "after DNS"
+                                                                   : "before DNS",
+                      step->title);
+        if (step->kind != DO_APPROVAL) {
+            strbuf_printf(&summary->text, "; %s%s", step->undo != NULL ? "undo: " : "",
+                          step->undo != NULL ? step->undo : "cannot be undone");
+        }
+        end_row(summary, SUMMARY_FACT, SEV_INFO, label);
+        label = "";
+    }
+}
+
 /* ---- guards ---- */
 
 bool plan_lists_finding(const struct guard_finding *finding)
@@ -461,6 +486,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     if (plan->kube != NULL) {
         add_kube(&summary);
     }
+    add_custom(&summary);
     strbuf_put(&summary.text, verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");
     add_guards(&summary, report);
