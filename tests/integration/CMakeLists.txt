@@ -111,6 +111,8 @@ fs_lab_test(returns failover/returns.py 110 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(watchdog_stop failover/watchdog_stop.py 40 RUNS farshore stop_at)
 fs_lab_test(second failover/second.py 150 RUNS farshore PARTS FULL_ONLY)
 
+fs_lab_test(custom_steps custom_steps/steps.py 240 RUNS farshore stop_at PARTS TIMEOUT 1800)
+
 fs_lab_test(reconcile failback/reconcile.py 110 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan HEAVY loaded-* 200-streams-* TIMEOUT 3600)
 fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release HEAVY load-* TIMEOUT 9000)

@@ -3,7 +3,7 @@
  *
  * Rules: a step that may have run is run again only if its verify command reports that it is not done, or if the
  *        operator says so. It is never repeated within one process.
- * See:   include/farshore/actions/run_custom.h; tests/unit/actions/custom/test_step_custom.c
+ * See:   include/farshore/actions/run_custom.h; tests/unit/connect/test_custom_steps.c
  */
 #include <stdio.h>
 

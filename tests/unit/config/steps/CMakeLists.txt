@@ -1,0 +1,1 @@
+fs_test(config_steps ONE_THREAD)

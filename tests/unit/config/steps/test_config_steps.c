@@ -1,0 +1,116 @@
+/*
+ * test_config_steps.c - the team's own steps in a configuration: descriptions, mistakes and `config show`.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "config/steps/config_steps.h"
+
+static struct config_problems problems;
+
+static const char *lookup(const char *name)
+{
+    (void)name;
+    return "hunter2";
+}
+
+static enum fs_status parse(const char *steps, struct config *config)
+{
+    char text[2048];
+    (void)snprintf(text, sizeof(text),
+                   "version: 1\nexpand_env: true\nregions:\n"
+                   "  - {name: a, role: primary, nats: {urls: [nats://a]}}\n"
+                   "  - {name: b, role: standby, nats: {urls: [nats://b]}}\n"
+                   "failback: {steps: [%s]}\n",
+                   steps);
+    return config_parse_env(text, strlen(text), lookup, config, &problems);
+}
+
+static void expect_bodies(const struct config *config)
+{
+    static const char *const bodies[] = {
+        "{\"phase\":\"before-dns\",\"timeout_ms\":60000,\"command\":[\"p\",\"{to}\",\"a b\"],"
+        "\"verify\":[\"v\"],\"env\":[{\"name\":\"PGPASSWORD\",\"secret\":true}]}",
+        "{\"phase\":\"after-dns\",\"timeout_ms\":5000,\"method\":\"PUT\","
+        "\"url\":\"https://h/{to}/${HOOK}\",\"headers\":[{\"name\":\"Authorization\","
+        "\"scheme\":\"Bearer\",\"secret\":true},{\"name\":\"X-Token\",\"value\":\"${T}\"}],"
+        "\"body\":\"{\\\"a\\\":1}\",\"expect\":202}",
+        "{\"phase\":\"before-fence\",\"timeout_ms\":900000,\"prompt\":\"Is it down?\"}"};
+    const struct custom_steps steps = config_custom_steps(config, VERB_FAILBACK);
+    assert_int_equal(steps.count, 3);
+    for (size_t i = 0; i < 3; i++) {
+        assert_string_equal(steps.rows[i].body, bodies[i]);
+        assert_int_equal(steps.rows[i].kind, DO_COMMAND + i);
+        assert_null(strstr(steps.rows[i].request, "hunter2"));
+    }
+    assert_string_equal(steps.rows[0].title, "run p '{to}' 'a b'");
+    assert_int_equal(config_custom_steps(config, VERB_FAILOVER).count, 0);
+}
+
+/* A body is hashed and compared with journals, so its text must not change. */
+static void bodies_have_no_secrets_and_survive_config_show(void **state)
+{
+    struct config config;
+    struct strbuf shown;
+    (void)state;
+    strbuf_init(&shown, alloc_heap());
+    assert_int_equal(
+        parse("{name: a, command: [p, '{to}', a b], verify: v, env: [{name: PGPASSWORD, value_file: f}]},"
+              "{name: b, phase: after-dns, timeout: 5s, http: {method: PUT, url: 'https://h/{to}/${HOOK}',"
+              " headers: [{name: Authorization, scheme: Bearer, value_env: T},"
+              " {name: X-Token, value: '${T}'}], body: '{\"a\":1}', expect: 202}},"
+              "{name: c, phase: before-fence, approval: 'Is it down?'}",
+              &config),
+        ST_OK);
+    expect_bodies(&config);
+    config_show(&config, &shown);
+    config_destroy(&config);
+    assert_int_equal(config_parse_env(shown.text, shown.length, lookup, &config, &problems), ST_OK);
+    expect_bodies(&config);
+    config_destroy(&config);
+    strbuf_destroy(&shown);
+}
+
+static void mistakes_are_named(void **state)
+{
+    static const char *const rows[][2] = {
+        {"{name: a}", "exactly one of command, http and approval"},
+        {"{name: a, command: p, approval: x}", "exactly one of command, http and approval"},
+        {"{command: p}", "\"name\" is missing"},
+        {"{name: a, command: []}", "\"command\" is empty"},
+        {"{name: a, command: pg_ctl promote}", "without a shell"},
+        {"{name: a, command: ['./{to}']}", "not for the program"},
+        {"{name: a, command: [p, '${DB_PASSWORD}']}", "named like a secret"},
+        {"{name: a, command: p}, {name: a, command: q}", "failback.steps has two steps named a"},
+        {"{name: a, command: p, phase: later}", "before-fence"},
+        {"{name: a, approval: x, verify: v}", "takes no verify"},
+        {"{name: a, http: {}}", "exactly one of url"},
+        {"{name: a, http: {url: 'http://h', url_env: U}}", "exactly one of url"},
+        {"{name: a, http: {url: 'http://h', method: GET, body: x}}", "has no body"},
+        {"{name: a, http: {url: 'http://h', headers: [{name: A}]}}", "exactly one of value"},
+        {"{name: a, http: {url: 'http://h', headers: [{name: Authorization, value: x}]}}",
+         "named like a secret"},
+        {"{name: a, command: p, env: [{name: FARSHORE_TO, value: x}]}", "set by farshore"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct config config;
+        if (parse(rows[i][0], &config) != ST_INVALID ||
+            strstr(problems.rows[0].text, rows[i][1]) == NULL) {
+            fail_msg("%s: %s", rows[i][0], problems.rows[0].text);
+        }
+        config_destroy(&config);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(bodies_have_no_secrets_and_survive_config_show),
+        cmocka_unit_test(mistakes_are_named),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
