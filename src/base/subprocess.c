@@ -31,8 +31,8 @@
 struct child {
     const struct subprocess *program;
     pid_t pid;
-    pid_t watchdog; /* of a job: the leader of its process group; 0 none */
-    int life_fd; /* the watchdog kills the group once this is closed */
+    pid_t watchdog;                   /* of a job: the leader of its process group; 0 none */
+    int life_fd;                      /* the watchdog kills the group once this is closed */
     int output_fd, error_fd, exit_fd; /* -1 once ended */
     siginfo_t exit;                   /* si_pid is 0 while it runs */
 };
@@ -224,13 +224,15 @@ static enum fs_status wait_for_end(struct child *child, struct subprocess_result
         }
         /* The exit is checked first, so that this round still reads what it wrote last. */
         enum fs_status exit_status = check_exit(child, err);
-        bool is_over = exit_status != ST_OK || (child->exit.si_pid != 0 && (child->output_fd < 0 || program->is_job));
+        bool is_over = exit_status != ST_OK ||
+                       (child->exit.si_pid != 0 && (child->output_fd < 0 || program->is_job));
         (void)poll(ready, 4, is_over ? 0 : left_ms < POLL_MS ? (int)left_ms : POLL_MS);
         if (ready[1].revents != 0) {
             (void)collect(&child->error_fd, &result->errors, ERRORS_BYTES);
         }
         if (ready[0].revents != 0 &&
-            !collect(&child->output_fd, &result->output, program->max_output_bytes) && !program->is_job) {
+            !collect(&child->output_fd, &result->output, program->max_output_bytes) &&
+            !program->is_job) {
             return err_set(err, ST_INVALID, "%s: its output is larger than %zu bytes",
                            program->name, program->max_output_bytes);
         }
@@ -256,7 +258,8 @@ static void reap(pid_t pid)
 enum fs_status subprocess_run(const struct subprocess *program, struct subprocess_result *result,
                               struct err *err)
 {
-    struct child child = {.program = program, .life_fd = -1, .output_fd = -1, .error_fd = -1, .exit_fd = -1};
+    struct child child = {
+        .program = program, .life_fd = -1, .output_fd = -1, .error_fd = -1, .exit_fd = -1};
     enum fs_status status = start(&child, err);
     *result = (struct subprocess_result){.has_started = status == ST_OK, .exit_status = -1};
     strbuf_init(&result->output, alloc_wiped());

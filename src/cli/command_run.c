@@ -79,9 +79,9 @@ static void on_told(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
     struct strbuf line;
-    bool is_waiting =
-        !news->has_ended && news->text != NULL &&
-        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES | STEP_IN_KUBERNETES | STEP_CUSTOM);
+    bool is_waiting = !news->has_ended && news->text != NULL &&
+                      step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES |
+                                                          STEP_IN_KUBERNETES | STEP_CUSTOM);
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }
@@ -391,10 +391,12 @@ static int check_words(const struct options *options)
     }
     if (options->run_again.count + options->take_as_done.count > 0 &&
         (options->resume == NULL || options->reread || options->abort)) {
-        return usage_error("--run-again and --take-as-done need --resume RUN, without --reread or --abort");
+        return usage_error(
+            "--run-again and --take-as-done need --resume RUN, without --reread or --abort");
     }
     if (options->resume != NULL && options->without_steps) {
-        return usage_error("--resume RUN takes no --without-steps; --take-as-done STEP passes over one step");
+        return usage_error(
+            "--resume RUN takes no --without-steps; --take-as-done STEP passes over one step");
     }
     if (options->resume != NULL) {
         return check_resume(options);

@@ -175,6 +175,17 @@ static void respell(char *text, const struct config_key *key, enum config_kind k
     }
 }
 
+/* A placeholder stands for a name, so its braces count as letters. */
+static const char *template_problem(enum config_kind kind, const char *template)
+{
+    char text[CONFIG_MAX_TEXT + 1];
+    text_copy(text, sizeof(text), template);
+    for (char *at = strpbrk(text, "{}"); at != NULL; at = strpbrk(at, "{}")) {
+        *at = 'x';
+    }
+    return config_value_problem(kind, text, strlen(text));
+}
+
 const char *config_scalar_text(struct config_walk *walk, const struct config_scalar *scalar,
                                const struct config_key *key, enum config_kind kind)
 {
@@ -187,7 +198,8 @@ const char *config_scalar_text(struct config_walk *walk, const struct config_sca
         }
         memcpy(copy, scalar->text, scalar->length);
         respell(copy, key, kind);
-        problem = config_value_problem(kind, copy, strlen(copy));
+        problem = key->has_placeholders ? template_problem(kind, copy)
+                                        : config_value_problem(kind, copy, strlen(copy));
         if (problem == NULL) {
             return copy;
         }

@@ -54,6 +54,8 @@ struct config_key {
     bool is_always_shown;  /* `config show` prints a false bool or an empty list too */
     bool ignores_case;     /* a text that is stored in lower case */
     bool is_arguments;     /* a list that becomes a program's argv */
+    bool has_placeholders; /* a URL in which {name} may also be a part of the host */
+    bool is_alternative;   /* a map whose defaults do not apply unless it is given */
     const char *only_with; /* a map is validated and used only if it has this key */
     enum secret_source source;
     enum config_kind item;

@@ -158,7 +158,8 @@ static bool is_set(const struct config_key *key, const char *base)
         if (key->only_with != NULL) {
             return has_member(key->map, key->only_with, at);
         }
-        return ((const struct config_place *)at)->line != 0 || has_members(key->map, at);
+        return ((const struct config_place *)at)->line != 0 ||
+               (!key->is_alternative && has_members(key->map, at));
     case KIND_TEXT:
     case KIND_NAME:
     case KIND_PATH:

@@ -141,11 +141,12 @@ static const char *value_of(struct owned_call *own, const struct config_step_val
 static const char *const *make_argv(struct owned_call *own, const struct config_list *command)
 {
     const char *const *rows = command->rows;
-    const char **argv =
-        command->count > 0 ? (const char **)allocate(own, (command->count + 1) * sizeof(*argv)) : NULL;
+    const char **argv = command->count > 0
+                            ? (const char **)allocate(own, (command->count + 1) * sizeof(*argv))
+                            : NULL;
     for (size_t i = 0; argv != NULL && i < command->count; i++) {
-        argv[i] = i == 0 && strncmp(rows[0], "~/", 2) == 0 ? path_of(own, rows[0])
-                                                           : fill(own, rows[i]);
+        argv[i] =
+            i == 0 && strncmp(rows[0], "~/", 2) == 0 ? path_of(own, rows[0]) : fill(own, rows[i]);
     }
     return argv;
 }
@@ -223,9 +224,11 @@ enum fs_status custom_call_open(const struct config *config, const struct custom
     const struct config_step *entry = config_find_step(config, run->verb, step);
     if (entry == NULL) {
         return err_set(err, ST_REFUSED,
- "%s.steps of this configuration lacks the step or differs from the journal, so nothing was run: use the "
- "configuration that the run began with, or do the step by hand and resume with --take-as-done %.48s",
- name_of(&names_plan_verb, run->verb), custom_step_name(step));
+                       "%s.steps of this configuration lacks the step or differs from the journal, "
+                       "so nothing was run: use the "
+                       "configuration that the run began with, or do the step by hand and resume "
+                       "with --take-as-done %.48s",
+                       name_of(&names_plan_verb, run->verb), custom_step_name(step));
     }
     if (!is_plain_name(run->run) || !is_plain_name(run->from) || !is_plain_name(run->to)) {
         return err_set(err, ST_INVALID, "the run's id or one of its regions is not a plain name");

@@ -107,7 +107,8 @@ static enum fs_status check_step(const struct config *config, const struct confi
     }
     enum fs_status status = check_program(config, &step->command, err);
     status = status == ST_OK ? check_program(config, &step->verify, err) : status;
-    status = status == ST_OK ? check_secret(config, &step->http.secret_url, "the URL", err) : status;
+    status =
+        status == ST_OK ? check_secret(config, &step->http.secret_url, "the URL", err) : status;
     status = status == ST_OK ? check_values(config, &step->http.headers, err) : status;
     return status == ST_OK ? check_values(config, &step->env, err) : status;
 }

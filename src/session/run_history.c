@@ -172,5 +172,5 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
                                .to = to,
                                .age_ns = at_ns > last->last_at_ns ? at_ns - last->last_at_ns : 0,
                                .is_unfinished = last->state == RUN_UNFINISHED,
- .custom_step = find_custom_step(past, to)};
+                               .custom_step = find_custom_step(past, to)};
 }

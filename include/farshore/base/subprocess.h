@@ -22,7 +22,7 @@ struct subprocess {
     const char *input;       /* its standard input; NULL: /dev/null */
     int64_t timeout_ns;
     size_t max_output_bytes;
-    bool inherits_descriptors;      /* otherwise it gets only 0, 1 and 2 */
+    bool inherits_descriptors; /* otherwise it gets only 0, 1 and 2 */
     /*
      * It is run for its effect. Both of its streams go to `output`, which keeps the last max_output_bytes; it is over
      * when it exits; and its process group is killed if this process dies first, even by SIGKILL.
@@ -37,7 +37,7 @@ struct subprocess_result {
     struct strbuf output;
     struct strbuf errors; /* the last 16 KiB of its standard error */
     bool has_started;     /* false: the program has not run, so it has done nothing */
-    int exit_status; /* -1: it did not exit by itself, or its status is unknown */
+    int exit_status;      /* -1: it did not exit by itself, or its status is unknown */
 };
 
 /*

@@ -80,9 +80,9 @@ static void run_command(const struct custom_call *call, struct api_reply *reply)
     struct program_end end = run_program(call, "command", call->command, reply->text);
     bool has_failed = end.exit_status > 0 && end.exit_status <= SHELL_SIGNAL_BASE;
     reply->is_unsent = !end.has_started;
-    reply->outcome = end.exit_status == 0              ? OUTCOME_OK
+    reply->outcome = end.exit_status == 0             ? OUTCOME_OK
                      : !end.has_started || has_failed ? OUTCOME_REFUSED
-                                                       : OUTCOME_UNKNOWN;
+                                                      : OUTCOME_UNKNOWN;
 }
 
 static void take_response(const struct custom_call *call, const struct http_call_answer *answer,

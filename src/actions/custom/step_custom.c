@@ -20,7 +20,8 @@ static enum fs_status open_call(struct step_ctx *ctx, struct err *err)
     if (custom == NULL) {
         return err_set(err, ST_UNSUPPORTED, "this run has no configuration of custom steps");
     }
-    return ctx->custom != NULL ? ST_OK : custom->open(custom->context, ctx->step, &ctx->custom, err);
+    return ctx->custom != NULL ? ST_OK
+                               : custom->open(custom->context, ctx->step, &ctx->custom, err);
 }
 
 static void close_call(struct step_ctx *ctx)

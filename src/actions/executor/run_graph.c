@@ -123,7 +123,8 @@ bool run_is_precondition(const struct plan_step *step)
 bool run_is_cutover(const struct plan_step *step)
 {
     return step_kind_has(step->kind, STEP_CHANGES_DNS) ||
-           (step_kind_has(step->kind, STEP_CUSTOM) && !custom_step_is_in(step, CUSTOM_BEFORE_FENCE));
+           (step_kind_has(step->kind, STEP_CUSTOM) &&
+            !custom_step_is_in(step, CUSTOM_BEFORE_FENCE));
 }
 
 static bool is_before_streams(const struct plan_step *step)

@@ -289,7 +289,8 @@ static void await_required(struct executor *exec)
 /* Under the mutex. */
 static bool will_change_dns(const struct executor *exec, size_t position)
 {
-    return step_kind_has(exec->options->steps[position].kind, STEP_CHANGES_DNS) && !exec->options->is_aborting && !is_ending(exec) && exec->failed_lanes == 0 &&
+    return step_kind_has(exec->options->steps[position].kind, STEP_CHANGES_DNS) &&
+           !exec->options->is_aborting && !is_ending(exec) && exec->failed_lanes == 0 &&
            !run_is_done(exec->options, position) && !run_kube_holds_dns(exec, position);
 }
 
@@ -338,7 +339,8 @@ bool run_kube_holds_dns(const struct executor *exec, size_t position)
 {
     for (size_t i = 0; i < exec->graph.kube_count && exec->graph.kube[i].step < position; i++) {
         const struct run_task *task = &exec->kube.tasks[i];
-        if (task->state != TASK_DONE && !task->node->is_optional && !step_kind_has(step_of(exec, task)->kind, STEP_AFTER_STREAMS)) {
+        if (task->state != TASK_DONE && !task->node->is_optional &&
+            !step_kind_has(step_of(exec, task)->kind, STEP_AFTER_STREAMS)) {
             return !exec->options->kubernetes.is_left_out;
         }
     }

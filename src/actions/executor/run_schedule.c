@@ -93,7 +93,8 @@ static bool lacks_streams(struct executor *exec, size_t index)
         return false;
     }
     exec->has_left_dns = exec->has_left_dns || step_kind_has(kind, STEP_CHANGES_DNS);
-    return step_kind_has(kind, STEP_AFTER_STREAMS) || run_is_cutover(&exec->options->steps[index]) ||
+    return step_kind_has(kind, STEP_AFTER_STREAMS) ||
+           run_is_cutover(&exec->options->steps[index]) ||
            exec->failed_lanes == exec->graph.lane_count - 1;
 }
 
@@ -101,8 +102,10 @@ static bool lacks_streams(struct executor *exec, size_t index)
 static bool lacks_kubernetes(struct executor *exec, size_t index)
 {
     const struct plan_step *step = &exec->options->steps[index];
-    bool is_held = run_is_cutover(step) && !exec->options->is_aborting && run_kube_holds_dns(exec, index);
-    exec->has_left_dns = exec->has_left_dns || (is_held && step_kind_has(step->kind, STEP_CHANGES_DNS));
+    bool is_held =
+        run_is_cutover(step) && !exec->options->is_aborting && run_kube_holds_dns(exec, index);
+    exec->has_left_dns =
+        exec->has_left_dns || (is_held && step_kind_has(step->kind, STEP_CHANGES_DNS));
     return is_held;
 }
 

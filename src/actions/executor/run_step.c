@@ -103,8 +103,8 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
         bool is_denied = truth == TRUTH_UNTOLD && api_was_denied(ctx->api, ctx->text);
-        if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left || is_denied || ops->is_checked_once ||
-            clock_mono_ns() >= until_ns) {
+        if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left || is_denied ||
+            ops->is_checked_once || clock_mono_ns() >= until_ns) {
             return truth;
         }
         const struct timespec time = {0, (long)wait_ns};

@@ -81,8 +81,8 @@ struct step_ctx {
     char text[ERR_TEXT_BYTES]; /* what was seen last, for people */
     struct step_flip flip;
     struct step_kube *kube;            /* actions/kube/step_kube.h */
-    struct custom_call *custom; /* of a command or HTTP step; NULL: not made yet */
-    bool has_run; /* that call, by this process */
+    struct custom_call *custom;        /* of a command or HTTP step; NULL: not made yet */
+    bool has_run;                      /* that call, by this process */
     const struct run_options *options; /* the run's: its DNS providers */
     struct copying *copying;           /* a copy: what was compared so far */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */
@@ -103,7 +103,7 @@ struct step_ops {
     int64_t timeout_ns; /* how long check() may show no progress; then the outcome is UNKNOWN */
     bool
         is_one_request; /* execute() ends with its request: a reply that is_confirmed needs no look */
-    bool is_checked_once; /* check() takes its own time, and is not polled */
+    bool is_checked_once;  /* check() takes its own time, and is not polled */
     bool is_never_retried; /* not even while there is no leader to ask */
     bool is_interruptible; /* a stop need not wait for its goal: a resumed run goes on waiting */
 };

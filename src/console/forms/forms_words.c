@@ -66,7 +66,8 @@ static char *take_flag(enum plan_verb verb, const char *word, bool *is_given, ch
 static char *take_flags(struct plan_request *request, char *words)
 {
     for (int i = 0; i < 2; i++) {
-        words = take_flag(request->verb, "without-kubernetes", &request->is_without_kubernetes, words);
+        words =
+            take_flag(request->verb, "without-kubernetes", &request->is_without_kubernetes, words);
         words = take_flag(request->verb, "without-steps", &request->is_without_steps, words);
     }
     return words;

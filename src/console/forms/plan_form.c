@@ -203,14 +203,17 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
     strbuf_init(&text, alloc_heap());
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        bool has_request = step_kind_has(step->kind, STEP_IN_KUBERNETES | STEP_CUSTOM) && step->request != NULL;
+        bool has_request =
+            step_kind_has(step->kind, STEP_IN_KUBERNETES | STEP_CUSTOM) && step->request != NULL;
         const char *body = has_request ? step->request : step->body != NULL ? step->body : "";
         char mark[16];
         char clean[REQUEST_BYTES];
         (void)snprintf(mark, sizeof(mark), "Step %u", i + 1);
         strbuf_reset(&text);
         strbuf_printf(&text, "%s%s", step->title,
-                      step_kind_has(step->kind, STEP_IRREVERSIBLE) && step->undo == NULL ? " (irreversible)" : "");
+                      step_kind_has(step->kind, STEP_IRREVERSIBLE) && step->undo == NULL
+                          ? " (irreversible)"
+                          : "");
         ui_form_add(out, SEV_INFO, mark, "", -1, text.text);
         if (step->subject == NULL && !has_request) {
             continue;
@@ -220,8 +223,8 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
         bool is_whole = length < sizeof(clean);
         if (out->line_count + lines + plan->step_count - i < FORM_LINES) {
             strbuf_reset(&text);
-            strbuf_printf(&text, "%s%s%s%s", has_request ? "" : step->subject, has_request ? "" : " ",
-                          clean, is_whole ? "" : "...");
+            strbuf_printf(&text, "%s%s%s%s", has_request ? "" : step->subject,
+                          has_request ? "" : " ", clean, is_whole ? "" : "...");
             ui_form_add(out, SEV_INFO, "", "", -1, text.text);
         }
     }

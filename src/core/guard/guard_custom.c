@@ -45,7 +45,8 @@ static void check_repeats(struct guard_ctx *ctx)
     const struct plan_last_run *last = &ctx->facts->last_run;
     bool has_calls = false;
     for (uint32_t i = 0; plan->custom.configured > 0 && i < plan->step_count; i++) {
-        has_calls = has_calls || plan->steps[i].kind == DO_COMMAND || plan->steps[i].kind == DO_HTTP;
+        has_calls =
+            has_calls || plan->steps[i].kind == DO_COMMAND || plan->steps[i].kind == DO_HTTP;
     }
     if (!has_calls) {
         return;

@@ -85,8 +85,8 @@ struct guard {
     GUARD(kube_workloads)                                                                          \
     GUARD(kube_backup)                                                                             \
     GUARD(kube_argocd)                                                                             \
-    GUARD(controllers) \
-    GUARD(custom_programs) \
+    GUARD(controllers)                                                                             \
+    GUARD(custom_programs)                                                                         \
     GUARD(custom_repeats)
 
 #define GUARD(name) extern const struct guard guard_##name;

@@ -44,7 +44,7 @@
     X(ready_check_observer)                                                                        \
     X(ready_check_places)                                                                          \
     X(ready_check_control_plane)                                                                   \
-    X(ready_check_custom_steps) \
+    X(ready_check_custom_steps)                                                                    \
     X(ready_check_dns)                                                                             \
     X(ready_check_kubernetes)                                                                      \
     X(ready_check_workloads)                                                                       \

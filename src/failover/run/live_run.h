@@ -116,6 +116,7 @@ void live_run_tell_ended(struct session *session, const struct journal_story *st
 void live_run_tell_given_up(struct session *session, const struct journal_story *story);
 
 /* ST_OK if --run-again and --take-as-done name only unfinished command and HTTP steps of the run. */
-enum fs_status live_run_check_decisions(const struct journal_story *story, const struct options *options, struct err *err);
+enum fs_status live_run_check_decisions(const struct journal_story *story,
+                                        const struct options *options, struct err *err);
 
 #endif

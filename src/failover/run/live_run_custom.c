@@ -43,7 +43,8 @@ static enum fs_status check_names(const struct journal_story *story, const char 
         }
         if (at == story->step_count) {
             return err_set(err, ST_NOT_FOUND,
-                           "%s %s: that run has no command or HTTP step of this name", option, name);
+                           "%s %s: that run has no command or HTTP step of this name", option,
+                           name);
         }
         if (story->steps[at].state == STEP_DONE) {
             return err_set(err, ST_INVALID, "%s %s: this step is already done", option, name);

@@ -123,8 +123,8 @@ enum phase phases_add(struct phases *phases, const char *step_id)
     struct step_prefix step = prefix_of(step_id);
     if (step.phase == PHASE_CUSTOM_FIRST) {
         step.phase = custom_phase_of(phases);
-    } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES && step.phase != PHASE_APPROVAL &&
-        step.phase != PHASE_CONSUMERS) {
+    } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
+               step.phase != PHASE_APPROVAL && step.phase != PHASE_CONSUMERS) {
         /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
         step = (struct step_prefix){.phase = PHASE_NAMES};
     }

@@ -169,7 +169,8 @@ static void put_steps(struct json_out *out, const struct plan *plan)
         json_text(out, "title", step->title);
         json_text(out, "request",
                   step->subject != NULL || step->request != NULL ? request.text : NULL);
-        json_bool(out, "reversible", step_kind_has(step->kind, STEP_REVERSIBLE) || step->undo != NULL);
+        json_bool(out, "reversible",
+                  step_kind_has(step->kind, STEP_REVERSIBLE) || step->undo != NULL);
         json_text(out, "undo", step->undo);
         json_open(out, "values", '{');
         for (size_t v = 0; v < step->value_count; v++) {

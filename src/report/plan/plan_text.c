@@ -301,7 +301,9 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         strbuf_printf(out, "%3u  %s: %s%s\n", i + 1, step->id, step->title,
-                      step_kind_has(step->kind, STEP_IRREVERSIBLE) && step->undo == NULL ? "  (irreversible)" : "");
+                      step_kind_has(step->kind, STEP_IRREVERSIBLE) && step->undo == NULL
+                          ? "  (irreversible)"
+                          : "");
         if (step->request != NULL) {
             print_request(step->request, out);
         } else if (step->subject != NULL) {

@@ -196,7 +196,8 @@ static void a_command_gets_the_run_as_arguments_and_variables(void **state)
 static void a_failure_stops_the_later_steps(void **state)
 {
     (void)state;
-    configure("{name: db, command: " SH("echo no >&2; exit 3") "}, {name: b, command: " SH(COUNTS) "}");
+    configure(
+        "{name: db, command: " SH("echo no >&2; exit 3") "}, {name: b, command: " SH(COUNTS) "}");
     expect(STEP_NOT_STARTED, OUTCOME_REFUSED, "failed with status 3: no", "");
     assert_int_equal(world.report.result, RESULT_STOPPED);
 }

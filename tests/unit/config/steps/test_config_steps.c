@@ -35,7 +35,7 @@ static void expect_bodies(const struct config *config)
         "{\"phase\":\"before-dns\",\"timeout_ms\":60000,\"command\":[\"p\",\"{to}\",\"a b\"],"
         "\"verify\":[\"v\"],\"env\":[{\"name\":\"PGPASSWORD\",\"secret\":true}]}",
         "{\"phase\":\"after-dns\",\"timeout_ms\":5000,\"method\":\"PUT\","
-        "\"url\":\"https://h/{to}/${HOOK}\",\"headers\":[{\"name\":\"Authorization\","
+        "\"url\":\"https://db.{to}.test/${HOOK}\",\"headers\":[{\"name\":\"Authorization\","
         "\"scheme\":\"Bearer\",\"secret\":true},{\"name\":\"X-Token\",\"value\":\"${T}\"}],"
         "\"body\":\"{\\\"a\\\":1}\",\"expect\":202}",
         "{\"phase\":\"before-fence\",\"timeout_ms\":900000,\"prompt\":\"Is it down?\"}"};
@@ -57,14 +57,15 @@ static void bodies_have_no_secrets_and_survive_config_show(void **state)
     struct strbuf shown;
     (void)state;
     strbuf_init(&shown, alloc_heap());
-    assert_int_equal(
-        parse("{name: a, command: [p, '{to}', a b], verify: v, env: [{name: PGPASSWORD, value_file: f}]},"
-              "{name: b, phase: after-dns, timeout: 5s, http: {method: PUT, url: 'https://h/{to}/${HOOK}',"
-              " headers: [{name: Authorization, scheme: Bearer, value_env: T},"
-              " {name: X-Token, value: '${T}'}], body: '{\"a\":1}', expect: 202}},"
-              "{name: c, phase: before-fence, approval: 'Is it down?'}",
-              &config),
-        ST_OK);
+    assert_int_equal(parse("{name: a, command: [p, '{to}', a b], verify: v, env: [{name: "
+                           "PGPASSWORD, value_file: f}]},"
+                           "{name: b, phase: after-dns, timeout: 5s, http: {method: PUT, url: "
+                           "'https://db.{to}.test/${HOOK}',"
+                           " headers: [{name: Authorization, scheme: Bearer, value_env: T},"
+                           " {name: X-Token, value: '${T}'}], body: '{\"a\":1}', expect: 202}},"
+                           "{name: c, phase: before-fence, approval: 'Is it down?'}",
+                           &config),
+                     ST_OK);
     expect_bodies(&config);
     config_show(&config, &shown);
     config_destroy(&config);

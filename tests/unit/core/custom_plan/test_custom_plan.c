@@ -127,7 +127,8 @@ static void a_repetition_needs_a_waiver(void **state)
 {
     (void)state;
     dns_world_begin_mirrored();
-    dns_facts.last_run = (struct plan_last_run){.run = "R", .to = "rg1", .custom_step = "custom.db"};
+    dns_facts.last_run =
+        (struct plan_last_run){.run = "R", .to = "rg1", .custom_step = "custom.db"};
     begin(VERB_SWITCHOVER);
     expect_finding("G47", "GO", "no earlier run");
     dns_facts.last_run.to = "rg2";
