@@ -83,6 +83,9 @@ bool config_region_has_urls(const struct config_region *region);
 void config_mask_problems(const struct config *config, struct config_problems *problems,
                           size_t first);
 
+/* A price such as "0.02" in millionths; -1 for NULL, or if it is no price. */
+int64_t config_price_micros(const char *text);
+
 /* Wipe and free. The struct is zero afterwards. */
 void config_destroy(struct config *config);
 

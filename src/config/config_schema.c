@@ -783,6 +783,20 @@ static const struct config_map notifications_map = {"notifications", notificatio
                                                     COUNT(notifications_keys),
                                                     sizeof(struct config_notifications)};
 
+static const struct config_key cost_keys[] = {
+    {.name = "per_gb",
+     .kind = KIND_PRICE,
+     .offset = AT(config_cost, per_gb),
+     .help = "the price of sending 1 GB (10^9 bytes) to another region; without it, only bytes are "
+             "shown"},
+    {.name = "currency",
+     .kind = KIND_NAME,
+     .offset = AT(config_cost, currency),
+     .help = "a label for the price, such as USD"},
+};
+static const struct config_map cost_map = {"cost", cost_keys, COUNT(cost_keys),
+                                           sizeof(struct config_cost)};
+
 #define SECTION(key, member, table, text)                                                          \
     {                                                                                              \
         .name = key, .kind = KIND_MAP, .offset = AT(config, member), .map = &(table), .help = text \
@@ -851,6 +865,7 @@ static const struct config_key top_keys[] = {
             "what consoles, wallboards and observers record"),
     SECTION("notifications", notifications, notifications_map,
             "where the observer posts verdict changes and runs"),
+    SECTION("cost", cost, cost_map, "the price of data transfer between regions"),
     SECTION("dns", dns, dns_map, "DNS providers, records and resolvers"),
     {.name = "kubernetes",
      .kind = KIND_MAP,

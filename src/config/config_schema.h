@@ -37,6 +37,7 @@ enum config_kind {
     KIND_KUBE_NAME,    /* of a Kubernetes object: an RFC 1123 subdomain */
     KIND_WORKLOAD,     /* NAMESPACE/NAME */
     KIND_KUBE_STEP,    /* freeze, restore, sync, scale or secrets */
+    KIND_PRICE,        /* a decimal number, stored as it is written */
     KIND_SECRET,       /* struct config_secret, from `source` */
     KIND_LIST,         /* struct config_list of const char *, each of kind `item` */
     KIND_MAP,          /* a struct of its own, by `map` */

@@ -176,6 +176,7 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_KUBE_NAME:
     case KIND_WORKLOAD:
     case KIND_KUBE_STEP:
+    case KIND_PRICE:
         break;
     }
     return *(const char *const *)at != NULL;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "config.h"
 #include "config_walk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -188,6 +189,12 @@ const char *config_spelling_size(const char *text, int64_t *out_bytes, bool *is_
     }
     bool is_bytes = *text == '\0' || is_among(text, strlen(text), "b bytes");
     return is_bytes && scale(number, unit, out_bytes) ? NULL : "";
+}
+
+int64_t config_price_micros(const char *text)
+{
+    int64_t micros = 0;
+    return text != NULL && scale(text, 1000000, &micros) ? micros : -1;
 }
 
 void config_spelling_domain(char *text)

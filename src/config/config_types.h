@@ -95,6 +95,12 @@ struct config_objectives {
     struct config_list accept_loss; /* const char *: account/stream */
 };
 
+struct config_cost {
+    struct config_place place;
+    const char *per_gb;   /* for config_price_micros(); NULL none */
+    const char *currency; /* NULL none */
+};
+
 struct config_lock {
     struct config_place place;
     const char *region; /* NULL: the standby */
@@ -312,6 +318,7 @@ struct config {
     struct config_lock lock;
     struct config_verify verify;
     struct config_recording recording;
+    struct config_cost cost;
     struct config_dns dns;
     struct config_kubernetes kubernetes;
     struct config_notifications notifications;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "config.h"
 #include "config_schema.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -65,6 +66,8 @@ const char *config_kind_help(enum config_kind kind)
         return "NAMESPACE/NAME";
     case KIND_KUBE_STEP:
         return "freeze, restore, sync, scale or secrets";
+    case KIND_PRICE:
+        return "a price such as 0.02";
     case KIND_SECRET:
         return "a string";
     case KIND_LIST:
@@ -330,6 +333,10 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
         return workload_problem(text, length);
     case KIND_KUBE_STEP:
         return kube_step_problem(text);
+    case KIND_PRICE:
+        return config_price_micros(text) >= 0
+                   ? NULL
+                   : "write digits with a point and at most 6 decimals, and no currency sign";
     case KIND_INT:
     case KIND_BOOL:
     case KIND_DURATION:

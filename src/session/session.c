@@ -161,6 +161,9 @@ static void put_first_events(struct session *session)
                                             .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
     strbuf_destroy(&accepted);
+    bus_put(&session->bus, &(struct event){.type = EVT_COST,
+                                           .u.cost = {config_price_micros(config->cost.per_gb),
+                                                      config->cost.currency}});
     const struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
         struct event region = {.type = EVT_REGION,

@@ -80,6 +80,7 @@ fs_lab_test(scrape monitoring/scrape.py 50 RUNS farshore)
 fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
 fs_lab_test(wall_story monitoring/wall_story.py 60 RUNS farshore PARTS DEFAULT release:password)
 fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTENDED tsan)
+fs_lab_test(transfer transfer/transfer.py 200 RUNS farshore PARTS TIMEOUT 2400)
 fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 

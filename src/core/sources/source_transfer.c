@@ -88,9 +88,10 @@ static bool is_new_connection(const struct gateway_counters *before,
 void transfer_count(struct model *model, uint32_t from, struct gateway_row *gateway,
                     const struct evt_gateway *event)
 {
-    struct transfer_row *row =
-        model->transfer.cost_count > 0 ? take_row(model, from, gateway->remote) : NULL;
-    if (row == NULL || event->uptime_ns < 0 || event->uptime_ns > MONO_MAX_NS) {
+    bool is_countable =
+        model->transfer.cost_count > 0 && event->uptime_ns >= 0 && event->uptime_ns <= MONO_MAX_NS;
+    struct transfer_row *row = is_countable ? take_row(model, from, gateway->remote) : NULL;
+    if (row == NULL) {
         return;
     }
     const struct gateway_counters *before = &gateway->counted;
@@ -197,7 +198,45 @@ static const struct state_table transfer_table = {
     LIMIT(link_limit),
 };
 
+static bool is_time(int64_t ns)
+{
+    return ns >= 0 && ns <= MONO_MAX_NS;
+}
+
+static bool are_counters_valid(const struct server_row *server)
+{
+    for (uint32_t i = 0; i < server->gateway_count; i++) {
+        const struct gateway_counters *counted = &server->gateways[i].counted;
+        if (counted->msgs < 0 || counted->bytes < 0 || !is_time(counted->uptime_ns) ||
+            !is_time(counted->mono_ns)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Differences of these numbers must not overflow. */
+static bool check(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->transfer.count; i++) {
+        const struct transfer_row *row = &model->transfer.rows[i];
+        if (row->from >= model->region_count || row->to >= model->region_count ||
+            !is_time(row->first_mono_ns) || !is_time(row->last_mono_ns) ||
+            !is_time(row->oldest_ns) || !is_time(row->youngest_ns) || row->msgs < 0 ||
+            row->bytes < 0 || row->earlier_msgs < 0 || row->earlier_bytes < 0) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        if (!are_counters_valid(&model->servers[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const struct source source_transfer = {
     EVENTS(events),
     TABLES(&cost_table, &transfer_table),
+    .check = check,
 };

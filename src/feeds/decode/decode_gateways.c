@@ -23,6 +23,7 @@ struct gateway {
     bool has_connection;
     bool is_configured;
     char peer_id[DECODE_NAME_BYTES];
+    char tls_version[8]; /* "" without TLS */
     int64_t rtt_ns;
     int64_t start_ns;
     int64_t uptime_ns;
@@ -35,6 +36,7 @@ struct gateway {
 
 static const struct json_field connection_fields[] = {
     {"name", JSON_AS_NAME(struct gateway, peer_id)},
+    {"tls_version", JSON_AS_NAME(struct gateway, tls_version)},
     {"rtt", JSON_AS_DURATION(struct gateway, rtt_ns)},
     {"start", JSON_AS_TIME(struct gateway, start_ns)},
     {"uptime", JSON_AS_DURATION(struct gateway, uptime_ns)},
@@ -76,6 +78,15 @@ static void put_gateway(struct gateways *gateways, const struct gateway *gateway
                               .is_configured = gateway->is_configured,
                           }};
     decode_put(gateways->decode, &event);
+    if (is_outbound && gateway->tls_version[0] != '\0') {
+        decode_put(gateways->decode, &(struct event){.type = EVT_GATEWAY_TLS,
+                                                     .u.gateway_tls = {
+                                                         .server = server->name,
+                                                         .cluster = event.u.gateway.cluster,
+                                                         .remote = gateways->remote,
+                                                         .version = gateway->tls_version,
+                                                     }});
+    }
     gateways->count[direction]++;
 }
 

@@ -3,6 +3,8 @@
  */
 #include "prometheus_out.h"
 
+#include <string.h>
+
 #include "farshore/base/duration.h"
 
 struct prom_sample prom_count(int64_t number)
@@ -73,7 +75,9 @@ void prom_head(struct strbuf *out, const char *metric, const char *help,
     for (size_t i = 0; words != NULL && i < words->count; i++) {
         strbuf_printf(out, "%s%zu %s", i == 0 ? ": " : ", ", i, words->words[i]);
     }
-    strbuf_printf(out, "\n# TYPE %s gauge\n", metric);
+    const char *suffix = strrchr(metric, '_');
+    bool is_counter = suffix != NULL && strcmp(suffix, "_total") == 0;
+    strbuf_printf(out, "\n# TYPE %s %s\n", metric, is_counter ? "counter" : "gauge");
 }
 
 void prom_single(struct strbuf *out, const char *metric, const char *help,

@@ -31,7 +31,7 @@ struct prom_sample prom_value(struct value value, bool is_ns);
 struct prom_sample prom_age(int64_t age_ns); /* below 0: unknown */
 struct prom_sample prom_tri(enum tri value);
 
-/* words: the codes are explained in HELP, so that a graph can be read. */
+/* A name that ends in _total is a counter. words: the codes are explained in HELP, so that a graph can be read. */
 void prom_head(struct strbuf *out, const char *metric, const char *help,
                const struct name_table *words);
 

@@ -62,6 +62,7 @@ struct status_section {
     SECTION(account,   55,  85,     0,   45) \
     SECTION(servers,   30,  80,    30,   90) \
     SECTION(links,     40,  90,    40,   60) \
+    SECTION(transfer, 190,  95,   190,    0) \
     SECTION(meta,      50, 100,    50,   50) \
     SECTION(quorums,    0, 105,   175,   55) \
     SECTION(mirrors,   60, 110,    60,  100) \

@@ -12,6 +12,7 @@
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
 
+#include "links_transfer.h"
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
@@ -173,6 +174,9 @@ static void draw_list(const struct screen *screen, const struct area *body)
         line_to(&line, 1);
         put_legend(&line);
     }
+    if (all + 3 < rows) {
+        links_transfer_draw(screen->model, area, (int)all + (at.has_history ? 3 : 1), at.name_cols);
+    }
     if (all > rows) {
         size_t selected = selected_row(screen, PANEL_LINKS);
         first = selected < all && selected > rows / 2 ? selected - rows / 2 : 0;
@@ -252,6 +256,7 @@ static void link_detail(const struct screen *screen, const struct ui_identity *i
     detail_value(detail, "round trip", FORM_RTT, &view.rtt_ns);
     detail_value(detail, "sent", FORM_RATE, &view.msgs_per_s);
     detail_value(detail, "pending", FORM_BYTES, &view.pending_bytes);
+    links_transfer_detail(screen->model, view.from, view.to, detail);
     line = detail_next(detail, "last 60s");
     line_history(&line, view.history);
     line = detail_next(detail, "");

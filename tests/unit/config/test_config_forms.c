@@ -329,6 +329,25 @@ static void each_limit_is_named(void **state)
     strbuf_destroy(&text);
 }
 
+static void a_price_is_an_exact_decimal_number(void **state)
+{
+    static const char *const wrong[] = {"-1", "'0,02'", "$0.02", "1e-2", "0.0000001", ".", "1.2.3"};
+    static const char text[] = BASE "cost: {per_gb: 0.085, currency: EUR}\n";
+    struct config config;
+    char line[256];
+    (void)state;
+    parse_valid(text, strlen(text), &config);
+    assert_int_equal(config_price_micros(config.cost.per_gb), 85000);
+    assert_string_equal(config.cost.currency, "EUR");
+    config_destroy(&config);
+    assert_int_equal(config_price_micros("0"), 0);
+    assert_int_equal(config_price_micros(NULL), -1);
+    for (size_t i = 0; i < COUNT(wrong); i++) {
+        snprintf(line, sizeof(line), BASE "cost: {per_gb: %s}\n", wrong[i]);
+        assert_message(line, ST_INVALID, "\"per_gb\" must be a price such as 0.02");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +358,7 @@ int main(void)
         cmocka_unit_test(variables_are_expanded_once_and_not_in_commands),
         cmocka_unit_test(an_expanded_value_is_printed_as_it_was_written),
         cmocka_unit_test(each_limit_is_named),
+        cmocka_unit_test(a_price_is_an_exact_decimal_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
