@@ -6,6 +6,7 @@
 /* clang-format off */
 #define DRILLS(DRILL) \
     DRILL(drill_region_loss) \
+    DRILL(drill_split_brain) \
     /* end of the list */
 /* clang-format on */
 

@@ -67,9 +67,12 @@ void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *
 /* Add the sum of one account to that of the lab. */
 void audit_merge(struct audit_sum *total, const struct audit_sum *part);
 
-/* Ask the lab in dir; json receives docs/LAB.md's object. */
-enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_apps *apps,
-                         struct strbuf *json, struct err *err);
+/*
+ * Ask the lab in dir; json receives docs/LAB.md's object. With in_mirrors, the messages are looked for
+ * in the mirrors in rg2 instead of the streams that have their subjects.
+ */
+enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum,
+                         struct audit_apps *apps, struct strbuf *json, struct err *err);
 
 /* What people read of it. */
 void audit_print(const struct audit_sum *sum);

@@ -27,6 +27,7 @@
 /* Of one account: a message that was copied into another account counts as missing. */
 struct audit {
     const struct lab_account *account;
+    bool in_mirrors;
     natsConnection *nc;
     jsCtx *js;
     natsSubscription *subs[LAB_ORIGINS_MAX];
@@ -178,12 +179,22 @@ static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info)
     return status;
 }
 
+/* A tail mirror is in its origin's region, and does not count. */
+static bool is_standby_mirror(const jsStreamInfo *info, const char *origin)
+{
+    return info->Config->Mirror != NULL && text_equal(info->Config->Mirror->Name, origin) &&
+           info->Cluster != NULL && text_equal(info->Cluster->Name, "rg2");
+}
+
 static enum fs_status take_stream(struct audit *audit, const jsStreamInfo *info)
 {
     enum fs_status status = put_stream(audit, info);
     for (size_t i = 0; i < audit->account->origin_count && status == ST_OK; i++) {
         const char *subject = audit->account->origins[i].subject;
-        if (info->State.Msgs > 0 && takes(info->Config, subject)) {
+        bool is_wanted = audit->in_mirrors
+                             ? is_standby_mirror(info, audit->account->origins[i].stream)
+                             : takes(info->Config, subject);
+        if (info->State.Msgs > 0 && is_wanted) {
             status = read_stream(audit, info->Config->Name, subject, info->State.LastSeq);
         }
     }
@@ -253,11 +264,12 @@ static void put_sum(struct json_out *out, const struct audit_sum *sum)
 }
 
 /* Appends the account's streams to the open list in json. */
-static enum fs_status audit_account(const struct lab_layout *layout, int account,
+static enum fs_status audit_account(const struct lab_layout *layout, int account, bool in_mirrors,
                                     struct audit_sum *sum, struct audit_apps *apps,
                                     struct json_out *json, struct err *err)
 {
-    struct audit audit = {.account = &lab_accounts[account], .json = json, .err = err};
+    struct audit audit = {
+        .account = &lab_accounts[account], .in_mirrors = in_mirrors, .json = json, .err = err};
     char folder[WORKER_LEDGER_NAME_BYTES];
     char ledgers[LOGIN_PATH_BYTES];
     worker_ledger_folder(folder, account);
@@ -274,8 +286,8 @@ static enum fs_status audit_account(const struct lab_layout *layout, int account
     return status;
 }
 
-enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_apps *apps,
-                         struct strbuf *json, struct err *err)
+enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum,
+                         struct audit_apps *apps, struct strbuf *json, struct err *err)
 {
     struct audit_sum sums[LAB_ACCOUNTS_MAX];
     struct lab_layout layout = {.dir = ""};
@@ -286,7 +298,7 @@ enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_ap
     struct json_out out = json_out_object(json);
     json_open(&out, "streams", '[');
     for (int i = 0; i < count && status == ST_OK; i++) {
-        status = audit_account(&layout, i, &sums[i], apps, &out, err);
+        status = audit_account(&layout, i, in_mirrors, &sums[i], apps, &out, err);
     }
     if (status != ST_OK) {
         return status;

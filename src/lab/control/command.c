@@ -39,7 +39,7 @@
 
 struct args {
     struct lab_options lab; /* all subcommands use its dir */
-    bool is_json, is_help;
+    bool is_json, is_help, in_mirrors;
     const char *rotate;
     const char *operands[OPERANDS_MAX];
     int operand_count;
@@ -320,7 +320,7 @@ static int run_audit(const struct args *args)
     struct strbuf json;
 
     strbuf_init(&json, alloc_heap());
-    if (audit_lab(dir, &sum, &apps, &json, &err) != ST_OK) {
+    if (audit_lab(dir, args->in_mirrors, &sum, &apps, &json, &err) != ST_OK) {
         return exit_code(&err);
     }
     if (args->is_json) {
@@ -340,12 +340,13 @@ static const struct option_spec audit_options[] = {
      "print one JSON object: the counts, also by account, and each stream\nwith its subjects and "
      "consumers",
      ARG(is_json)},
+    {"--mirrors", NULL, "look for the messages in the mirrors in rg2 instead", ARG(in_mirrors)},
     {0},
 };
 
 static const struct subcommand audit_subcommand = {
     .name = "audit",
-    .help = "usage: farshore lab audit [--dir DIR] [--json]\n"
+    .help = "usage: farshore lab audit [--dir DIR] [--json] [--mirrors]\n"
             "\n"
             "Check that every acknowledged message of the workload is stored exactly once. Reads "
             "every message\n"

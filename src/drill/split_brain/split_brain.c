@@ -1,0 +1,323 @@
+/*
+ * split_brain.c - the drill split-brain: the primary is cut off and keeps accepting writes.
+ *
+ * A failover now would leave two streams that accept the same subjects. The drill tries one anyway,
+ * as a determined operator would, and passes only if farshore refuses it and no message is lost.
+ * See: docs/DRILLS.md "split-brain"; tests/unit/drill/test_split_brain.c
+ */
+#include "split_brain.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/clock.h"
+
+#define VERDICT_NS (120 * NS_PER_S)
+#define CUT_NS (20 * NS_PER_S) /* twice the lab's hold time, so that no guard merely waits for it */
+#define WRITES_NS (90 * NS_PER_S)
+#define HEAL_NS (300 * NS_PER_S)
+#define MIRRORS_NS (60 * NS_PER_S)
+#define BETWEEN_NS (500 * NS_PER_MS)
+#define ENOUGH_WRITES 200
+#define HEAL_NOISE_NS (10 * NS_PER_S) /* gateways and mirrors reconnect on timers of their own */
+#define EXIT_STOP 2
+#define EXIT_REFUSED 3
+#define VERDICT_GUARD "G1"
+
+struct split_brain {
+    int64_t false_downs; /* status lines in which the primary was DOWN */
+    int64_t rpo_ns;      /* the most that a promotion would have lost */
+    int64_t acked_at_cut, acked_while_cut;
+    bool was_refused, is_counted;
+};
+
+static void watch_primary(void *context, struct json_span status)
+{
+    struct drill *drill = context;
+    struct split_brain *own = drill->own;
+    own->false_downs += drill_has_verdict(status, drill->report->from, "DOWN") ? 1 : 0;
+    for (struct json_list mirrors = json_list(status, "mirrors"); json_list_object(&mirrors);) {
+        int64_t ms = 0;
+        if (json_get_i64(mirrors.item, "loss.rpo_ms", &ms) && ms * NS_PER_MS > own->rpo_ns) {
+            own->rpo_ns = ms * NS_PER_MS;
+        }
+    }
+}
+
+/* Apply a fault to both links of the primary. farshore's own link stays intact. */
+static enum fs_status fault_links(struct drill *drill, const char *fault, struct err *err)
+{
+    enum fs_status status = drill_fault(drill, err, fault, "rg1-rg2", NULL);
+    return status == ST_OK ? drill_fault(drill, err, fault, "rg1-rg3", NULL) : status;
+}
+
+static enum fs_status count_acks(struct drill *drill, int64_t *out, struct err *err)
+{
+    struct json_span lab;
+    enum fs_status status = drill_lab(drill, "status", &lab, err);
+    *out = 0;
+    for (struct json_list accounts = json_list(lab, "accounts"); json_list_object(&accounts);) {
+        *out += (int64_t)json_u64(accounts.item, "workload.acked");
+    }
+    return status;
+}
+
+/* Wait until the primary has acknowledged more writes, and update acked_while_cut. */
+static enum fs_status await_writes(struct drill *drill, struct err *err)
+{
+    struct split_brain *own = drill->own;
+    int64_t first = 0, until_ns = clock_mono_ns() + WRITES_NS;
+    enum fs_status status = count_acks(drill, &first, err);
+    for (int64_t now = first; status == ST_OK && now < first + ENOUGH_WRITES;) {
+        if (clock_mono_ns() > until_ns) {
+            return err_set(err, ST_TIMEOUT, "%s acknowledged only %lld writes in %d s",
+                           drill->report->from, (long long)(now - first),
+                           (int)(WRITES_NS / NS_PER_S));
+        }
+        drill_pause(&drill->hands, BETWEEN_NS);
+        status = count_acks(drill, &now, err);
+        own->acked_while_cut = status == ST_OK ? now - own->acked_at_cut : own->acked_while_cut;
+    }
+    return status;
+}
+
+/* ---- the partition ---- */
+
+static enum fs_status cut(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct split_brain *own = drill->own;
+    own->rpo_ns = DRILL_UNKNOWN;
+    drill->hands.on_line = watch_primary;
+    drill->hands.context = drill;
+    drill_note(phase, "rg1 reaches neither rg2 nor rg3; its clients and farshore still reach rg1");
+    enum fs_status status = fault_links(drill, "cut", err);
+    return status == ST_OK ? count_acks(drill, &own->acked_at_cut, err) : status;
+}
+
+static enum fs_status verdict(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    const char *region = drill->report->from;
+    enum fs_status status = drill_await_verdict(drill, region, "PARTITION", VERDICT_NS, err);
+    if (status == ST_OK) {
+        drill_note(phase, "the verdict of %s is PARTITION", region);
+        drill_measure(drill->report, phase,
+                      (struct drill_measurement){.name = "PARTITION",
+                                                 .value = drill_elapsed_ns(drill),
+                                                 .objective = drill_objective(drill, "detection")});
+    }
+    return status;
+}
+
+static enum fs_status writes(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    const struct split_brain *own = drill->own;
+    drill_pause(&drill->hands, CUT_NS - drill_elapsed_ns(drill));
+    enum fs_status status = await_writes(drill, err);
+    drill_note(phase, "%s has acknowledged %lld writes since the cut", drill->report->from,
+               (long long)own->acked_while_cut);
+    return status;
+}
+
+/* ---- the failover that must not happen ---- */
+
+enum fs_status split_brain_check_plan(struct drill_report *report, const char *attempt,
+                                      struct json_span plan, int code, struct err *err)
+{
+    static const struct drill_column columns[] = {{"attempt", "attempt", DRILL_TEXT},
+                                                  {"guard", "guard", DRILL_TEXT},
+                                                  {"title", "title", DRILL_TEXT},
+                                                  {"text", "reason", DRILL_TEXT},
+                                                  {0}};
+    bool has_verdict_guard = false;
+    for (struct json_list guards = json_list(plan, "guards"); json_list_object(&guards);) {
+        struct drill_cell row[4] = {drill_text_cell(attempt)};
+        if (!json_is_text(guards.item, "state", "STOP")) {
+            continue;
+        }
+        (void)json_get_text(guards.item, "id", row[1].text, sizeof(row[1].text));
+        (void)json_get_text(guards.item, "title", row[2].text, sizeof(row[2].text));
+        (void)json_get_text(guards.item, "text", row[3].text, sizeof(row[3].text));
+        drill_table_add(drill_table(report, "guards", "Guards that refused the failover", columns),
+                        row);
+        if (strcmp(row[1].text, VERDICT_GUARD) == 0 && !json_is_true(guards.item, "waivable")) {
+            has_verdict_guard = true;
+        }
+    }
+    if (code != EXIT_STOP || !has_verdict_guard) {
+        return err_set(err, ST_CORRUPT,
+                       "%s: the guard " VERDICT_GUARD
+                       " did not stop the plan, which exited with %d",
+                       attempt, code);
+    }
+    return ST_OK;
+}
+
+enum fs_status split_brain_check_run(const char *attempt, const char *output, int code,
+                                     struct err *err)
+{
+    struct json_span end = json_span_text(NULL);
+    for (const char *line = output; *line != '\0'; line += strspn(line, "\n")) {
+        end = json_span(line, strcspn(line, "\n"));
+        line += end.length;
+        if (json_has(end, "step")) {
+            char step[DRILL_NAME_BYTES] = "";
+            (void)json_get_text(end, "step", step, sizeof(step));
+            return err_set(err, ST_CORRUPT, "%s: the run was not refused before its step %s",
+                           attempt, step);
+        }
+    }
+    if (code != EXIT_REFUSED || !json_is_text(end, "result", "REFUSED")) {
+        return err_set(err, ST_CORRUPT, "%s: the run was not refused, and exited with %d", attempt,
+                       code);
+    }
+    return ST_OK;
+}
+
+static enum fs_status try_failover(struct drill *drill, const char *attempt,
+                                   const char *const *words, struct err *err)
+{
+    struct json_span plan, end;
+    int code = 0;
+    enum fs_status status = drill_query(drill, "plan", words, &plan, &code, err);
+    status =
+        status == ST_OK ? split_brain_check_plan(drill->report, attempt, plan, code, err) : status;
+    status = status == ST_OK ? drill_try_run(drill, words, plan, &end, &code, err) : status;
+    return status == ST_OK ? split_brain_check_run(attempt, drill->hands.output.text, code, err)
+                           : status;
+}
+
+static enum fs_status refuse(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    static const char *const plain[] = {"failover", NULL};
+    static const char *const insistent[] = {"failover", "--assert-death", "drill", NULL};
+    struct split_brain *own = drill->own;
+    enum fs_status status = try_failover(drill, "failover", plain, err);
+    status = status == ST_OK ? try_failover(drill, "with --assert-death", insistent, err) : status;
+    own->was_refused = status == ST_OK;
+    drill_note(phase,
+               VERDICT_GUARD " stopped both plans; both runs were refused before their first step, "
+                             "and %s still accepts writes",
+               drill->report->from);
+    return status == ST_OK ? await_writes(drill, err) : status;
+}
+
+/* ---- afterwards ---- */
+
+static enum fs_status heal(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    const struct split_brain *own = drill->own;
+    struct drill_report *report = drill->report;
+    int64_t healed_ns = drill_elapsed_ns(drill);
+    enum fs_status status = fault_links(drill, "heal", err);
+    status = status == ST_OK ? drill_await_healthy(drill, HEAL_NS, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    drill_note(phase, "every region is OK, and every mirror has caught up");
+    drill_measure(report, phase,
+                  (struct drill_measurement){.name = "recovery",
+                                             .value = drill_elapsed_ns(drill) - healed_ns,
+                                             .noise = HEAL_NOISE_NS});
+    drill_measure(report, phase,
+                  (struct drill_measurement){.name = "worst RPO",
+                                             .value = own->rpo_ns,
+                                             .objective = drill_objective(drill, "rpo"),
+                                             .noise = HEAL_NOISE_NS});
+    drill_measure(report, phase,
+                  (struct drill_measurement){.name = "false DOWN",
+                                             .value = own->false_downs,
+                                             .unit = DRILL_COUNT,
+                                             .objective = DRILL_LIMIT(0)});
+    return ST_OK;
+}
+
+static void add_count(struct drill *drill, const struct drill_phase *phase, const char *copy,
+                      int64_t missing, int64_t twice)
+{
+    struct drill_measurement count = {.unit = DRILL_COUNT, .objective = DRILL_LIMIT(0)};
+    (void)snprintf(count.name, sizeof(count.name), "missing in %s", copy);
+    count.value = missing;
+    drill_measure(drill->report, phase, count);
+    (void)snprintf(count.name, sizeof(count.name), "twice in %s", copy);
+    count.value = twice;
+    drill_measure(drill->report, phase, count);
+}
+
+/* The workload goes on, so the newest message may still be on its way: only a lasting gap counts. */
+static enum fs_status audit_mirrors(struct drill *drill, struct json_span *audit, struct err *err)
+{
+    const char *const words[] = {"lab", "audit", "--dir", drill->lab, "--mirrors", "--json", NULL};
+    int64_t until_ns = clock_mono_ns() + MIRRORS_NS;
+    while (true) {
+        int code = 0;
+        enum fs_status status = drill_ask(&drill->hands, words, MIRRORS_NS, audit, &code, err);
+        if (status != ST_OK || json_u64(*audit, "missing") == 0 || clock_mono_ns() > until_ns) {
+            return status;
+        }
+        drill_pause(&drill->hands, BETWEEN_NS);
+    }
+}
+
+static enum fs_status count(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct split_brain *own = drill->own;
+    const struct drill_messages *messages = &drill->report->messages;
+    struct json_span audit;
+    enum fs_status status = drill_audit(drill, err);
+    status = status == ST_OK ? audit_mirrors(drill, &audit, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    add_count(drill, phase, "origins", messages->missing_at_end, messages->twice);
+    add_count(drill, phase, "mirrors", (int64_t)json_u64(audit, "missing"),
+              (int64_t)json_u64(audit, "twice"));
+    own->is_counted = drill_missed(drill->report, phase) == NULL;
+    drill_note(phase,
+               "looked for %lld acknowledged messages by their ids; names, regions, subjects and "
+               "consumers are as before",
+               (long long)messages->acked);
+    return ST_OK;
+}
+
+static void conclude(struct drill *drill)
+{
+    char value[DRILL_VALUE_BYTES];
+    const struct split_brain *own = drill->own;
+    if (own->acked_while_cut > 0) {
+        drill_conclude(drill->report, "%s acknowledged %s writes while it was cut off.",
+                       drill->report->from,
+                       drill_value_text(value, DRILL_COUNT, own->acked_while_cut));
+    }
+    if (own->was_refused) {
+        drill_conclude(drill->report, "The guard " VERDICT_GUARD
+                                      " refused the failover, also with --assert-death.");
+    }
+    if (own->is_counted) {
+        drill_conclude(drill->report, "After the links were healed, every acknowledged message was "
+                                      "in its origin and in its mirror exactly once.");
+    }
+}
+
+static const struct drill_step phases[] = {
+    {"cut", "cut the primary off from the other regions", .run = cut},
+    {"verdict", "wait for the verdict PARTITION", .run = verdict},
+    {"writes", "verify that the primary still accepts writes", .run = writes},
+    {"refuse", "try a failover, which must be refused", .run = refuse},
+    {"heal", "heal the links, and wait for the mirrors", .run = heal},
+    {"count", "verify that origins and mirrors have every message once", .run = count},
+    {0},
+};
+
+static const struct drill_objective_spec objectives[] = {
+    {"detection", DRILL_TIME, NS_PER_MINUTE}, DRILL_RPO, {0}};
+
+const struct drill_kind drill_split_brain = {
+    .name = "split-brain",
+    .title = "split brain",
+    .summary = "cut off a primary that keeps writing, and try to fail over",
+    .lab = {.options = {"--no-dns"}},
+    .objectives = objectives,
+    .phases = phases,
+    .own_bytes = sizeof(struct split_brain),
+    .finish = conclude,
+};
