@@ -69,7 +69,7 @@ void transfer_texts(const struct transfer_view *view, struct transfer_texts *out
         transfer_print_amount(text, view->month_micros, 2);
         mark(out->cost, view, text);
     }
-    duration_print_age(out->window, view->window_ns);
+    duration_print_lag(out->window, view->window_ns);
     out->accuracy = view->trust == TRUST_UNKNOWN ? "too short"
                     : view->trust != TRUST_OK    ? "stale"
                     : view->is_rough             ? "rough"

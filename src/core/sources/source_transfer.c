@@ -45,7 +45,12 @@ static struct transfer_row *take_row(struct model *model, uint32_t from, uint32_
                          sizeof(*tables->rows))) {
         return row;
     }
-    row = &tables->rows[tables->count++];
+    /* Keep the order of the regions, so that every process lists the directions alike. */
+    for (row = &tables->rows[tables->count++];
+         row > tables->rows && (row[-1].from > from || (row[-1].from == from && row[-1].to > to));
+         row--) {
+        row[0] = row[-1];
+    }
     *row = (struct transfer_row){
         .from = from, .to = to, .first_mono_ns = model->mono_ns, .youngest_ns = MONO_MAX_NS};
     return row;

@@ -83,7 +83,7 @@ static void text_transfer(const struct status_input *in, struct strbuf *out)
     table_begin(&table, heads);
     for (size_t i = 0; i < view_transfers(in->model); i++) {
         view_transfer(in->model, i, &view);
-        snprintf(name, sizeof(name), "%.64s > %.64s", view.from, view.to);
+        snprintf(name, sizeof(name), "%.64s->%.64s", view.from, view.to);
         text_row(&table, name, &view);
     }
     view_transfer_total(in->model, &view);

@@ -44,6 +44,14 @@ static void draw_row(const struct area *area, int y, int name_cols,
                &texts);
 }
 
+int links_transfer_rows(const struct model *model)
+{
+    char notes[TRANSFER_NOTES][TRANSFER_NOTE_BYTES];
+    size_t count = view_transfers(model);
+
+    return count > 0 ? (int)(count + 2 + transfer_notes(model, notes)) : 0;
+}
+
 void links_transfer_draw(const struct model *model, const struct area *area, int y, int name_cols)
 {
     static const struct transfer_texts heads = {"PER DAY", "PER MONTH", "COST/MONTH", "MEASURED",
@@ -84,8 +92,9 @@ void links_transfer_detail(const struct model *model, const char *from, const ch
         }
         transfer_texts(&view, &texts);
         struct line line = detail_next(detail, "transfer");
-        line_printf(&line, ROLE_TEXT, "%s a day, %s a month, measured over %s  ", texts.day,
-                    texts.month, texts.window);
+        line_printf(&line, ROLE_TEXT, "%s a day, %s a month", texts.day, texts.month);
+        line = detail_next(detail, "measured over");
+        line_printf(&line, ROLE_TEXT, "%s  ", texts.window);
         line_put(&line, ROLE_DIM, texts.accuracy);
         if (view.month_micros >= 0) {
             const char *currency = view_transfer_price(model).currency;

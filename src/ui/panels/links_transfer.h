@@ -7,6 +7,9 @@
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
+/* The rows that the table and its notes need; 0 if there is nothing to show. */
+int links_transfer_rows(const struct model *model);
+
 /* Draw the table from row y on. With too few rows it keeps the total; the detail has the rest. */
 void links_transfer_draw(const struct model *model, const struct area *area, int y, int name_cols);
 

@@ -159,6 +159,23 @@ static size_t count_bad(const struct model *model, size_t from, size_t to)
     return count;
 }
 
+/* The legend and the data transfer; blank lines separate them only if everything fits. */
+static void draw_below(const struct model *model, const struct area *area, int y,
+                       const struct link_columns *at)
+{
+    int transfer_rows = links_transfer_rows(model);
+    int gap = transfer_rows == 0 || y + 3 + transfer_rows <= area->rows ? 1 : 0;
+
+    y += gap;
+    if (at->has_history && y < area->rows) {
+        struct line line = line_begin(area, y);
+        line_to(&line, 1);
+        put_legend(&line);
+        y += 1 + gap;
+    }
+    links_transfer_draw(model, area, y, at->name_cols);
+}
+
 static void draw_list(const struct screen *screen, const struct area *body)
 {
     struct link_columns at = columns_of(screen, body);
@@ -169,13 +186,8 @@ static void draw_list(const struct screen *screen, const struct area *body)
     size_t first = 0;
 
     draw_heads(body, &at);
-    if (at.has_history && all + 2 <= rows) {
-        struct line line = line_begin(area, (int)all + 1);
-        line_to(&line, 1);
-        put_legend(&line);
-    }
-    if (all + 3 < rows) {
-        links_transfer_draw(screen->model, area, (int)all + (at.has_history ? 3 : 1), at.name_cols);
+    if (all < rows) {
+        draw_below(screen->model, area, (int)all, &at);
     }
     if (all > rows) {
         size_t selected = selected_row(screen, PANEL_LINKS);

@@ -194,8 +194,9 @@ static void the_total_is_a_lower_bound_until_every_direction_is_known(void **sta
 {
     struct transfer_view total;
     (void)state;
-    report(0, HOUR_S, 100 * MB);
     report(3, 5, MB);
+    report(0, HOUR_S, 100 * MB);
+    assert_string_equal(first().from, "rg1");
     view_transfer_total(world.model, &total);
     assert_int_equal(total.day_bytes, 2400 * MB);
     assert_true(total.is_lower_bound);

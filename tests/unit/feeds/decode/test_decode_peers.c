@@ -1,5 +1,5 @@
 /*
- * test_decode_peers.c - what LEAFZ, ROUTEZ and VARZ say about a server's connections to others.
+ * test_decode_peers.c - what LEAFZ, ROUTEZ, GATEWAYZ and VARZ say about a server's connections to others.
  */
 #include "feeds/decode/decode.h"
 
@@ -90,6 +90,18 @@ static void a_leader_names_its_region_and_its_replicas(void **state)
     assert_true(decodes_to(ASK_STREAMS, reply, "\"peers\":\"n1 n2 ?\""));
 }
 
+static void only_an_outbound_gateway_with_tls_reports_its_version(void **state)
+{
+    static const char secure[] =
+        REPLY("{\"outbound_gateways\":{\"rg2\":{\"connection\":{\"tls_version\":\"1.3\"}}}}");
+    static const char plain[] =
+        REPLY("{\"outbound_gateways\":{\"rg2\":{\"connection\":{\"out_msgs\":1}}},"
+              "\"inbound_gateways\":{\"rg3\":[{\"connection\":{\"tls_version\":\"1.3\"}}]}}");
+    (void)state;
+    assert_true(decodes_to(ASK_GATEWAYS, secure, "\"remote\":\"rg2\",\"version\":\"1.3\""));
+    assert_false(decodes_to(ASK_GATEWAYS, plain, "gateway_tls"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +110,7 @@ int main(void)
         cmocka_unit_test(a_reply_that_breaks_off_takes_no_link_down),
         cmocka_unit_test(varz_says_what_a_server_is_configured_to_join),
         cmocka_unit_test(a_leader_names_its_region_and_its_replicas),
+        cmocka_unit_test(only_an_outbound_gateway_with_tls_reports_its_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /*
- * test_list_pages.c - the pages of Raft groups and of connections.
+ * test_list_pages.c - the pages of Raft groups, connections and links.
  *
  * FS_GOLDEN_UPDATE=1 writes the files in tests/golden/ui anew.
  */
@@ -224,6 +224,20 @@ static void without_connections_the_page_says_why(void **state)
     ui_destroy(ui);
 }
 
+/* ---- links ---- */
+
+static void links_show_the_transfer_with_its_notes_at_every_size(void **state)
+{
+    (void)state;
+    assert_null(strstr(draw_and_close(open_ui(120, 36, "l")), "TRANSFER"));
+    world_put(&world, (struct event){.type = EVT_COST, .u.cost = {20000, "USD"}});
+    world_run(&world, 5);
+    shoot("links-transfer", "l");
+    assert_non_null(strstr(shown.text, "Includes farshore's own polling"));
+    assert_non_null(strstr(draw_and_close(open_ui(80, 24, "l\r")), "USD a month"));
+    assert_non_null(strstr(draw_and_close(open_ui(80, 16, "l")), " total "));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -235,6 +249,7 @@ int main(void)
         TEST(connections_show_rates_and_what_is_stale_or_unknown),
         TEST(the_selection_follows_its_connection_and_stays_visible),
         TEST(without_connections_the_page_says_why),
+        TEST(links_show_the_transfer_with_its_notes_at_every_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
