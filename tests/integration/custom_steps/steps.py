@@ -138,7 +138,7 @@ def check_record(scene: Scene) -> None:
     wanted = ["custom.stop", "fence", "promote", "custom.db", "custom.cache", "flip", "custom.page"]
     scene.say.check([name for name in order if name in wanted] == wanted, f"the order is {order}")
     scene.say.check("promoted with ***" in json.dumps(journal) and SECRET not in json.dumps(journal), "the journal has the output, without the secret")
-    recordings = sorted((folder(scene) / "state/farshore/recordings").rglob("*.fsr"), key=lambda path: path.stat().st_mtime)
+    recordings = list((folder(scene) / "state").rglob("*-run-*.frec"))
     exported = "".join(farshore(scene, "export", str(path), "--format", "json").stdout for path in recordings)
     scene.say.check("taken as done by" in exported and SECRET not in exported, "the export has the steps, without the secret")
 
