@@ -2,6 +2,7 @@
 
 Usage: steps.py FARSHORE STOP_AT
 """
+
 import contextlib
 import getpass
 import http.server
@@ -53,9 +54,15 @@ def receiver(*statuses: int) -> Iterator[Json]:
     with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            yield {"name": "page", "phase": "after-dns",
-                   "http": {"url": f"http://127.0.0.1:{server.server_port}/{{to}}", "body": '{"run":"{run}"}',
-                            "headers": [{"name": "Authorization", "scheme": "Bearer", "value_env": "STEP_PIN"}]}}
+            yield {
+                "name": "page",
+                "phase": "after-dns",
+                "http": {
+                    "url": f"http://127.0.0.1:{server.server_port}/{{to}}",
+                    "body": '{"run":"{run}"}',
+                    "headers": [{"name": "Authorization", "scheme": "Bearer", "value_env": "STEP_PIN"}],
+                },
+            }
         finally:
             server.shutdown()
 
@@ -65,7 +72,13 @@ def folder(scene: Scene) -> pathlib.Path:
 
 
 def command(name: str, **more: Any) -> Json:
-    return {"name": name, "command": ["./step.sh", "{from}>{to}"], "timeout": "1h", "env": [{"name": "PASS", "value_env": "STEP_PIN"}], **more}
+    return {
+        "name": name,
+        "command": ["./step.sh", "{from}>{to}"],
+        "timeout": "1h",
+        "env": [{"name": "PASS", "value_env": "STEP_PIN"}],
+        **more,
+    }
 
 
 def configure(scene: Scene, **verbs: list[Json]) -> None:
@@ -80,7 +93,9 @@ def configure(scene: Scene, **verbs: list[Json]) -> None:
 
 
 def farshore(scene: Scene, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([scene.farshore, "--config", scene.config, *words], env=scene.environment, capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run(
+        [scene.farshore, "--config", scene.config, *words], env=scene.environment, capture_output=True, text=True, timeout=120, check=False
+    )
 
 
 def calls(scene: Scene) -> list[str]:
@@ -102,7 +117,9 @@ def last_run(scene: Scene) -> str:
 
 
 def resume(scene: Scene, *words: str) -> Run:
-    scene.say.wait("the lock is free", lambda: any(row["id"] == "G6" and row["state"] == "GO" for row in scene.plan("leader")["guards"]), 90)
+    scene.say.wait(
+        "the lock is free", lambda: any(row["id"] == "G6" and row["state"] == "GO" for row in scene.plan("leader")["guards"]), 90
+    )
     return Run(scene, "--resume", last_run(scene), *words)
 
 
@@ -131,13 +148,25 @@ def guard(plan: Json, name: str) -> str:
 def check_record(scene: Scene) -> None:
     journal = scene.journal(last_run(scene))
     decisions = [(line["step"], json.loads(line["value"])) for line in journal if line.get("name") == "decision"]
-    scene.say.check(decisions == [("custom.cache", {"action": "run-again", "operator": getpass.getuser()}),
-                                  ("custom.cache", {"action": "take-as-done", "operator": getpass.getuser()}),
-                                  *2 * [("custom.page", {"action": "run-again", "operator": getpass.getuser()})]], f"the decisions are journaled: {decisions}")
-    order = list(dict.fromkeys(line["step"].split(".")[0] if "custom" not in line["step"] else line["step"] for line in journal if line["kind"] == "intent"))
+    scene.say.check(
+        decisions
+        == [
+            ("custom.cache", {"action": "run-again", "operator": getpass.getuser()}),
+            ("custom.cache", {"action": "take-as-done", "operator": getpass.getuser()}),
+            *2 * [("custom.page", {"action": "run-again", "operator": getpass.getuser()})],
+        ],
+        f"the decisions are journaled: {decisions}",
+    )
+    order = list(
+        dict.fromkeys(
+            line["step"].split(".")[0] if "custom" not in line["step"] else line["step"] for line in journal if line["kind"] == "intent"
+        )
+    )
     wanted = ["custom.stop", "fence", "promote", "custom.db", "custom.cache", "flip", "custom.page"]
     scene.say.check([name for name in order if name in wanted] == wanted, f"the order is {order}")
-    scene.say.check("promoted with ***" in json.dumps(journal) and SECRET not in json.dumps(journal), "the journal has the output, without the secret")
+    scene.say.check(
+        "promoted with ***" in json.dumps(journal) and SECRET not in json.dumps(journal), "the journal has the output, without the secret"
+    )
     recordings = list((folder(scene) / "state").rglob("*-run-*.frec"))
     exported = "".join(farshore(scene, "export", str(path), "--format", "json").stdout for path in recordings)
     scene.say.check("taken as done by" in exported and SECRET not in exported, "the export has the steps, without the secret")
@@ -159,13 +188,18 @@ def failover(scene: Scene) -> None:
         configure(scene, failover=[*steps[:2], command("cache", timeout="2h"), page])
         expect(scene, resume(scene, "--run-again", "cache"), "STOPPED", "differs from the journal")
         configure(scene, failover=steps, failback=[command("back", phase="before-fence"), command("home")])
-        scene.say.check(farshore(scene, "run", "--resume", last_run(scene), "--reason", "x", "--run-again", "db").returncode == 64, "a step that is done is not run again")
+        scene.say.check(
+            farshore(scene, "run", "--resume", last_run(scene), "--reason", "x", "--run-again", "db").returncode == 64,
+            "a step that is done is not run again",
+        )
         expect(scene, resume(scene, "--take-as-done", "cache"), "STOPPED", "custom.page: outcome unknown", "no response")
         expect(scene, resume(scene), "STOPPED", "custom.page: outcome unknown")
         scene.say.check(len(Receiver.requests) == 1, "a request that lost its response is not repeated")
         expect(scene, resume(scene, "--run-again", "page"), "STOPPED", "HTTP 403: you sent Bearer ***")
         expect(scene, resume(scene, "--run-again", "page"), "DONE")
-        scene.say.check(Receiver.requests == 3 * [("/rg2", f"Bearer {SECRET}", f'{{"run":"{last_run(scene)}"}}')], "the requests are as configured")
+        scene.say.check(
+            Receiver.requests == 3 * [("/rg2", f"Bearer {SECRET}", f'{{"run":"{last_run(scene)}"}}')], "the requests are as configured"
+        )
         scene.say.check(calls(scene) == ran, "no command ran once more")
         check_record(scene)
     scene.say.check(guard(scene.plan("failover"), "G47") == "WARN", "a second failover needs a waiver")
@@ -180,7 +214,7 @@ def switchover(scene: Scene) -> None:
     row = next(row for row in json.loads(farshore(scene, "check", "--json").stdout)["checks"] if row["id"] == "custom_steps")
     scene.say.check(row["result"] == "WARN" and "./db.sh does not exist" in row["evidence"], f"check names the program: {row}")
     scene.say.check(guard(scene.plan("switchover"), "G46") == "STOP", "so does the plan")
-    (folder(scene) / "db.sh").write_text('#!/bin/sh\ntest -e mended || exit 2\nexec ./step.sh db\n')
+    (folder(scene) / "db.sh").write_text("#!/bin/sh\ntest -e mended || exit 2\nexec ./step.sh db\n")
     (folder(scene) / "db.sh").chmod(0o700)
     expect(scene, start(scene, "switchover"), "STOPPED", "custom.db: command: failed with status 2")
     (folder(scene) / "mended").touch()

@@ -322,6 +322,56 @@ static void pods_that_need_the_reclaim_get_it_before_the_flip(void **state)
     assert_before(1, 2);
 }
 
+/* These runs have no configuration, so a custom step is refused as soon as it begins. */
+#define NO_CUSTOM "custom.db: this run has no configuration of custom steps"
+
+static size_t add_custom(const char *phase)
+{
+    size_t at = add(DO_COMMAND, "custom.db");
+    world.steps[at].values[world.steps[at].value_count++] = (struct plan_value){"phase", phase};
+    return at;
+}
+
+static void kubernetes_waits_for_a_custom_step_before_the_fence(void **state)
+{
+    (void)state;
+    add_custom("\"before-fence\"");
+    add_kube(DO_KUBE_FREEZE, 0, false);
+    add(DO_KEEP, "one.A");
+    run(RESULT_REFUSED, NO_CUSTOM);
+    assert_int_equal(world.begun[1] + world.begun[2], 0);
+}
+
+static void a_custom_step_waits_for_the_pods_and_dns_for_it(void **state)
+{
+    (void)state;
+    add_kube(DO_KUBE_SCALE, 0, false);
+    add_kube(DO_KUBE_READY, 0, false);
+    add_custom("\"before-dns\"");
+    world.known[add(DO_ERASE, "erase.A")].state = STEP_DONE;
+    add(DO_KEEP, "reclaim.A");
+    size_t flip = add(DO_FLIP, "flip.dns");
+    world.are_pods_ready = has_reclaim_ended;
+    run(RESULT_STOPPED, NO_CUSTOM);
+    assert_before(1, 2);
+    assert_int_equal(world.begun[flip], 0);
+}
+
+static void a_failed_stream_or_workload_holds_a_custom_step(void **state)
+{
+    for (size_t refused = 1; refused <= 2; refused++) {
+        reset(state);
+        add(DO_KEEP, "one.A");
+        add(DO_KEEP, "one.B");
+        add_kube(DO_KUBE_READY, 0, false);
+        size_t custom = add_custom("\"after-dns\"");
+        world.objects[0].is_patched = true;
+        world.refused = refused;
+        run(RESULT_REFUSED, refused == 1 ? "one.B: a guard; 1 other stream is done" : "kube-2: a guard");
+        assert_int_equal(world.begun[custom], 0);
+    }
+}
+
 /* ---- failures ---- */
 
 static void add_failover(void)
@@ -578,6 +628,9 @@ int main(void)
         TEST(the_streams_wait_for_the_freeze_and_the_unfreeze_for_the_streams),
         TEST(a_freeze_that_hangs_delays_the_streams_by_the_timeout_only),
         TEST(pods_that_need_the_reclaim_get_it_before_the_flip),
+        TEST(kubernetes_waits_for_a_custom_step_before_the_fence),
+        TEST(a_custom_step_waits_for_the_pods_and_dns_for_it),
+        TEST(a_failed_stream_or_workload_holds_a_custom_step),
         TEST(a_failed_step_holds_later_phases_and_dns_but_no_stream),
         TEST(a_failed_stream_holds_dns_and_the_unfreeze_but_no_workload),
         TEST(a_guard_that_refuses_a_step_keeps_its_request_from_leaving),
