@@ -367,7 +367,8 @@ static void a_failed_stream_or_workload_holds_a_custom_step(void **state)
         size_t custom = add_custom("\"after-dns\"");
         world.objects[0].is_patched = true;
         world.refused = refused;
-        run(RESULT_REFUSED, refused == 1 ? "one.B: a guard; 1 other stream is done" : "kube-2: a guard");
+        run(RESULT_REFUSED,
+            refused == 1 ? "one.B: a guard; 1 other stream is done" : "kube-2: a guard");
         assert_int_equal(world.begun[custom], 0);
     }
 }
