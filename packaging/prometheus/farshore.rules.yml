@@ -400,3 +400,13 @@ groups:
           summary: 'The observer has dropped data, so its view may be incomplete.'
           description: "Check that the observer has enough CPU, and that the deployment is within farshore's limits."
           runbook: docs/SETUP.md#the-observer
+
+      - alert: FarshoreWebhookFailing
+        expr: farshore_webhook_up == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer cannot post to the webhook {{ $labels.webhook }}.'
+          description: 'Read the lines about the webhook in the output of the observer, and run "farshore notify test".'
+          runbook: docs/NOTIFICATIONS.md#delivery

@@ -80,7 +80,8 @@ const struct command cmd_observe = {
                "that state.\n"
                "It writes only with the `observe` login, and prints one line for each change. "
                "SIGINT, SIGTERM\n"
-               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n",
+               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
+               "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -19,6 +19,7 @@
     COMMAND(cmd_wall) \
     COMMAND(cmd_setup) \
     COMMAND(cmd_observe) \
+    COMMAND(cmd_notify) \
     COMMAND(cmd_status) \
     COMMAND(cmd_check) \
     COMMAND(cmd_plan) \

@@ -559,6 +559,10 @@ static void check_webhooks(const struct config *config, struct config_problems *
             problem = "a webhook needs url, url_file, url_env or url_command";
         } else if (row->url.source == SECRET_INLINE && !url_is_web(row->url.text)) {
             problem = "a webhook's url must be " URL_WEB_FORM;
+        } else if ((row->url.source == SECRET_FILE || row->url.source == SECRET_ENV) &&
+                   strstr(row->url.text, "://") != NULL) {
+            problem = "url_file and url_env name the file or variable that holds the URL, not the "
+                      "URL itself";
         }
         for (size_t k = 0; k < i && problem == NULL; k++) {
             if (row->name != NULL && text_equal(rows[k].name, row->name)) {

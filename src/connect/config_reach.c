@@ -209,15 +209,14 @@ static void check_logins(const struct reach *reach, const struct config_region *
     }
 }
 
-static void check_ca_file(const struct reach *reach, const struct config_provider *provider)
+static void check_ca_file(const struct reach *reach, const char *ca_file, struct config_place place)
 {
     char path[PATH_BYTES];
     struct err err = {0};
     const struct nats_login trust = {.ca_file = path};
-    if (provider->ca_file != NULL &&
-        secret_path(provider->ca_file, reach->config->path, path, sizeof(path)) &&
+    if (ca_file != NULL && secret_path(ca_file, reach->config->path, path, sizeof(path)) &&
         nats_login_check_tls(&trust, reach->now_s, &err) != ST_OK) {
-        report_failure(reach, provider->place, NULL, &err);
+        report_failure(reach, place, NULL, &err);
     }
 }
 
@@ -267,6 +266,20 @@ static void check_clusters(const struct reach *reach, enum kube_identity identit
     }
 }
 
+static void check_webhooks(const struct reach *reach)
+{
+    const struct config_webhook *rows = reach->config->notifications.webhooks.rows;
+    for (size_t i = 0; i < reach->config->notifications.webhooks.count; i++) {
+        const struct config_webhook_header *headers = rows[i].headers.rows;
+        check_secret(reach, &rows[i].url, PLAIN_TEXT);
+        check_secret(reach, &rows[i].routing_key, PLAIN_TEXT);
+        for (size_t k = 0; k < rows[i].headers.count; k++) {
+            check_secret(reach, &headers[k].value, PLAIN_TEXT);
+        }
+        check_ca_file(reach, rows[i].ca_file, rows[i].place);
+    }
+}
+
 void config_reach(const struct config *config, struct config_problems *problems)
 {
     struct reach reach = {config, problems, CONFIG_ERROR, clock_wall_ns() / NS_PER_S};
@@ -294,6 +307,7 @@ void config_reach(const struct config *config, struct config_problems *problems)
         bool is_tsig = strcmp(config_provider_types.words[providers[i].type], "rfc2136") == 0;
         check_secret(&reach, &providers[i].key, is_tsig ? TSIG_TEXT : PLAIN_TEXT);
         check_secret(&reach, &providers[i].secret, PLAIN_TEXT);
-        check_ca_file(&reach, &providers[i]);
+        check_ca_file(&reach, providers[i].ca_file, providers[i].place);
     }
+    check_webhooks(&reach);
 }

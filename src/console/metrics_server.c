@@ -14,6 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "report/status/status.h"
+#include "webhooks/webhooks.h"
 
 #define CLIENT_TIMEOUT_NS (10 * NS_PER_S) /* Prometheus' default scrape timeout */
 #define PAGE_LIFE_NS NS_PER_S             /* from the end of its rendering */
@@ -31,6 +32,9 @@ static struct http_body *current_page(struct metrics_server *server)
         return NULL;
     }
     status_prometheus(server->model, server->lag_warn_ns, &page->text);
+    if (server->webhooks != NULL) {
+        webhooks_prometheus(server->webhooks, &page->text);
+    }
     if (page->text.has_failed) {
         http_body_release(page);
         return NULL;

@@ -20,6 +20,7 @@
 #include "farshore/core/view.h"
 #include "metrics_server.h"
 #include "notify.h"
+#include "observer_webhooks.h"
 #include "report/format/plain_out.h"
 #include "report/status/plain_lines.h"
 #include "report/status/status.h"
@@ -37,6 +38,7 @@ struct plain {
     struct plain_lines lines;
     struct plain_out out;
     struct metrics_server metrics;
+    struct observer_webhooks webhooks;
 };
 
 /* A reader that is gone ends it; an observer has other work than to be read. */
@@ -121,11 +123,22 @@ static void start_metrics(struct plain *plain)
         return;
     }
     plain->metrics.model = session_model(plain->session);
+    plain->metrics.webhooks = plain->webhooks.webhooks;
     plain->metrics.lag_warn_ns = plain->options->config->objectives.lag_warn_ns;
     snprintf(text, sizeof(text), "serving /metrics and /healthz on http://%s",
              listen_address_print(http_server_address(plain->metrics.http), address));
     plain_line_print(&plain->out.text, model_at_ns(plain->metrics.model), SEV_INFO, text);
     send_lines(plain);
+}
+
+/* The loop has ended, so what closing logs is printed here. */
+static void close_webhooks(struct plain *plain)
+{
+    if (plain->webhooks.webhooks != NULL) {
+        observer_webhooks_close(&plain->webhooks);
+        plain_lines_print(&plain->lines, session_model(plain->session), &plain->out.text);
+        send_lines(plain);
+    }
 }
 
 int plain_run(const struct console_options *options)
@@ -154,6 +167,10 @@ int plain_run(const struct console_options *options)
     if (status == ST_OK) {
         status = session_open(&session, &plain.session, &err);
     }
+    if (status == ST_OK && options->is_observer) {
+        status = observer_webhooks_open(&plain.webhooks, plain.loop, plain.session, options->config,
+                                        &err);
+    }
     if (status == ST_OK) {
         start_watchers(&plain);
         say_hello(&plain);
@@ -169,6 +186,7 @@ int plain_run(const struct console_options *options)
         fprintf(stderr, "farshore: %s\n", err.text);
     }
     metrics_server_close(&plain.metrics);
+    close_webhooks(&plain);
     session_close(plain.session);
     plain_out_end(&plain.out, false);
     ev_loop_destroy(plain.loop);

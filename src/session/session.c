@@ -30,6 +30,7 @@
 #include "session/bus/verdict_events.h"
 #include "session_nats.h"
 #include "session_recorder.h"
+#include "session_state.h"
 #include "user_name.h"
 
 #define CLOSE_WAIT_MS 500
@@ -95,13 +96,23 @@ struct bus *session_bus(struct session *session)
     return &session->bus;
 }
 
-const struct connections *session_poll_connections(struct session *session)
+static void *state_of(struct session *session, const struct session_feed *feed)
 {
     size_t index = 0;
-    while (feeds[index] != &feed_nats) {
+    while (feeds[index] != feed) {
         index++;
     }
-    return session_nats_connections(session->states[index]);
+    return session->states[index];
+}
+
+const struct connections *session_poll_connections(struct session *session)
+{
+    return session_nats_connections(state_of(session, &feed_nats));
+}
+
+struct state_store *session_store(struct session *session)
+{
+    return session_state_store(state_of(session, &feed_state));
 }
 
 void session_note(struct session *session, enum severity severity, const char *source,

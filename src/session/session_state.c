@@ -38,6 +38,11 @@ const struct config_region *session_lock_region(const struct config *config)
     return NULL;
 }
 
+struct state_store *session_state_store(void *state)
+{
+    return state != NULL ? ((struct session_state *)state)->store : NULL;
+}
+
 static void note(struct session_state *state, const char *text)
 {
     state->env->sink.put(

@@ -13,4 +13,13 @@
 /* The region that is asked for farshore's buckets: lock.region, else the standby; NULL none. */
 const struct config_region *session_lock_region(const struct config *config);
 
+struct session;
+struct state_store;
+
+/* The session's state store; NULL if it has none. It lives until session_close(). */
+struct state_store *session_store(struct session *session);
+
+/* The same, given the state of feed_state, which may be NULL. */
+struct state_store *session_state_store(void *state);
+
 #endif

@@ -20,6 +20,7 @@ fs_e2e(replay 35 DEFAULT release EXTENDED asan)
 fs_e2e(schema 15 PARTS DEFAULT release:*examples* release:*man_pages*)
 fs_e2e(terminal 20 DEFAULT asan)
 fs_e2e(wall 35 DEFAULT release EXTENDED asan)
+fs_e2e(webhooks 10 DEFAULT asan EXTENDED tsan)
 fs_e2e(words 5 DEFAULT asan)
 
 # A sanitizer wants to be loaded first.

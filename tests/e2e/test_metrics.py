@@ -92,6 +92,7 @@ class Metrics(Nowhere):
         # These appear only with leaf nodes, in a stretch cluster, or with Kubernetes.
         for section in ("topology", "kube"):
             exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / f"src/report/status/status_{section}.c").read_text()))
+        exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / "src/webhooks/webhooks.c").read_text()))  # only with webhooks
         for text in (RULES, DASHBOARD):
             used = set(METRIC.findall(text))
             self.assertGreater(len(used), 10)

@@ -74,6 +74,7 @@ fs_lab_test(early_start monitoring/early_start.py 90 RUNS farshore EXTENDED tsan
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
 fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan tsan)
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEOUT 3600)
+fs_lab_test(notifications monitoring/notifications.py 170 RUNS farshore stop_at)
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(scrape monitoring/scrape.py 50 RUNS farshore)

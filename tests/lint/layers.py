@@ -36,7 +36,8 @@ DIRECT = {
     "report": ["replay", "actions"],
     "failover": ["report", "session"],
     "setup": ["connect", "feeds", "report"],
-    "console": ["failover", "lab"],
+    "webhooks": ["report"],
+    "console": ["failover", "webhooks", "lab"],
     "drill": ["report", "lab"],
     "cli": ["console", "drill", "setup", "discovery"],
 }

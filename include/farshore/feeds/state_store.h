@@ -62,6 +62,18 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
 /* Write an event of the bus down: changes of verdicts make the history. Others are passed over. */
 void state_store_note(struct state_store *store, const struct event *event);
 
+/* What the bucket says about this observer. */
+struct state_role {
+    bool is_standing_by;     /* another observer is active, and was seen within the last 30 s */
+    int64_t confirmed_at_ns; /* UTC: when the bucket last accepted it as the active one; 0 never */
+    int64_t started_at_ns;   /* as in its own EVT_OBSERVER */
+};
+
+struct state_role state_store_role(const struct state_store *store);
+
+/* Write at the next tick, which shows whether another observer has taken over. */
+void state_store_confirm_role(struct state_store *store);
+
 /* Nothing is sent or told any more; the connection begins to close. NULL is fine. */
 void state_store_stop(struct state_store *store);
 

@@ -121,6 +121,22 @@ void state_store_note(struct state_store *store, const struct event *event)
     store->has_new_history = true;
 }
 
+struct state_role state_store_role(const struct state_store *store)
+{
+    return (struct state_role){.is_standing_by =
+                                   store->is_standing_by &&
+                                   clock_mono_ns() - store->other_ns <= STATE_SILENT_NS,
+                               .confirmed_at_ns = store->own_at_ns,
+                               .started_at_ns = store->started_ns};
+}
+
+void state_store_confirm_role(struct state_store *store)
+{
+    if (!store->is_writing && !store->is_standing_by) {
+        store->round_ns = 0;
+    }
+}
+
 void state_store_stop(struct state_store *store)
 {
     if (store == NULL || store->is_stopped) {

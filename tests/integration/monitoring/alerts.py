@@ -88,6 +88,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("ObserverNotSaving", {"farshore_observer_state": "2"}),
     ("ObserverNotRecording", {"farshore_observer_recording": "3"}),
     ("ObserverDroppingData", {"farshore_dropped_events": "0+1x40"}),
+    ("WebhookFailing", {'farshore_webhook_up{webhook="oncall",type="pagerduty"}': "0"}),
 ]
 
 

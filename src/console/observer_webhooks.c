@@ -1,0 +1,99 @@
+/*
+ * observer_webhooks.c - show the model to the tracker at each tick, and log what becomes of its notices.
+ *
+ * See: docs/NOTIFICATIONS.md
+ */
+#include "observer_webhooks.h"
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/feeds/state_store.h"
+#include "session/session_state.h"
+#include "webhooks/tracker.h"
+#include "webhooks/webhooks.h"
+
+static void log_line(void *context, enum severity severity, const char *text)
+{
+    const struct observer_webhooks *self = context;
+    session_note(self->session, severity, "webhook", text);
+}
+
+static void on_notice(void *context, const struct notice *notice)
+{
+    webhooks_put(context, notice);
+}
+
+static void on_event(void *context, const struct event *event)
+{
+    const struct observer_webhooks *self = context;
+    if (self->tracker == NULL) {
+        return;
+    }
+    const struct state_store *store =
+        event->type == EVT_OBSERVER ? session_store(self->session) : NULL;
+    if (store == NULL || event->u.observer.started_ns != state_store_role(store).started_at_ns) {
+        tracker_inherit(self->tracker, event);
+    }
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct observer_webhooks *self = timer->data;
+    const struct model *model = session_model(self->session);
+    struct region_view regions[CONFIG_MAX_REGIONS];
+    struct run_view run;
+    struct state_store *store = session_store(self->session);
+    const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
+    (void)loop;
+    (void)events;
+    struct tracker_input input = {
+        .mono_ns = clock_mono_ns(),
+        .at_ns = clock_wall_ns(),
+        .regions = regions,
+        .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
+        .has_bucket = store != NULL,
+        .is_standing_by = role.is_standing_by,
+        .confirmed_at_ns = role.confirmed_at_ns};
+    for (size_t i = 0; i < view_regions(model) && input.region_count < CONFIG_MAX_REGIONS; i++) {
+        view_region(model, i, &regions[input.region_count]);
+        input.region_count += regions[input.region_count].is_configured ? 1 : 0;
+    }
+    if (tracker_update(self->tracker, &input) && store != NULL) {
+        state_store_confirm_role(store);
+    }
+    webhooks_report(self->webhooks, log_line, self);
+}
+
+enum fs_status observer_webhooks_open(struct observer_webhooks *self, struct ev_loop *loop,
+                                      struct session *session, const struct config *config,
+                                      struct err *err)
+{
+    const double period_s = (double)SESSION_TICK_NS / (double)NS_PER_S;
+    if (config->notifications.webhooks.count == 0) {
+        return ST_OK;
+    }
+    *self = (struct observer_webhooks){.loop = loop, .session = session};
+    ev_timer_init(&self->timer, on_timer, 0., period_s);
+    self->timer.data = self;
+    enum fs_status status = webhooks_open(&self->webhooks, config, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    self->tracker =
+        tracker_new(config->verdict.hold_ns, (struct notice_sink){self->webhooks, on_notice});
+    if (self->tracker == NULL) {
+        return err_set(err, ST_NO_MEMORY, "webhooks: out of memory");
+    }
+    ev_timer_start(loop, &self->timer);
+    return bus_add_sink(session_bus(session), (struct event_sink){self, on_event}, err);
+}
+
+void observer_webhooks_close(struct observer_webhooks *self)
+{
+    if (self->loop != NULL) {
+        ev_timer_stop(self->loop, &self->timer);
+        webhooks_close(self->webhooks, log_line, self);
+        tracker_free(self->tracker);
+        *self = (struct observer_webhooks){0};
+    }
+}

@@ -1,0 +1,212 @@
+/*
+ * tracker.c - notices about the regions' verdicts, and about the observer's own loss of contact.
+ *
+ * Only OK resolves a region's incident. BLIND and UNKNOWN say nothing about the region, so they neither
+ * trigger nor resolve it. An observer that reaches no region at all has one incident for that.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "tracker_impl.h"
+
+struct tracker *tracker_new(int64_t hold_ns, struct notice_sink sink)
+{
+    struct tracker *tracker = calloc(1, sizeof(*tracker));
+    if (tracker != NULL) {
+        tracker->hold_ns = hold_ns;
+        tracker->sink = sink;
+    }
+    return tracker;
+}
+
+void tracker_free(struct tracker *tracker)
+{
+    free(tracker);
+}
+
+/* NULL if the table is full. */
+static struct region_topic *find_region(struct tracker *tracker, const char *name)
+{
+    for (size_t i = 0; i < tracker->region_count; i++) {
+        if (text_equal(tracker->regions[i].name, name)) {
+            return &tracker->regions[i];
+        }
+    }
+    if (tracker->region_count == CONFIG_MAX_REGIONS) {
+        return NULL;
+    }
+    struct region_topic *row = &tracker->regions[tracker->region_count++];
+    text_copy(row->name, sizeof(row->name), name);
+    row->verdict = VERDICT_UNKNOWN;
+    return row;
+}
+
+static int64_t written_at(const struct event *event, int64_t age_ns)
+{
+    return age_ns >= 0 && age_ns < event->at_ns ? event->at_ns - age_ns : 0;
+}
+
+void tracker_inherit(struct tracker *tracker, const struct event *event)
+{
+    if (event->type == EVT_OBSERVER) {
+        int64_t at_ns = written_at(event, event->u.observer.age_ns);
+        tracker->predecessor_at_ns =
+            at_ns > tracker->predecessor_at_ns ? at_ns : tracker->predecessor_at_ns;
+    } else if (event->type == EVT_PAST && event->u.past.verdict < VERDICT_BLIND) {
+        struct region_topic *row = find_region(tracker, event->u.past.region);
+        int64_t at_ns = written_at(event, event->u.past.age_ns);
+        if (row != NULL && !row->topic.is_tracked && at_ns >= row->inherited_at_ns) {
+            row->verdict = event->u.past.verdict;
+            row->inherited_at_ns = at_ns;
+        }
+    }
+}
+
+/* ---- regions ---- */
+
+static enum notice_severity severity_of(enum verdict verdict, bool has_lasted)
+{
+    switch (verdict) {
+    case VERDICT_OK:
+        return NOTICE_INFO;
+    case VERDICT_DOWN:
+    case VERDICT_FLAPPING:
+        return NOTICE_CRITICAL;
+    case VERDICT_PARTITION: /* unlike those two, this verdict has no waiting time of its own */
+        return has_lasted ? NOTICE_CRITICAL : NOTICE_WARNING;
+    case VERDICT_DEGRADED:
+    case VERDICT_SUSPECT:
+    case VERDICT_UNREACHABLE:
+    case VERDICT_BLIND:
+    case VERDICT_UNKNOWN:
+        break;
+    }
+    return NOTICE_WARNING;
+}
+
+static bool is_news(const struct tracker *tracker, const struct region_topic *row,
+                    const struct region_view *region, enum notice_severity severity)
+{
+    bool is_tracked = row->topic.is_tracked;
+    if (region->verdict == VERDICT_BLIND) {
+        return false;
+    }
+    if (region->verdict == VERDICT_UNKNOWN) {
+        return is_tracked && row->verdict != VERDICT_UNKNOWN && !tracker->has_no_contact &&
+               region->for_ns >= tracker->hold_ns;
+    }
+    if (!is_tracked && row->verdict == VERDICT_DOWN && region->verdict == VERDICT_SUSPECT) {
+        return region->for_ns / 2 > tracker->hold_ns; /* a restart begins the hold again */
+    }
+    return !is_tracked || region->verdict != row->verdict || severity > row->topic.severity;
+}
+
+static void update_region(struct tracker *tracker, const struct tracker_input *input,
+                          const struct region_view *region)
+{
+    struct region_topic *row = find_region(tracker, region->name);
+    enum notice_severity severity =
+        severity_of(region->verdict, region->for_ns >= tracker->hold_ns);
+    if (row == NULL || !tracker_owns(input, &row->topic) ||
+        !is_news(tracker, row, region, severity)) {
+        return;
+    }
+    bool has_previous = row->topic.is_tracked || row->verdict != VERDICT_UNKNOWN;
+    bool is_same = has_previous && row->verdict == region->verdict;
+    bool is_ok = region->verdict == VERDICT_OK;
+    struct notice notice = {.kind = NOTICE_VERDICT,
+                            .severity = severity,
+                            .is_resolved = is_ok,
+                            .may_be_open = !row->topic.is_closed,
+                            .is_quiet = is_ok && (is_same || !has_previous),
+                            .at_ns = region->since_at_ns > 0 ? region->since_at_ns : input->at_ns};
+    if (!row->topic.is_tracked && has_previous) {
+        row->topic.peak = severity_of(row->verdict, true);
+    }
+    text_copy(notice.subject, sizeof(notice.subject), region->name);
+    text_copy(notice.state, sizeof(notice.state), name_of(&names_verdict, region->verdict));
+    text_copy(notice.previous, sizeof(notice.previous),
+              has_previous ? name_of(&names_verdict, row->verdict) : "");
+    text_copy(notice.detail, sizeof(notice.detail), region->reason);
+    int length = snprintf(notice.summary, sizeof(notice.summary), "Region %s (%s) is %s%s",
+                          row->name, name_of(&names_region_role, region->role),
+                          is_same ? "still " : "", name_of(&names_verdict, region->verdict));
+    if (has_previous && !is_same) {
+        (void)snprintf(notice.summary + length, sizeof(notice.summary) - (size_t)length,
+                       "; it was %s", name_of(&names_verdict, row->verdict));
+    }
+    row->verdict = region->verdict;
+    tracker_report(tracker, input, &row->topic, &notice);
+}
+
+/* ---- the observer's contact ---- */
+
+static void measure_contact(struct tracker *tracker, const struct tracker_input *input)
+{
+    bool has_contact = false;
+    for (size_t i = 0; i < input->region_count; i++) {
+        enum verdict verdict = input->regions[i].verdict;
+        has_contact = has_contact || verdict == VERDICT_OK || verdict == VERDICT_DEGRADED ||
+                      verdict == VERDICT_PARTITION || verdict == VERDICT_FLAPPING;
+    }
+    if (!has_contact && !tracker->has_no_contact) {
+        tracker->no_contact_mono_ns = input->mono_ns;
+    }
+    tracker->has_no_contact = !has_contact;
+}
+
+static void update_contact(struct tracker *tracker, const struct tracker_input *input)
+{
+    struct topic *topic = &tracker->contact;
+    if (!tracker_owns(input, topic)) {
+        return;
+    }
+    bool was_blind = topic->is_tracked && topic->severity == NOTICE_CRITICAL;
+    int64_t for_ns = input->mono_ns - tracker->no_contact_mono_ns;
+    if (tracker->has_no_contact && !was_blind && for_ns >= tracker->hold_ns) {
+        struct notice notice = {.kind = NOTICE_BLIND,
+                                .severity = NOTICE_CRITICAL,
+                                .at_ns = input->at_ns - for_ns,
+                                .state = "BLIND",
+                                .summary = "The observer reaches no region",
+                                .detail =
+                                    "Its own network or logins have failed, or every region has. "
+                                    "Check from another machine before you fail over."};
+        text_copy(notice.previous, sizeof(notice.previous), topic->is_tracked ? "OK" : "");
+        tracker_report(tracker, input, topic, &notice);
+    } else if (!tracker->has_no_contact && (was_blind || !topic->is_tracked)) {
+        struct notice notice = {.kind = NOTICE_BLIND,
+                                .is_resolved = true,
+                                .may_be_open = true,
+                                .is_quiet = !was_blind,
+                                .at_ns = input->at_ns,
+                                .state = "OK",
+                                .previous = "BLIND",
+                                .summary = "The observer reaches a region again"};
+        tracker_report(tracker, input, topic, &notice);
+    }
+}
+
+bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
+{
+    if (!tracker->has_begun || input->is_standing_by) {
+        tracker->active_at_ns = input->at_ns;
+    }
+    if (!tracker->has_begun) {
+        tracker->has_begun = true;
+        tracker->begun_mono_ns = input->mono_ns;
+    }
+    measure_contact(tracker, input);
+    if (input->mono_ns - tracker->begun_mono_ns < TRACKER_SETTLE_NS) {
+        return false;
+    }
+    update_contact(tracker, input);
+    for (size_t i = 0; i < input->region_count; i++) {
+        update_region(tracker, input, &input->regions[i]);
+    }
+    tracker_update_run(tracker, input);
+    tracker_release(tracker, input);
+    return tracker->pending_count > 0;
+}

@@ -1,0 +1,239 @@
+/*
+ * webhooks.c - a thread and an outbox for each webhook, and what the log and the metrics show of them.
+ *
+ * The mutex guards the outboxes and is never held during a request.
+ */
+#include "webhooks.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "config/config.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "payload.h"
+#include "report/format/prometheus_out.h"
+
+#define JOIN_NS (2 * NS_PER_S) /* only a read from a hung file system takes this long */
+#define LINE_BYTES (ERR_TEXT_BYTES + 256)
+
+struct sender {
+    struct webhooks *webhooks;
+    struct post_target target;
+    pthread_t thread;
+    struct outbox outbox;
+    char rejection[ERR_TEXT_BYTES]; /* the last one; later attempts replace the outbox's result */
+    struct outbox_status logged;    /* the caller's */
+};
+
+struct webhooks {
+    pthread_mutex_t mutex;
+    pthread_cond_t changed;
+    atomic_bool is_stopping;
+    int cancel_fd;
+    size_t count; /* of senders whose thread runs */
+    struct sender senders[];
+};
+
+static void *deliver(void *context)
+{
+    struct sender *sender = context;
+    struct webhooks *webhooks = sender->webhooks;
+    pthread_mutex_lock(&webhooks->mutex);
+    while (!atomic_load(&webhooks->is_stopping)) {
+        int64_t wait_ns = sender->outbox.due_mono_ns - clock_mono_ns();
+        if (sender->outbox.status.queued == 0) {
+            pthread_cond_wait(&webhooks->changed, &webhooks->mutex);
+        } else if (wait_ns > 0) {
+            const struct timespec until = clock_after_ns(wait_ns);
+            (void)pthread_cond_timedwait(&webhooks->changed, &webhooks->mutex, &until);
+        } else {
+            const struct notice notice = sender->outbox.entries[0].notice;
+            struct post_result result;
+            pthread_mutex_unlock(&webhooks->mutex);
+            post_notice(&sender->target, &notice, &result);
+            int64_t now_ns = clock_mono_ns();
+            pthread_mutex_lock(&webhooks->mutex);
+            outbox_record(&sender->outbox, &result, now_ns, hash_finish((uint64_t)now_ns));
+            if (result.outcome == POST_REJECTED) {
+                text_copy(sender->rejection, sizeof(sender->rejection), result.text);
+            }
+        }
+    }
+    pthread_mutex_unlock(&webhooks->mutex);
+    return NULL;
+}
+
+enum fs_status webhooks_open(struct webhooks **out, const struct config *config, struct err *err)
+{
+    const struct config_webhook *rows = config->notifications.webhooks.rows;
+    size_t count = config->notifications.webhooks.count;
+    struct webhooks *webhooks = calloc(1, sizeof(*webhooks) + count * sizeof(struct sender));
+    pthread_condattr_t clock;
+    if (webhooks == NULL) {
+        return err_set(err, ST_NO_MEMORY, "webhooks: out of memory");
+    }
+    pthread_mutex_init(&webhooks->mutex, NULL);
+    pthread_condattr_init(&clock);
+    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
+    pthread_cond_init(&webhooks->changed, &clock);
+    pthread_condattr_destroy(&clock);
+    webhooks->cancel_fd = eventfd(0, EFD_CLOEXEC);
+    enum fs_status status =
+        webhooks->cancel_fd >= 0 ? ST_OK : err_set_errno(err, ST_IO, errno, "webhooks: eventfd");
+    for (size_t i = 0; i < count && status == ST_OK; i++) {
+        struct sender *sender = &webhooks->senders[i];
+        sender->webhooks = webhooks;
+        sender->target = post_target_of(config, &rows[i]);
+        sender->target.is_stopping = &webhooks->is_stopping;
+        sender->target.cancel_fd = webhooks->cancel_fd;
+        status = thread_start(&sender->thread, deliver, sender, err);
+        webhooks->count += status == ST_OK ? 1 : 0;
+    }
+    if (status != ST_OK) {
+        webhooks_close(webhooks, NULL, NULL);
+        return status;
+    }
+    *out = webhooks;
+    return ST_OK;
+}
+
+void webhooks_put(struct webhooks *webhooks, const struct notice *notice)
+{
+    pthread_mutex_lock(&webhooks->mutex);
+    for (size_t i = 0; i < webhooks->count; i++) {
+        if (payload_is_wanted(webhooks->senders[i].target.webhook, notice)) {
+            outbox_add(&webhooks->senders[i].outbox, notice, clock_mono_ns());
+        }
+    }
+    pthread_cond_broadcast(&webhooks->changed);
+    pthread_mutex_unlock(&webhooks->mutex);
+}
+
+static struct outbox_status status_of(struct sender *sender)
+{
+    pthread_mutex_lock(&sender->webhooks->mutex);
+    struct outbox_status status = sender->outbox.status;
+    pthread_mutex_unlock(&sender->webhooks->mutex);
+    return status;
+}
+
+/* ---- the log ---- */
+
+static void report_sender(struct sender *sender, webhooks_log *log, void *context)
+{
+    const struct outbox_status now = status_of(sender);
+    const struct outbox_status *before = &sender->logged;
+    const char *name = sender->target.webhook->name;
+    char line[LINE_BYTES];
+    bool was_failing = before->last.outcome == POST_FAILED;
+    if (now.rejected > before->rejected) {
+        pthread_mutex_lock(&sender->webhooks->mutex);
+        (void)snprintf(line, sizeof(line),
+                       "%s rejected a notification, which is not retried (%s). Check it with "
+                       "\"farshore notify test\"",
+                       name, sender->rejection);
+        pthread_mutex_unlock(&sender->webhooks->mutex);
+        log(context, SEV_WARN, line);
+    }
+    if (now.last.outcome == POST_FAILED &&
+        !(was_failing && text_equal(now.last.text, before->last.text))) {
+        (void)snprintf(line, sizeof(line), "cannot post to %s, retrying: %s", name, now.last.text);
+        log(context, SEV_WARN, line);
+    } else if (now.last.outcome == POST_DELIVERED && before->last.outcome != POST_DELIVERED) {
+        (void)snprintf(line, sizeof(line), "%s accepts notifications again", name);
+        log(context, SEV_OK, line);
+    }
+    if (now.dropped > before->dropped) {
+        (void)snprintf(line, sizeof(line),
+                       "%s is too far behind: dropped outdated notifications (%" PRIu64
+                       " in total)",
+                       name, now.dropped);
+        log(context, SEV_WARN, line);
+    }
+    sender->logged = now;
+}
+
+void webhooks_report(struct webhooks *webhooks, webhooks_log *log, void *context)
+{
+    for (size_t i = 0; i < webhooks->count; i++) {
+        report_sender(&webhooks->senders[i], log, context);
+    }
+}
+
+/* ---- metrics ---- */
+
+void webhooks_prometheus(struct webhooks *webhooks, struct strbuf *out)
+{
+    static const struct {
+        const char *name, *type, *help;
+    } metrics[] = {
+        {"farshore_webhook_up", "gauge", "1 if the last request to the webhook succeeded"},
+        {"farshore_webhook_queued", "gauge", "Notifications that wait for delivery"},
+        {"farshore_webhook_delivered_total", "counter", "Notifications that the webhook accepted"},
+        {"farshore_webhook_failures_total", "counter", "Attempts that failed or were rejected"},
+        {"farshore_webhook_rejected_total", "counter", "Notifications that the webhook rejected"},
+        {"farshore_webhook_dropped_total", "counter", "Notifications dropped from the queue"},
+    };
+    for (size_t m = 0; m < sizeof(metrics) / sizeof(metrics[0]); m++) {
+        strbuf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", metrics[m].name, metrics[m].help,
+                      metrics[m].name, metrics[m].type);
+        for (size_t i = 0; i < webhooks->count; i++) {
+            const struct config_webhook *webhook = webhooks->senders[i].target.webhook;
+            const struct outbox_status status = status_of(&webhooks->senders[i]);
+            const struct prom_labels labels = {
+                {"webhook", "type"},
+                {webhook->name, name_of(&config_webhook_types, webhook->type)}};
+            const struct prom_sample samples[] = {
+                {.is_known = status.has_result, .number = status.last.outcome == POST_DELIVERED},
+                prom_count((int64_t)status.queued),
+                prom_count((int64_t)status.delivered),
+                prom_count((int64_t)status.failures),
+                prom_count((int64_t)status.rejected),
+                prom_count((int64_t)status.dropped),
+            };
+            prom_sample(out, metrics[m].name, &labels, samples[m]);
+        }
+    }
+}
+
+void webhooks_close(struct webhooks *webhooks, webhooks_log *log, void *context)
+{
+    if (webhooks == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&webhooks->mutex);
+    atomic_store(&webhooks->is_stopping, true);
+    pthread_cond_broadcast(&webhooks->changed);
+    pthread_mutex_unlock(&webhooks->mutex);
+    (void)eventfd_write(webhooks->cancel_fd, 1);
+    int64_t until_ns = clock_mono_ns() + JOIN_NS;
+    bool are_joined = true;
+    for (size_t i = 0; i < webhooks->count; i++) {
+        char line[LINE_BYTES];
+        are_joined = thread_join_until(webhooks->senders[i].thread, until_ns) && are_joined;
+        size_t queued = status_of(&webhooks->senders[i]).queued;
+        if (queued > 0 && log != NULL) {
+            (void)snprintf(line, sizeof(line),
+                           "notifications not delivered to %s before shutdown: %zu",
+                           webhooks->senders[i].target.webhook->name, queued);
+            log(context, SEV_WARN, line);
+        }
+    }
+    if (!are_joined) {
+        return; /* a thread still uses this memory, and the process is about to exit */
+    }
+    if (webhooks->cancel_fd >= 0) {
+        (void)close(webhooks->cancel_fd);
+    }
+    pthread_cond_destroy(&webhooks->changed);
+    pthread_mutex_destroy(&webhooks->mutex);
+    free(webhooks);
+}

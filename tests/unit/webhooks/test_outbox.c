@@ -1,0 +1,105 @@
+/*
+ * test_outbox.c - a webhook's queue: order, backoff, and what it drops.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdlib.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "webhooks/outbox.h"
+
+static const struct post_result failed = {.outcome = POST_FAILED};
+
+static int create(void **state)
+{
+    *state = calloc(1, sizeof(struct outbox));
+    return *state != NULL ? 0 : -1;
+}
+
+static int destroy(void **state)
+{
+    free(*state);
+    return 0;
+}
+
+static void add(struct outbox *outbox, const char *region, int64_t number)
+{
+    struct notice notice = {.at_ns = number};
+    text_copy(notice.subject, sizeof(notice.subject), region);
+    outbox_add(outbox, &notice, 0);
+}
+
+static void a_failed_notice_stays_first_and_its_backoff_doubles(void **state)
+{
+    static const int64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
+    struct outbox *outbox = *state;
+    add(outbox, "rg1", 1);
+    add(outbox, "rg1", 2);
+    for (size_t i = 0; i < sizeof(waits_s) / sizeof(waits_s[0]); i++) {
+        outbox_record(outbox, &failed, 0, 0);
+        assert_int_equal(outbox->due_mono_ns, waits_s[i] * NS_PER_S);
+        assert_int_equal(outbox->entries[0].notice.at_ns, 1);
+    }
+    outbox_record(outbox, &(struct post_result){.outcome = POST_DELIVERED}, 0, 0);
+    assert_int_equal(outbox->entries[0].notice.at_ns, 2);
+    assert_int_equal(outbox->due_mono_ns, 0);
+    outbox_record(outbox, &failed, 0, UINT64_MAX);
+    assert_in_range(outbox->due_mono_ns, NS_PER_S * 3 / 4, NS_PER_S - 1);
+}
+
+static void retry_after_extends_the_wait_and_a_rejection_ends_it(void **state)
+{
+    struct outbox *outbox = *state;
+    add(outbox, "rg1", 1);
+    outbox_record(outbox,
+                  &(struct post_result){.outcome = POST_FAILED, .retry_after_ns = 90 * NS_PER_S},
+                  NS_PER_S, 0);
+    assert_int_equal(outbox->due_mono_ns, 91 * NS_PER_S);
+    outbox_record(outbox, &(struct post_result){.outcome = POST_REJECTED}, 0, 0);
+    assert_int_equal(outbox->status.queued, 0);
+    assert_int_equal(outbox->status.rejected, 1);
+    assert_int_equal(outbox->status.failures, 2);
+}
+
+static void a_full_queue_keeps_the_first_notice_and_each_regions_newest(void **state)
+{
+    struct outbox *outbox = *state;
+    add(outbox, "rg2", 1);
+    add(outbox, "rg1", 2);
+    for (int64_t i = 3; i <= OUTBOX_CAPACITY + 10; i++) {
+        add(outbox, "rg2", i);
+    }
+    assert_int_equal(outbox->status.dropped, 10);
+    assert_int_equal(outbox->status.queued, OUTBOX_CAPACITY);
+    for (int64_t i = 0; i < OUTBOX_CAPACITY; i++) {
+        assert_int_equal(outbox->entries[i].notice.at_ns, i < 2 ? i + 1 : i + 11);
+    }
+}
+
+static void only_outdated_notices_expire(void **state)
+{
+    struct outbox *outbox = *state;
+    add(outbox, "rg1", 1);
+    add(outbox, "rg2", 2);
+    add(outbox, "rg1", 3);
+    outbox_record(outbox, &failed, OUTBOX_EXPIRY_NS - 1, 0);
+    assert_int_equal(outbox->status.dropped, 0);
+    outbox_record(outbox, &failed, OUTBOX_EXPIRY_NS, 0);
+    assert_int_equal(outbox->status.dropped, 1);
+    assert_int_equal(outbox->entries[0].notice.at_ns, 2);
+    assert_int_equal(outbox->entries[1].notice.at_ns, 3);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_failed_notice_stays_first_and_its_backoff_doubles),
+        TEST(retry_after_extends_the_wait_and_a_rejection_ends_it),
+        TEST(a_full_queue_keeps_the_first_notice_and_each_regions_newest),
+        TEST(only_outdated_notices_expire),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,281 @@
+/*
+ * test_tracker.c - what Slack and PagerDuty get, with their default filters, as verdicts and runs change.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdlib.h>
+
+#include "farshore/base/alloc.h"
+#include "farshore/base/duration.h"
+#include "webhooks/payload.h"
+#include "webhooks/tracker.h"
+
+#define HOLD_S 60
+#define START_NS (1000000000 * NS_PER_S) /* 2001-09-09T01:46:40Z */
+
+struct scene {
+    struct tracker *tracker;
+    struct tracker_input input;
+    struct region_view regions[2];
+    struct run_view run;
+    bool is_bucket_away;
+    struct strbuf chat;  /* "rg1=DOWN " */
+    struct strbuf pager; /* "+rg1 " for a trigger, "-rg1 " for a resolve */
+};
+
+static void on_notice(void *context, const struct notice *notice)
+{
+    static const struct config_webhook chat = {.type = WEBHOOK_SLACK,
+                                               .min_severity = NOTICE_WARNING};
+    static const struct config_webhook pager = {.type = WEBHOOK_PAGERDUTY,
+                                                .min_severity = NOTICE_CRITICAL};
+    struct scene *scene = context;
+    const char *name = notice->kind == NOTICE_RUN     ? "run"
+                       : notice->kind == NOTICE_BLIND ? "blind"
+                                                      : notice->subject;
+    if (payload_is_wanted(&chat, notice)) {
+        strbuf_printf(&scene->chat, "%s=%s ", name, notice->state);
+    }
+    if (payload_is_wanted(&pager, notice)) {
+        strbuf_printf(&scene->pager, "%c%s ", notice->is_resolved ? '-' : '+', name);
+    }
+}
+
+static int create(void **state)
+{
+    struct scene *scene = calloc(1, sizeof(*scene));
+    assert_non_null(scene);
+    scene->tracker = tracker_new(HOLD_S * NS_PER_S, (struct notice_sink){scene, on_notice});
+    scene->regions[0].name = "rg1";
+    scene->regions[1].name = "rg2";
+    scene->input = (struct tracker_input){
+        .at_ns = START_NS, .regions = scene->regions, .region_count = 2, .has_bucket = true};
+    strbuf_init(&scene->chat, alloc_heap());
+    strbuf_init(&scene->pager, alloc_heap());
+    *state = scene;
+    return 0;
+}
+
+static int destroy(void **state)
+{
+    struct scene *scene = *state;
+    tracker_free(scene->tracker);
+    strbuf_destroy(&scene->chat);
+    strbuf_destroy(&scene->pager);
+    free(scene);
+    return 0;
+}
+
+static void pass(struct scene *scene, int seconds)
+{
+    for (int i = 0; i < seconds; i++) {
+        bool is_waiting = tracker_update(scene->tracker, &scene->input);
+        scene->input.mono_ns += NS_PER_S;
+        scene->input.at_ns += NS_PER_S;
+        scene->regions[0].for_ns += NS_PER_S;
+        scene->regions[1].for_ns += NS_PER_S;
+        if (is_waiting && !scene->is_bucket_away && !scene->input.is_standing_by) {
+            scene->input.confirmed_at_ns = scene->input.at_ns;
+        }
+    }
+}
+
+/* Let time pass, and compare what was posted since the last comparison. */
+#define EXPECT(scene, seconds, chat_text, pager_text)                                              \
+    do {                                                                                           \
+        pass(scene, seconds);                                                                      \
+        assert_string_equal((scene)->chat.text, chat_text);                                        \
+        assert_string_equal((scene)->pager.text, pager_text);                                      \
+        strbuf_reset(&(scene)->chat);                                                              \
+        strbuf_reset(&(scene)->pager);                                                             \
+    } while (0)
+
+static void set(struct scene *scene, size_t region, enum verdict verdict)
+{
+    scene->regions[region].verdict = verdict;
+    scene->regions[region].for_ns = 0;
+}
+
+static void set_run(struct scene *scene, const char *id, enum act_state state)
+{
+    scene->run = (struct run_view){.run = id, .state = state, .since_at_ns = scene->input.at_ns};
+    scene->input.run = &scene->run;
+}
+
+static void inherit(struct scene *scene, enum verdict verdict, int64_t age_s)
+{
+    int64_t at_ns = scene->input.at_ns;
+    tracker_inherit(scene->tracker, &(struct event){.type = EVT_OBSERVER,
+                                                    .at_ns = at_ns,
+                                                    .u.observer.age_ns = age_s * NS_PER_S});
+    tracker_inherit(scene->tracker, &(struct event){.type = EVT_PAST,
+                                                    .at_ns = at_ns,
+                                                    .u.past = {.region = "rg1",
+                                                               .verdict = verdict,
+                                                               .age_ns = age_s * NS_PER_S}});
+}
+
+static struct scene *settled(void **state)
+{
+    struct scene *scene = *state;
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    return scene;
+}
+
+static void an_outage_pages_once_and_only_ok_resolves_it(void **state)
+{
+    struct scene *scene = settled(state);
+    set(scene, 0, VERDICT_SUSPECT);
+    EXPECT(scene, 2, "rg1=SUSPECT ", "");
+    set(scene, 0, VERDICT_DOWN);
+    EXPECT(scene, 600, "rg1=DOWN ", "+rg1 ");
+    set(scene, 0, VERDICT_BLIND);
+    EXPECT(scene, 2, "", "");
+    set(scene, 0, VERDICT_UNKNOWN);
+    EXPECT(scene, HOLD_S, "", "");
+    EXPECT(scene, 2, "rg1=UNKNOWN ", "");
+    set(scene, 0, VERDICT_DEGRADED);
+    EXPECT(scene, 2, "rg1=DEGRADED ", "");
+    set(scene, 0, VERDICT_OK);
+    EXPECT(scene, 2, "rg1=OK ", "-rg1 ");
+}
+
+static void a_partition_pages_after_the_hold(void **state)
+{
+    struct scene *scene = settled(state);
+    set(scene, 0, VERDICT_PARTITION);
+    EXPECT(scene, HOLD_S, "rg1=PARTITION ", "");
+    EXPECT(scene, 600, "rg1=PARTITION ", "+rg1 ");
+}
+
+static void a_restart_in_an_outage_does_not_resolve_it(void **state)
+{
+    struct scene *scene = *state;
+    inherit(scene, VERDICT_DOWN, 20);
+    inherit(scene, VERDICT_OK, 500); /* an older recording */
+    set(scene, 0, VERDICT_SUSPECT);
+    EXPECT(scene, HOLD_S, "", "-blind -rg2 ");
+    set(scene, 0, VERDICT_DOWN);
+    EXPECT(scene, 2, "rg1=DOWN ", "+rg1 ");
+}
+
+static void a_restart_after_an_outage_reports_the_recovery(void **state)
+{
+    struct scene *scene = *state;
+    inherit(scene, VERDICT_DOWN, 600);
+    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 ");
+}
+
+static void a_restart_in_the_clear_time_resolves_without_any_history(void **state)
+{
+    struct scene *scene = *state;
+    set(scene, 0, VERDICT_DEGRADED);
+    EXPECT(scene, 10, "rg1=DEGRADED ", "-blind -rg2 ");
+    set(scene, 0, VERDICT_OK);
+    EXPECT(scene, 2, "rg1=OK ", "-rg1 ");
+}
+
+static void a_replaced_observer_is_silent_until_it_takes_over(void **state)
+{
+    struct scene *scene = settled(state);
+    scene->is_bucket_away = true;
+    set(scene, 0, VERDICT_DOWN);
+    EXPECT(scene, 2, "", "");
+    scene->input.is_standing_by = true; /* its write was refused */
+    EXPECT(scene, 100, "", "");
+    inherit(scene, VERDICT_DOWN, 0);
+    set(scene, 0, VERDICT_OK);
+    EXPECT(scene, 30, "", "");
+    scene->input.is_standing_by = false;
+    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 ");
+}
+
+static void a_blind_observer_pages_for_itself_and_resolves_that_on_standby(void **state)
+{
+    struct scene *scene = settled(state);
+    scene->is_bucket_away = true;
+    set(scene, 0, VERDICT_BLIND);
+    set(scene, 1, VERDICT_BLIND);
+    EXPECT(scene, HOLD_S, "", "");
+    EXPECT(scene, 600, "blind=BLIND ", "+blind ");
+    scene->input.is_standing_by = true;
+    EXPECT(scene, 1, "", "");
+    set(scene, 0, VERDICT_OK);
+    set(scene, 1, VERDICT_DOWN);
+    EXPECT(scene, 100, "blind=OK ", "-blind ");
+}
+
+static void regions_that_all_stay_suspect_page_too(void **state)
+{
+    struct scene *scene = settled(state);
+    scene->is_bucket_away = true;
+    set(scene, 0, VERDICT_SUSPECT);
+    set(scene, 1, VERDICT_SUSPECT);
+    EXPECT(scene, HOLD_S + 10, "rg1=SUSPECT rg2=SUSPECT blind=BLIND ", "+blind ");
+}
+
+static void short_runs_have_a_start_and_an_end(void **state)
+{
+    struct scene *scene = settled(state);
+    set_run(scene, "20010909T014650Z-nudge-0001", ACT_DONE);
+    EXPECT(scene, 5, "run=RUNNING run=DONE ", "-run ");
+    set_run(scene, "20010909T014655Z-fence-0002", ACT_RUNNING);
+    EXPECT(scene, 5, "run=RUNNING ", "");
+    set_run(scene, "20010909T014700Z-promote-0003", ACT_STOPPED);
+    EXPECT(scene, 5, "run=UNKNOWN run=RUNNING run=STOPPED ", "+run ");
+}
+
+static void a_dead_run_pages_until_it_is_done(void **state)
+{
+    struct scene *scene = settled(state);
+    set_run(scene, "20010909T014650Z-failover-0001", ACT_RUNNING);
+    EXPECT(scene, 5, "run=RUNNING ", "");
+    scene->run.is_lost = true;
+    EXPECT(scene, 2, "", "");
+    EXPECT(scene, 100, "run=LOST ", "+run ");
+    scene->run.is_lost = false;
+    EXPECT(scene, 2, "run=RUNNING ", "");
+    scene->run.state = ACT_DONE;
+    EXPECT(scene, 2, "run=DONE ", "-run ");
+}
+
+static void a_run_that_the_previous_observer_saw_is_not_repeated(void **state)
+{
+    struct scene *scene = *state;
+    inherit(scene, VERDICT_OK, 20);
+    set_run(scene, "20010909T014000Z-failover-0001", ACT_STOPPED);
+    scene->run.since_at_ns -= 30 * NS_PER_S;
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    scene->run.state = ACT_GIVEN_UP;
+    EXPECT(scene, 2, "run=GIVEN_UP ", "-run ");
+}
+
+static void a_run_that_ended_between_two_observers_is_reported(void **state)
+{
+    struct scene *scene = *state;
+    inherit(scene, VERDICT_OK, 20);
+    set_run(scene, "20010909T014000Z-failover-0001", ACT_DONE);
+    scene->run.since_at_ns -= 10 * NS_PER_S;
+    EXPECT(scene, 10, "run=DONE ", "-blind -rg1 -rg2 -run ");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(an_outage_pages_once_and_only_ok_resolves_it),
+        TEST(a_partition_pages_after_the_hold),
+        TEST(a_restart_in_an_outage_does_not_resolve_it),
+        TEST(a_restart_after_an_outage_reports_the_recovery),
+        TEST(a_restart_in_the_clear_time_resolves_without_any_history),
+        TEST(a_replaced_observer_is_silent_until_it_takes_over),
+        TEST(a_blind_observer_pages_for_itself_and_resolves_that_on_standby),
+        TEST(regions_that_all_stay_suspect_page_too),
+        TEST(short_runs_have_a_start_and_an_end),
+        TEST(a_dead_run_pages_until_it_is_done),
+        TEST(a_run_that_the_previous_observer_saw_is_not_repeated),
+        TEST(a_run_that_ended_between_two_observers_is_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
