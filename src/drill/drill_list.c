@@ -7,6 +7,8 @@
 #define DRILLS(DRILL) \
     DRILL(drill_region_loss) \
     DRILL(drill_split_brain) \
+    DRILL(drill_mirror_lag) \
+    DRILL(drill_latency_spike) \
     /* end of the list */
 /* clang-format on */
 

@@ -1,2 +1,3 @@
 fs_test(drill GOLDEN drill SUPPORT ui/golden LIBS PkgConfig::CJSON)
 fs_test(drill_clients)
+fs_test(drill_wan)
