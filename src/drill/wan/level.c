@@ -22,8 +22,8 @@ struct level_writes level_writes_between(struct json_span before, struct json_sp
     struct json_list earlier = json_list(before, "accounts");
     bool is_known = true;
     for (struct json_list later = json_list(after, "accounts"); json_list_object(&later);) {
-        struct json_span from = json_list_object(&earlier) ? json_get(earlier.item, "workload")
-                                                           : json_span_text(NULL);
+        struct json_span from =
+            json_list_object(&earlier) ? json_get(earlier.item, "workload") : json_span_text(NULL);
         struct json_span to = json_get(later.item, "workload");
         int64_t span_ms = count_between(from, to, "worker.time_ms");
         sum.requested_per_s += (int64_t)json_u64(to, "rate");

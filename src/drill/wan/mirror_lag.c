@@ -53,10 +53,9 @@ static void add_row(struct drill *drill, const struct link_plan *link, const str
 {
     char after[DRILL_VALUE_BYTES], text[DRILL_CELL_BYTES];
     bool is_projected = outlook->kind == OUTLOOK_WILL_BREAK;
-    (void)snprintf(text, sizeof(text), "%s%s%s", outlook_text(outlook->kind),
-                   is_projected ? " after " : "",
-                   is_projected ? drill_value_text(after, DRILL_TIME, outlook->breaks_after_ns)
-                                : "");
+    (void)snprintf(
+        text, sizeof(text), "%s%s%s", outlook_text(outlook->kind), is_projected ? " after " : "",
+        is_projected ? drill_value_text(after, DRILL_TIME, outlook->breaks_after_ns) : "");
     const struct drill_cell cells[] = {
         drill_text_cell(link->name),
         {.value = outlook->requested_per_s},
@@ -109,9 +108,9 @@ static enum fs_status try_rate(struct drill *drill, const struct link_plan *link
         status = level_watch(drill, &own->feed, WINDOW_NS, &own->level, err);
     }
     if (status == ST_OK) {
-        *out = outlook_evaluate(&own->level.window, own->level.writes.requested_per_s,
-                                own->level.writes.achieved_per_s,
-                                drill_objective(drill, "rpo").value);
+        *out =
+            outlook_evaluate(&own->level.window, own->level.writes.requested_per_s,
+                             own->level.writes.achieved_per_s, drill_objective(drill, "rpo").value);
     }
     return status;
 }
@@ -235,9 +234,10 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
     if (status == ST_OK) {
         own->normal_per_s = level_writes_between(lab, lab).requested_per_s;
         level_feed_start(drill, &own->feed);
-        drill_conclude(drill->report, "The normal rate is %s, and the RPO objective is %s.",
-                       drill_value_text(normal, DRILL_PER_S, own->normal_per_s),
-                       drill_value_text(objective, DRILL_TIME, drill_objective(drill, "rpo").value));
+        drill_conclude(
+            drill->report, "The normal rate is %s, and the RPO objective is %s.",
+            drill_value_text(normal, DRILL_PER_S, own->normal_per_s),
+            drill_value_text(objective, DRILL_TIME, drill_objective(drill, "rpo").value));
     }
     return status;
 }

@@ -18,16 +18,11 @@ static const struct drill_column held_columns[] = {
 };
 
 static const struct drill_column reported_columns[] = {
-    {"latency_ms", "latency", DRILL_TIME},
-    {"watched_ms", "watched", DRILL_TIME},
-    {"verdicts", "verdicts", DRILL_TEXT},
-    {"links", "links", DRILL_TEXT},
-    {"rtt_ms", "gateway RTT", DRILL_TIME},
-    {"mirrors", "mirrors", DRILL_TEXT},
-    {"write_probes", "write probes", DRILL_TEXT},
-    {"exit_code", "worst exit code", DRILL_COUNT},
-    {"summary", "its reason", DRILL_TEXT},
-    {0},
+    {"latency_ms", "latency", DRILL_TIME},        {"watched_ms", "watched", DRILL_TIME},
+    {"verdicts", "verdicts", DRILL_TEXT},         {"links", "links", DRILL_TEXT},
+    {"rtt_ms", "gateway RTT", DRILL_TIME},        {"mirrors", "mirrors", DRILL_TEXT},
+    {"write_probes", "write probes", DRILL_TEXT}, {"exit_code", "worst exit code", DRILL_COUNT},
+    {"summary", "its reason", DRILL_TEXT},        {0},
 };
 
 enum spike_result spike_evaluate(const struct level *level)

@@ -29,9 +29,9 @@ static struct json_span line_json(struct line line)
         "\"mirrors\":[{\"state\":\"CAUGHT UP\",\"lag_msgs\":%d,\"lag_ms\":%d,\"lag_trust\":\"%s\"},"
         "{\"state\":\"CAUGHT UP\",\"lag_msgs\":1,\"lag_ms\":0,\"lag_trust\":\"ok\"}],"
         "\"loss\":{\"rpo_ms\":%d},\"exit_code\":%d,\"summary\":\"reason %d\"}",
-        time, line.verdict != NULL ? line.verdict : "OK", line.quorum != NULL ? line.quorum : "true",
-        line.lag_ms * 2 / 5, line.lag_ms, line.trust != NULL ? line.trust : "ok", line.lag_ms + 700,
-        line.exit_code, line.exit_code);
+        time, line.verdict != NULL ? line.verdict : "OK",
+        line.quorum != NULL ? line.quorum : "true", line.lag_ms * 2 / 5, line.lag_ms,
+        line.trust != NULL ? line.trust : "ok", line.lag_ms + 700, line.exit_code, line.exit_code);
     return json_span_text(text);
 }
 
@@ -122,7 +122,9 @@ static const char *summary_of(enum outlook_kind first, enum outlook_kind second,
          .requested_per_s = 200,
          .achieved_per_s = 201,
          .breaks_after_ns = 20 * NS_PER_MINUTE},
-        {.kind = third, .requested_per_s = 400, .achieved_per_s = third == OUTLOOK_HOLDS ? 400 : 250},
+        {.kind = third,
+         .requested_per_s = 400,
+         .achieved_per_s = third == OUTLOOK_HOLDS ? 400 : 250},
     };
     outlook_summarize(rates, 3, text);
     return text;
@@ -215,12 +217,14 @@ static void recovery_needs_verdicts_and_quorum(void **state)
 static int64_t missing_with(const char *figures)
 {
     char now[256];
-    (void)snprintf(now, sizeof(now),
-                   "{\"mirrors\":[{\"account\":\"B\",\"stream\":\"M\",\"last_seq\":999,\"msgs\":999},"
-                   "{\"account\":\"A\",\"stream\":\"M\",%s}]}",
-                   figures);
+    (void)snprintf(
+        now, sizeof(now),
+        "{\"mirrors\":[{\"account\":\"B\",\"stream\":\"M\",\"last_seq\":999,\"msgs\":999},"
+        "{\"account\":\"A\",\"stream\":\"M\",%s}]}",
+        figures);
     return window_mirrors_missing(
-        json_span_text("{\"mirrors\":[{\"account\":\"A\",\"stream\":\"M\",\"origin_last_seq\":50}]}"),
+        json_span_text(
+            "{\"mirrors\":[{\"account\":\"A\",\"stream\":\"M\",\"origin_last_seq\":50}]}"),
         json_span_text(now));
 }
 
