@@ -79,6 +79,10 @@ static void on_told(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
     struct strbuf line;
+    if (news->plan->kind == DO_APPROVAL && !news->has_ended && news->text != NULL &&
+        cmd->options->json) { /* each line of JSON is a step's outcome, but a person must act */
+        fprintf(stderr, "farshore: %s: %s\n", news->plan->id, news->text);
+    }
     bool is_waiting = !news->has_ended && news->text != NULL &&
                       step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES |
                                                           STEP_IN_KUBERNETES | STEP_CUSTOM);

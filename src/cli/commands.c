@@ -24,6 +24,7 @@
     COMMAND(cmd_check) \
     COMMAND(cmd_plan) \
     COMMAND(cmd_run) \
+    COMMAND(cmd_approve) \
     COMMAND(cmd_keep) \
     COMMAND(cmd_lab) \
     COMMAND(cmd_drill) \

@@ -167,6 +167,7 @@ fs_lab_test(connections deployments/connections.py 30 RUNS farshore PARTS)
 fs_lab_test(limits deployments/limits.py 30 RUNS farshore PARTS)
 fs_lab_test(login_kinds deployments/logins.py 30 RUNS farshore PARTS)
 fs_lab_test(no_system_account deployments/no_system_account.py 120 RUNS farshore PARTS)
+fs_lab_test(approval failover/approval.py 60 RUNS farshore PARTS EXTENDED asan tsan)
 fs_lab_test(permissions setup/permissions.py 120 RUNS farshore PARTS)
 fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
 

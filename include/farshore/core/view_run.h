@@ -96,12 +96,23 @@ struct holder_view {
 
 void view_holder(const struct model *model, struct holder_view *out);
 
+/* A run that waits for a second person's approval. */
+struct approval_view {
+    enum run_place place;
+    const char *run;
+    struct run_step_view step; /* its text says what the second person must type */
+};
+
+/* False: no run waits, or the one that did has stopped reporting. */
+bool view_approval(const struct model *model, struct approval_view *out);
+
 #define ACTING_TEXT_BYTES 224
 
 /* Who acts, in one line. */
 struct acting_view {
     bool is_acting;         /* somebody changes the servers, and was heard of lately */
     bool is_here;           /* the text is about our own run */
+    bool needs_approval;    /* that run waits for a second person; SEV_WARN */
     enum severity severity; /* SEV_OK nobody; SEV_INFO acting; SEV_WARN lost sight of, or stopped */
     /* "ana on bastion-2: failover rg1 -> rg2, step 3 of 12"; "" nobody, and nothing is open */
     char text[ACTING_TEXT_BYTES];

@@ -27,7 +27,9 @@ static const struct {
 } keys[] = {
     [TOLD_RUN] = {SUBJECT "run", ASKED "run"},
     [TOLD_ENDS] = {SUBJECT "ends", ASKED "ends"},
-    [TOLD_DNS] = {TOLD_JOURNAL "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." TOLD_JOURNAL "dns"}};
+    [TOLD_DNS] = {TOLD_JOURNAL "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." TOLD_JOURNAL "dns"},
+    [TOLD_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
+                       "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval"}};
 
 const char *told_subject(enum told_key key)
 {

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "actions/approval/approval_impl.h"
 #include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
@@ -134,6 +135,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
     }
     if (executor_begin(&exec, options, report)) {
         run_withdraw(&exec); /* what an interrupted process left */
+        approval_journal_operators(options);
         check_permissions(&exec);
         run_stages(&exec);
         end(&exec);

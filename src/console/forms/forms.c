@@ -212,7 +212,7 @@ void forms_refresh(struct forms *forms)
         return;
     }
     left_ns = left_ns < plan_left_ns ? left_ns : plan_left_ns;
-    if (left_ns <= 0) {
+    if (left_ns <= 0 && !approval_form_is_sending(forms)) {
         forms_dismiss(forms, SEV_WARN, "the form timed out; nothing was sent");
         return;
     }
@@ -221,6 +221,8 @@ void forms_refresh(struct forms *forms)
         if (forms->form != OPEN_FORM_PLAN) {
             return; /* no memory */
         }
+    } else if (forms->form == OPEN_FORM_APPROVAL) {
+        approval_form_fill(forms);
     } else {
         arm_fill(forms);
     }
@@ -298,7 +300,9 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
         bool is_run = forms->form == OPEN_FORM_RUN;
         arm_cancel(forms);
         forms_dismiss(forms, SEV_INFO,
-                      is_run ? ":run shows the run again" : "closed; nothing was sent");
+                      is_run                            ? ":run shows the run again"
+                      : approval_form_is_sending(forms) ? "the decision was already sent"
+                                                        : "closed; nothing was sent");
     } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_RUN) {
         run_choose(forms, text[0]);
     } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_PLAN) {
@@ -309,6 +313,8 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
         arm_answer(forms, text);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_PLAN) {
         run_confirmed(forms, text);
+    } else if (answer == FORM_ACT && forms->form == OPEN_FORM_APPROVAL) {
+        approval_form_answer(forms, text);
     }
 }
 
@@ -341,6 +347,7 @@ void forms_close(struct forms *forms)
         ev_timer_stop(forms->host.loop, &forms->second);
         run_finish(forms);
         hearing_finish(forms);
+        approval_form_finish(forms);
         arm_finish(forms);
         strbuf_destroy(&forms->reasons);
         free(forms);

@@ -24,6 +24,7 @@
 #include "farshore/core/view_recorder.h"
 #include "farshore/net/worker.h"
 #include "forms_impl.h"
+#include "run_form.h"
 
 #define ASK_NS (3 * NS_PER_S)
 #define SOON_NS (2 * NS_PER_MINUTE)
@@ -134,7 +135,10 @@ void arm_fill(struct forms *forms)
         (void)snprintf(text, sizeof(text), "this session is not recorded: %s", why);
         ui_form_add(form, SEV_WARN, "WARN", "", -1, text);
     }
-    if (forms->next != ACTION_NONE) {
+    if (forms->next == ACTION_RUN && run_form_is_decision(forms->next_words[0])) {
+        ui_form_add(form, SEV_INFO, "Next", "", -1,
+                    "the approval request opens; this reason is journaled with your decision");
+    } else if (forms->next != ACTION_NONE) {
         (void)snprintf(text, sizeof(text), "the %s form opens",
                        forms->next == ACTION_RUN ? "stopped run's" : action_name(forms->next));
         ui_form_add(form, SEV_INFO, "Next", "", -1, text);
@@ -255,7 +259,9 @@ static void logins_opened(void *context)
                   next == ACTION_NONE ? text : ""); /* else it hides the form's keys */
     forms->next = ACTION_NONE;
     if (next == ACTION_RUN) {
-        run_open_form(forms, forms->next_words[0]);
+        if (!approval_form_open(forms, forms->next_words[0])) {
+            run_open_form(forms, forms->next_words[0]);
+        }
         ui_say(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
     } else if (next != ACTION_NONE) {
         forms_open_plan(forms, next, forms->next_words);
@@ -328,7 +334,7 @@ void arm_close(struct forms *forms)
     struct worker_job job = {close_logins, logins_closed, forms};
 
     if (arming->state != ARM_CLOSING || arming->worker != NULL || forms->hearing.worker != NULL ||
-        forms->taking_up.permit != NULL) {
+        forms->taking_up.permit != NULL || forms->approval.worker != NULL) {
         return; /* who asks over it calls again */
     }
     arming->handed = arming->link;

@@ -19,6 +19,7 @@
 #include "failover/prepare/plan_query.h"
 #include "failover/prepare/plan_request.h"
 #include "failover/run/live_run.h"
+#include "farshore/actions/approval.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/account.h"
 #include "farshore/core/guard.h"
@@ -94,6 +95,19 @@ struct unfinished {
     const struct journal_story *story; /* of past; NULL none */
 };
 
+/* A decision on the approval that a run waits for. */
+struct approval_form {
+    struct worker *worker; /* reads the request, or sends the decision; NULL neither */
+    bool is_sending;
+    bool has_request; /* until then `request` is the worker's */
+    struct api *api;  /* of the armed console */
+    struct approval_value request;
+    struct approval_decision decision;
+    char typed[FORM_TEXT_BYTES];
+    enum fs_status status; /* these two are the worker's while there is one */
+    struct err err;
+};
+
 enum arm_state {
     ARM_OFF,
     ARM_OPENING, /* the operator's logins are being opened */
@@ -106,6 +120,7 @@ enum open_form {
     OPEN_FORM_ARM,
     OPEN_FORM_PLAN,
     OPEN_FORM_RUN, /* its progress, or where it stopped */
+    OPEN_FORM_APPROVAL,
 };
 
 struct arming {
@@ -160,6 +175,7 @@ struct forms {
     struct taking_up taking_up;
     struct unfinished unfinished;
     struct hearing hearing;
+    struct approval_form approval;
     struct ui_form shown;
 };
 
@@ -196,7 +212,15 @@ void run_confirmed(struct forms *forms, const char *sentence);
 void run_begin(struct forms *forms);  /* what stands in struct console_run */
 void run_finish(struct forms *forms); /* waits for its step */
 
+/* forms_approval.c */
+bool approval_form_open(struct forms *forms, char key); /* false: the key is no decision's */
+void approval_form_fill(struct forms *forms);
+void approval_form_answer(struct forms *forms, const char *typed);
+bool approval_form_is_sending(const struct forms *forms);
+void approval_form_finish(struct forms *forms); /* waits */
+
 /* forms_stopped.c */
+void run_arm_first(struct forms *forms, char how); /* arm, then go on with that choice */
 void run_choose(struct forms *forms, char key);
 void run_answer(struct forms *forms, const char *sentence); /* to what was chosen */
 void run_stopped_finish(struct forms *forms);               /* waits for journals */

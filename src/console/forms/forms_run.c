@@ -73,8 +73,12 @@ static enum run_place choose_place(const struct forms *forms)
     const struct model *model = session_model(forms->host.session);
     struct run_view here;
     struct run_view there;
+    struct approval_view approval;
     bool has_here = view_run(model, RUN_HERE, &here);
 
+    if (forms->current.live == NULL && view_approval(model, &approval)) {
+        return approval.place;
+    }
     if (forms->current.live != NULL || (has_here && here.state == ACT_STOPPED) ||
         !view_run(model, RUN_ELSEWHERE, &there)) {
         return RUN_HERE;
@@ -134,6 +138,9 @@ static void fill(struct forms *forms)
                 run_form_explain(&forms->shown);
             }
         }
+    }
+    if (current->how == '\0' && (current->live == NULL || current->is_told)) {
+        run_form_decisions(model, current->place, &forms->shown);
     }
 }
 

@@ -24,7 +24,7 @@
 #include "session/session_state.h"
 
 /* Who is not armed gets that form first; what was chosen is asked for behind it. */
-static void arm_first(struct forms *forms, char how)
+void run_arm_first(struct forms *forms, char how)
 {
     forms->next = ACTION_RUN;
     forms->next_words[0] = how == 'r' ? '\0' : how;
@@ -173,7 +173,7 @@ static void take_up(struct forms *forms, const char *run, char how, const char *
     if (job->worker != NULL) {
         ui_say(forms->host.ui, SEV_INFO, "reading the run's journal");
     } else if (how != 'x' && forms->arming.state != ARM_ON) {
-        arm_first(forms, how);
+        run_arm_first(forms, how);
     } else {
         view_session(session_model(forms->host.session), &session);
         memset(job, 0, sizeof(*job));
@@ -224,6 +224,9 @@ void run_choose(struct forms *forms, char key)
     if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* those of a plan's form */
         return;
     }
+    if (approval_form_open(forms, key)) {
+        return;
+    }
     if (key == FORM_KEY_COPY) {
         copy(forms);
     } else if (key == FORM_KEY_STEPS) {
@@ -244,7 +247,7 @@ void run_choose(struct forms *forms, char key)
     } else if (key == 'x' || forms->arming.state == ARM_ON) {
         run_open_form(forms, key);
     } else {
-        arm_first(forms, key);
+        run_arm_first(forms, key);
     }
     forms_refresh(forms);
 }

@@ -44,6 +44,7 @@ static void put_step(const struct model *model, enum run_place place, uint32_t i
                      const struct run_step_view *step, struct strbuf *out)
 {
     char time[DURATION_TEXT_BYTES];
+    struct approval_view approval;
     bool is_open = false;
     int64_t gap_ns = view_step_gap(model, place, index, &is_open);
 
@@ -56,7 +57,9 @@ static void put_step(const struct model *model, enum run_place place, uint32_t i
         (void)duration_print_rtt(time, gap_ns);
         strbuf_printf(out, ": %s without writes", time);
     }
-    if (step->text != NULL && step->text[0] != '\0') {
+    /* The text of a waiting approval is pinned at the top. */
+    bool is_pinned = view_approval(model, &approval) && approval.step.id == step->id;
+    if (step->text != NULL && step->text[0] != '\0' && !is_pinned) {
         strbuf_printf(out, "%s%s", gap_ns >= 0 ? "; " : ": ", step->text);
     }
 }
@@ -310,6 +313,15 @@ static void add_names(const struct model *model, enum run_place place, const str
     }
 }
 
+static void add_approval(const struct model *model, enum run_place place, struct ui_form *out)
+{
+    const struct ui_form_line head = {.severity = SEV_WARN, .mark = "APPROVAL", .age_ns = -1};
+    struct approval_view approval;
+    if (view_approval(model, &approval) && approval.place == place) {
+        ui_form_add_text(out, &head, approval.step.text);
+    }
+}
+
 bool run_form(const struct model *model, enum run_place place, bool lists_steps,
               struct ui_form *out)
 {
@@ -328,6 +340,7 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     set_title(&run, present, out);
     add_state(&run, out);
     add_gap(model, place, out);
+    add_approval(model, place, out);
     if (run.state == ACT_DONE) {
         add_names(model, place, &run, out);
         add_clients(model, place, &run, out);
@@ -435,6 +448,24 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
     add_choice(out, 'x', "give up this run; completed steps stay in effect");
     add_choice(out, 'o', "explain these choices; press again to go back");
     add_choice(out, 'y', "copy the run as text");
+}
+
+void run_form_decisions(const struct model *model, enum run_place place, struct ui_form *out)
+{
+    struct approval_view approval;
+    if (!view_approval(model, &approval) || approval.place != place) {
+        return;
+    }
+    if (place == RUN_ELSEWHERE) {
+        add_choice(out, RUN_KEY_APPROVE, "review and approve; a phrase confirms it");
+        add_choice(out, RUN_KEY_REJECT, "review and reject; the run stops, and can be resumed");
+    }
+    add_choice(out, RUN_KEY_OVERRIDE, "override, if no second person can be reached");
+}
+
+bool run_form_is_decision(char key)
+{
+    return key == RUN_KEY_APPROVE || key == RUN_KEY_REJECT || key == RUN_KEY_OVERRIDE;
 }
 
 void run_form_place(const char *folder, struct ui_form *out)

@@ -44,4 +44,12 @@ void run_form_explain(struct ui_form *out);
  */
 void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out);
 
+#define RUN_KEY_APPROVE 'a'
+#define RUN_KEY_REJECT 'j'
+#define RUN_KEY_OVERRIDE 'v'
+
+/* Add those choices, if the run at this place waits for approval. Each only opens a form. */
+void run_form_decisions(const struct model *model, enum run_place place, struct ui_form *out);
+bool run_form_is_decision(char key);
+
 #endif

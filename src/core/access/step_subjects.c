@@ -165,9 +165,11 @@ DECLARE(kube_scale, .list = none);
 DECLARE(kube_ready, .list = none);
 DECLARE(command, .list = none);
 DECLARE(http, .list = none);
-DECLARE(approval, .list = none);
 
 #define DIRECT_GET "$JS.API.DIRECT.GET."
+DECLARE(approval, LIST(OWN(REQUIRED, "$KV.FARSHORE_LOCK.approval"),
+                       OWN(REQUIRED, DIRECT_GET "KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval")));
+
 const struct step_subjects step_subjects_of_run = {
     LIST(OWN(REQUIRED, "$KV.FARSHORE_LOCK.lock"),
          OWN(REQUIRED, DIRECT_GET "KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"),

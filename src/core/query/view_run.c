@@ -12,6 +12,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_names.h"
 
 static const char *const act_words[] = {
@@ -185,7 +186,9 @@ static void say_run(struct acting_view *out, const struct run_view *run)
         add(out, " -> ");
         add(out, run->to);
     }
-    if (run->state == ACT_STOPPED) {
+    if (out->needs_approval) {
+        add(out, " WAITS FOR APPROVAL");
+    } else if (run->state == ACT_STOPPED) {
         add(out, " STOPPED: ");
         line_count(out->text, sizeof(out->text), run->done);
         add(out, " done");
@@ -221,6 +224,8 @@ static void say_brief(struct acting_view *out, const struct run_view *run)
         line_add(out->brief, sizeof(out->brief), run->is_lost ? " LOST" : " STOPPED");
     } else if (run->is_overdue) {
         line_add(out->brief, sizeof(out->brief), " SILENT");
+    } else if (out->needs_approval) {
+        line_add(out->brief, sizeof(out->brief), " NEEDS APPROVAL");
     } else if (run->steps > 0) {
         uint32_t at = run->current < run->known && !run->is_parallel ? run->current + 1 : run->done;
         line_add(out->brief, sizeof(out->brief), " ");
@@ -277,6 +282,40 @@ bool view_last_run(const struct model *model, struct run_view *out)
     return out->run != NULL;
 }
 
+/* Failed steps of streams, and Kubernetes steps, may be open beside it. */
+static bool find_approval(const struct model *model, enum run_place place,
+                          const struct run_view *run, struct run_step_view *out)
+{
+    uint32_t left =
+        run->run != NULL && run->state == ACT_RUNNING && !run->is_lost ? run->running : 0;
+    for (uint32_t i = run->current; left > 0 && i < run->known; i++) {
+        view_run_step(model, place, i, out);
+        if (out->state != ACT_STEP_RUNNING) {
+            continue;
+        }
+        /* The step has no text until its request is stored. */
+        if (strncmp(out->id, APPROVAL_STEP_PREFIX, strlen(APPROVAL_STEP_PREFIX)) == 0) {
+            return out->text != NULL && out->text[0] != '\0';
+        }
+        left--;
+    }
+    return false;
+}
+
+bool view_approval(const struct model *model, struct approval_view *out)
+{
+    struct run_view runs[RUN_PLACES];
+    view_runs(model, runs);
+    for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
+        if (find_approval(model, place, &runs[place], &out->step)) {
+            out->place = place;
+            out->run = runs[place].run;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Who has the lock, where no run is known of it. */
 static void say_holder(struct acting_view *out, const struct holder_view *holder)
 {
@@ -320,7 +359,11 @@ void view_acting(const struct model *model, struct acting_view *out)
     } else if (said != NULL) {
         out->is_here = said == &runs[RUN_HERE];
         out->is_acting = said->state == ACT_RUNNING && !said->is_lost; /* else advice is wanted */
-        out->severity = out->is_acting && !said->is_overdue ? SEV_INFO : SEV_WARN;
+        struct run_step_view step;
+        out->needs_approval =
+            find_approval(model, out->is_here ? RUN_HERE : RUN_ELSEWHERE, said, &step);
+        out->severity =
+            out->is_acting && !said->is_overdue && !out->needs_approval ? SEV_INFO : SEV_WARN;
         say_run(out, said);
         say_brief(out, said);
     }

@@ -51,6 +51,19 @@ static void put_run(struct json_out *out, const struct model *model, enum run_pl
     json_close(out, '}');
 }
 
+static void put_approval(struct json_out *out, const struct model *model)
+{
+    struct approval_view approval;
+    if (view_approval(model, &approval)) {
+        json_open(out, "approval", '{');
+        json_text(out, "run", approval.run);
+        json_text(out, "step", approval.step.id);
+        json_text(out, "title", approval.step.title);
+        json_text(out, "text", approval.step.text);
+        json_close(out, '}');
+    }
+}
+
 static void json_runs(const struct status_input *in, struct json_out *out)
 {
     const struct model *model = in->model;
@@ -71,14 +84,19 @@ static void json_runs(const struct status_input *in, struct json_out *out)
     put_run(out, model, RUN_HERE);
     put_run(out, model, RUN_ELSEWHERE);
     json_close(out, ']');
+    put_approval(out, model);
 }
 
 static void text_runs(const struct status_input *in, struct strbuf *out)
 {
+    struct approval_view approval;
     struct acting_view acting;
     view_acting(in->model, &acting);
     if (acting.text[0] != '\0') {
         strbuf_printf(out, "%s %s\n", acting.is_acting ? "now:" : "open:", acting.text);
+    }
+    if (view_approval(in->model, &approval)) {
+        strbuf_printf(out, "approval: %s\n", approval.step.text);
     }
 }
 

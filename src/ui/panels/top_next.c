@@ -139,7 +139,9 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
     for (int i = 0; i < PLACES; i++) {
         segment_set(&parts[i], ROLE_TEXT, 9, "");
     }
-    if (facts->acting.is_acting) {
+    if (facts->acting.needs_approval) {
+        line_put(&line, ROLE_CRIT, is_replay ? "APPROVAL  " : " APPROVAL  ");
+    } else if (facts->acting.is_acting) {
         line_put(&line, ROLE_WARN, is_replay ? "RUNNING  " : " RUNNING  ");
     } else {
         line_put(&line, facts->step.severity <= SEV_INFO ? ROLE_HEAD : ROLE_TITLE,

@@ -163,7 +163,7 @@ void top_keys_read(const struct screen *screen, struct top_facts *facts)
     if (!screen->top->is_writable) {
         key_label(screen, ACTION_ARM, "", keys->arm, sizeof(keys->arm));
     }
-    if (facts->acting.is_here && facts->acting.text[0] != '\0') {
+    if ((facts->acting.is_here && facts->acting.text[0] != '\0') || facts->acting.needs_approval) {
         key_label(screen, ACTION_RUN, "", keys->run, sizeof(keys->run));
     }
 }

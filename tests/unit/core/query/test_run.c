@@ -99,6 +99,35 @@ static void nobody_acts_before_anything_is_told(void **state)
     assert_int_equal(holder.beat_ns, -1);
 }
 
+static void post_approval_step(enum act_step_state state, const char *text)
+{
+    struct event event = {
+        .type = EVT_STEP,
+        .u.step = {.run = ID, .id = "approval.db", .index = 1, .state = state, .text = text}};
+    world_post(&world, &event);
+}
+
+static void a_waiting_approval_is_shown_until_it_ends_or_its_run_is_lost(void **state)
+{
+    struct approval_view approval;
+    (void)state;
+    tell_run(ID, false, ACT_RUNNING, 0, NULL);
+    tell_lock(LOCK_OTHERS, ID, 0);
+    tell_step(0, ACT_STEP_REFUSED, 0);
+    post_approval_step(ACT_STEP_RUNNING, NULL);
+    assert_false(view_approval(world.model, &approval));
+    post_approval_step(ACT_STEP_RUNNING, "type the phrase");
+    assert_true(view_approval(world.model, &approval));
+    assert_int_equal(approval.place, RUN_ELSEWHERE);
+    assert_string_equal(approval.step.text, "type the phrase");
+    says(true, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2 WAITS FOR APPROVAL");
+    post_approval_step(ACT_STEP_DONE, "approved by bob");
+    assert_false(view_approval(world.model, &approval));
+    post_approval_step(ACT_STEP_RUNNING, "type the phrase");
+    world_seconds(&world, 20);
+    assert_false(view_approval(world.model, &approval));
+}
+
 static void a_run_is_followed_step_by_step(void **state)
 {
     struct run_view run;
@@ -464,6 +493,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(nobody_acts_before_anything_is_told, begin, end),
         cmocka_unit_test_setup_teardown(a_run_is_followed_step_by_step, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_waiting_approval_is_shown_until_it_ends_or_its_run_is_lost, begin, end),
         cmocka_unit_test_setup_teardown(a_failback_is_told_as_the_writes_go, begin, end),
         cmocka_unit_test_setup_teardown(a_run_that_was_given_up_is_no_open_one, begin, end),
         cmocka_unit_test_setup_teardown(a_later_run_makes_a_lost_one_past, begin, end),

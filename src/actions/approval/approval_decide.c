@@ -1,0 +1,175 @@
+/*
+ * approval_decide.c - the second person's side: find the waiting request, and store a decision on it.
+ *
+ * Rules: a decision only ever replaces the waiting request that the person was shown. Success is reported
+ *        only once the run has acknowledged it. No two machines' clocks decide anything.
+ * See:   include/farshore/actions/approval.h; step_approval.c is the run's side
+ */
+#include <string.h>
+
+#include "approval_impl.h"
+#include "farshore/actions/lock.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+
+#define READ_NS (6 * NS_PER_S)
+#define ACKNOWLEDGE_NS (20 * NS_PER_S)
+
+/* Say why a stored request takes no decision. */
+static enum fs_status report_ended(const struct approval_value *value, enum fs_status status,
+                                   struct err *err)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    if (value->decision.state == APPROVAL_CLOSED) {
+        strbuf_put(&text, "closed without a decision");
+    } else {
+        approval_put_decision(&value->decision, &text);
+    }
+    (void)err_set(err, status, "the last request (%.60s of %s) was %.300s", value->step, value->run,
+                  text.text);
+    strbuf_destroy(&text);
+    return status;
+}
+
+/* A run that was killed leaves its request behind. A heartbeat that looks old may be our clock's fault. */
+static enum fs_status check_run_alive(struct api *api, const char *region, const char *run,
+                                      struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + 2 * LOCK_BEAT_NS;
+    uint64_t first_revision = 0;
+    struct lock_view lock;
+    for (;;) {
+        enum fs_status status = lock_read(api, region, run, &lock, err);
+        first_revision = first_revision == 0 ? lock.revision : first_revision;
+        if (status != ST_OK || (lock.state == LOCK_OURS && (lock.age_ns <= 2 * LOCK_BEAT_NS ||
+                                                            lock.revision > first_revision))) {
+            return status;
+        }
+        if ((lock.state != LOCK_OURS && lock.state != LOCK_SILENT) || clock_mono_ns() >= until_ns) {
+            break;
+        }
+        approval_key_pause();
+    }
+    if (lock.state == LOCK_SILENT) {
+        return err_set(err, ST_TIMEOUT, "cannot read the lock: %.300s", lock.why);
+    }
+    return err_set(err, ST_NOT_FOUND,
+                   "%s asked for approval, but no longer renews its lock; resuming it asks again",
+                   run);
+}
+
+enum fs_status approval_find(struct api *api, const char *region, struct approval_value *out,
+                             struct err *err)
+{
+    const struct approval_key key = {.api = api, .region = region};
+    int64_t until_ns = clock_mono_ns() + READ_NS;
+    struct approval_entry entry;
+    struct lock_view lock;
+    enum fs_status status = ST_OK;
+    while ((status = approval_key_read(&key, &entry, err)) == ST_TIMEOUT) {
+        if (lock_read(api, region, NULL, &lock, NULL) == ST_OK && lock.state == LOCK_MISSING) {
+            err_reset(err);
+            return err_set(err, ST_NOT_FOUND, "the bucket FARSHORE_LOCK does not exist");
+        }
+        if (clock_mono_ns() >= until_ns) {
+            break;
+        }
+        err_reset(err);
+        approval_key_pause();
+    }
+    *out = entry.value;
+    if (status != ST_OK) {
+        return status;
+    }
+    if (entry.revision == 0) {
+        return err_set(err, ST_NOT_FOUND, "no run has asked for approval so far");
+    }
+    if (!entry.is_valid) {
+        return err_set(err, ST_CORRUPT,
+                       "the key `approval` of FARSHORE_LOCK is not in a format that this version "
+                       "reads: use the same version of farshore as the run");
+    }
+    return out->decision.state != APPROVAL_WAITING ? report_ended(out, ST_NOT_FOUND, err)
+                                                   : check_run_alive(api, region, out->run, err);
+}
+
+/* ---- deciding ---- */
+
+struct decide_ctx {
+    struct approval_key key;
+    struct approval_value decided;
+    bool may_be_stored;
+};
+
+static bool is_same_decision(const struct approval_decision *a, const struct approval_decision *b)
+{
+    return a->state == b->state && strcmp(a->by, b->by) == 0 && strcmp(a->host, b->host) == 0 &&
+           strcmp(a->reason, b->reason) == 0;
+}
+
+/* One read, and the write if the request still waits. ST_AGAIN: the outcome is not known yet. */
+static enum fs_status advance(struct decide_ctx *ctx, struct err *err)
+{
+    struct approval_entry entry;
+    const struct approval_value *stored = &entry.value;
+    enum fs_status status = approval_key_read(&ctx->key, &entry, err);
+    if (status != ST_OK) {
+        return status == ST_TIMEOUT || ctx->may_be_stored ? ST_AGAIN : status;
+    }
+    if (!approval_is_same_request(stored, &ctx->decided)) {
+        if (!ctx->may_be_stored) {
+            return err_set(err, ST_REFUSED, "the request was replaced; review the new one");
+        }
+        /* The run has passed this step, and already waits at its next approval. */
+        bool has_passed = strcmp(stored->run, ctx->decided.run) == 0 &&
+                          strcmp(stored->step, ctx->decided.step) != 0 &&
+                          stored->done_count > ctx->decided.done_count &&
+                          ctx->decided.decision.state != APPROVAL_REJECTED;
+        return has_passed ? ST_OK : ST_AGAIN;
+    }
+    if (stored->decision.state != APPROVAL_WAITING) {
+        if (!ctx->may_be_stored || !is_same_decision(&stored->decision, &ctx->decided.decision)) {
+            return report_ended(stored, ST_REFUSED, err);
+        }
+        return stored->is_acknowledged ? ST_OK : ST_AGAIN;
+    }
+    status = approval_key_write(&ctx->key, &ctx->decided, &entry.revision, err);
+    ctx->may_be_stored = ctx->may_be_stored || status == ST_OK || status == ST_TIMEOUT;
+    return status == ST_OK || status == ST_TIMEOUT ? ST_AGAIN : status;
+}
+
+enum fs_status approval_decide(struct api *api, const char *region,
+                               const struct approval_value *request,
+                               const struct approval_decision *decision, const char *typed,
+                               struct err *err)
+{
+    char phrase[APPROVAL_PHRASE_BYTES];
+    struct permit *permit = NULL;
+    approval_phrase(request, decision->state, phrase);
+    const struct permit_grounds grounds = {
+        .sentence = phrase, .typed = typed, .reason = decision->reason};
+    enum fs_status status = approval_check_decision(request, decision, err);
+    status = status == ST_OK ? permit_make(&permit, &grounds, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    struct decide_ctx ctx = {.key = {api, region, permit}, .decided = *request};
+    int64_t until_ns = clock_mono_ns() + ACKNOWLEDGE_NS;
+    ctx.decided.decision = *decision;
+    ctx.decided.decision.at_ns = clock_wall_ns();
+    ctx.decided.is_acknowledged = false;
+    while ((status = advance(&ctx, err)) == ST_AGAIN && clock_mono_ns() < until_ns) {
+        err_reset(err);
+        approval_key_pause();
+    }
+    permit_free(permit);
+    if (status != ST_AGAIN || !ctx.may_be_stored) {
+        return status == ST_AGAIN ? ST_REFUSED : status; /* err has the last failure */
+    }
+    err_reset(err);
+    return err_set(err, ST_TIMEOUT,
+                   "the decision was sent, but %s has not acknowledged it: see `farshore "
+                   "status`, or ask the run's operator",
+                   request->run);
+}
