@@ -19,7 +19,7 @@
 
 struct drill_args {
     struct lab_options lab;
-    const char *report, *compare, *dir;
+    const char *report, *compare, *dir, *account;
     struct option_list objectives;
     bool json, has_no_names;
 };
@@ -44,12 +44,35 @@ static const struct option_spec own_table[] = {
      OWN(lab.nats_server)},
     {"--dir", "DIR", "run the lab in this directory, and keep its logs, journals and recordings",
      OWN(dir)},
+    {"--account", "NAME",
+     "canary: the account to use (default: that of the first operator.app login)", OWN(account)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
                                                 .own_bytes = sizeof(struct drill_args),
                                                 .match_rank = 15,
                                                 .misplaced_rank = 13};
+
+static const struct option_spec live_table[] = {
+    {"--confirm", "PHRASE", "canary: the confirmation phrase that it prints", SHARED(confirm)},
+    {"--reason", "TEXT", "canary: the reason, which is written to the journal", SHARED(reason)},
+    {"--waive", "ID", "canary: accept this guard's WARN in both moves; may be repeated",
+     SHARED(waive)},
+    {0},
+};
+static const struct option_group live_options = {.table = live_table};
+
+/* The first option that this kind of drill does not take; NULL none. */
+static const char *misplaced_option(const struct options *options, bool is_live)
+{
+    const struct drill_args *args = options->own;
+    if (is_live) {
+        return option_first_given(
+            own_table, args,
+            (const char *const[]){"--auth", "--tls", "--accounts", "--server", "--dir", NULL});
+    }
+    return args->account != NULL ? "--account" : option_first_given(live_table, options, NULL);
+}
 
 static bool ends_with(const char *text, const char *ending)
 {
@@ -72,13 +95,12 @@ static int choose_drills(const struct options *options, struct drill_session *se
         !ends_with(args->report, ".json")) {
         return usage_error("--report %s: the file name must end in .md or .json", args->report);
     }
-    const char *lab_option =
-        option_first_given(own_table, args,
-                           (const char *const[]){"--auth", "--tls", "--accounts", "--no-keep-names",
-                                                 "--server", NULL});
-    if (session->kinds[0]->is_live && lab_option != NULL) {
-        return usage_error("%s is an option of the lab, and the drill %s uses no lab", lab_option,
-                           session->kinds[0]->name);
+    const char *misplaced = misplaced_option(options, session->kinds[0]->is_live);
+    if (misplaced != NULL) {
+        return session->kinds[0]->is_live
+                   ? usage_error("%s is an option of the lab, and the drill %s uses no lab",
+                                 misplaced, session->kinds[0]->name)
+                   : usage_error("%s is an option of the drill canary", misplaced);
     }
     session->dir = args->dir;
     session->settings = (struct drill_settings){.nats_server = args->lab.nats_server,
@@ -86,6 +108,7 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .has_tls = args->lab.has_tls,
                                                 .accounts = args->lab.accounts,
                                                 .has_no_names = args->has_no_names,
+                                                .account = args->account,
                                                 .options = options};
     return lab_check_options(&args->lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
 }
@@ -171,12 +194,14 @@ static int print_report(const struct drill_args *args, const struct drill_suite 
 
 /* ---- the command ---- */
 
-static int print_list(const struct drill_args *args)
+static int print_list(const struct options *options)
 {
+    const struct drill_args *args = options->own;
     struct strbuf out;
     struct drill_args others = *args;
     others.json = false;
     const char *option = option_first_given(own_table, &others, NULL);
+    option = option != NULL ? option : option_first_given(live_table, options, NULL);
     if (option != NULL) {
         return usage_error("drill list does not take %s", option);
     }
@@ -214,7 +239,7 @@ static int run_drill(const struct options *options)
     struct drill_session session = {.dir = NULL};
     struct config config = {0};
     if (options->operand_count == 1 && strcmp(options->operands[0], "list") == 0) {
-        return print_list(args);
+        return print_list(options);
     }
     int code = choose_drills(options, &session);
     code = code == 0 ? read_config(options, &session, &config) : code;
@@ -249,11 +274,14 @@ const struct command cmd_drill = {
         "do, unattended. It touches nothing but its lab. The report compares what it measured "
         "with\n"
         "the objectives of the configuration or of --objective. `all` runs every lab drill, and\n"
-        "`list` names the drills and their objectives. See docs/DRILLS.md. Exit codes:\n"
+        "`list` names the drills and their objectives. See docs/DRILLS.md.\n"
+        "`canary` changes the configured deployment: it moves a temporary stream of its own, after "
+        "a\n"
+        "preview and a confirmation. Exit codes:\n"
         "  0  every phase succeeded, and the objectives were met\n"
         "  2  a phase failed or an objective was missed; the report says which\n"
         "  3  a drill could not run, or could not measure on this machine\n",
-    .options = {&force_options, &own_options},
+    .options = {&force_options, &own_options, &live_options},
     .run = run_drill,
     .put_details = put_drills,
 };

@@ -1,1 +1,2 @@
-fs_module(drill USES report config lab core base)
+fs_module(drill USES failover setup report session connect config actions lab net core base
+    LIBS EV::EV)

@@ -208,6 +208,7 @@ enum fs_status session_open(const struct session_options *options, struct sessio
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     bus_init(&session->bus, session->model, NULL);
+    session->bus.shows_canary = options->is_canary;
     verdict_events_init(&session->verdicts, &session->bus);
     name_ourselves(session);
     if (options->is_recorded) {
@@ -339,7 +340,7 @@ void session_close(struct session *session)
                 feeds[i]->disconnect(session->states[i], CLOSE_WAIT_MS) == ST_OK && is_closed;
         }
     }
-    if (session->has_library && is_closed) {
+    if (session->has_library && is_closed && !session->options.is_canary) {
         is_closed = nats_lib_close(CLOSE_WAIT_MS, NULL) == ST_OK;
     }
     is_closed = is_closed && is_read;

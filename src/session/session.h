@@ -31,6 +31,7 @@ struct session_options {
     bool is_view_only;   /* reads the state bucket as `view`; no local journals or recordings */
     bool is_observer;    /* it keeps the state bucket */
     bool is_brief;       /* the first probes and DNS queries are sent at once, not spread out */
+    bool is_canary;      /* of `drill canary`: it sees those streams, and leaves nats.c open */
     bool is_recorded;    /* all that the bus carries */
     const char *record_file; /* exactly in this file; NULL: where the configuration says */
 };

@@ -12,6 +12,7 @@
 
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/jsz.h"
 
 #define NKEY_LENGTH 56
@@ -166,6 +167,10 @@ static void add_stream(struct setup_facts *facts, struct setup_account *account,
                        struct json_span info)
 {
     struct setup_stream stream;
+    char name[SETUP_NAME_BYTES];
+    if (json_get_text(info, "config.name", name, sizeof(name)) && canary_is_stream(name)) {
+        return;
+    }
     if (!setup_read_stream(info.text, info.length, &stream)) {
         text_copy(account->list_error, sizeof(account->list_error),
                   "STREAM.LIST returned a stream without a config");
@@ -193,8 +198,10 @@ size_t setup_take_list(struct setup_facts *facts, struct setup_account *account,
     for (struct json_list list = json_list(page, "missing"); json_list_string(&list); count++) {
         char name[SETUP_NAME_BYTES];
         (void)json_get_text(list.item, "", name, sizeof(name));
-        (void)snprintf(account->list_error, sizeof(account->list_error),
-                       "the stream %s did not respond", name);
+        if (!canary_is_stream(name)) {
+            (void)snprintf(account->list_error, sizeof(account->list_error),
+                           "the stream %s did not respond", name);
+        }
     }
     return count;
 }

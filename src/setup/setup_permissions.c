@@ -2,7 +2,7 @@
  * setup_permissions.c - the subjects that each of farshore's logins publishes and subscribes to.
  *
  * Rules: the operator's subjects are those that the steps declare (core/step_subjects.h). Only what
- *        monitoring and the observer need is listed here.
+ *        monitoring, the observer and the canary need is listed here.
  * See:   setup_permissions.h; docs/SETUP.md "Least-privilege users"
  */
 #include "setup_permissions.h"
@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
@@ -30,7 +31,7 @@ static const struct {
     [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
     [SETUP_OBSERVE] = {"", OBSERVING},
-    [SETUP_OPERATOR_APP] = {"", ""},
+    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n"},
 };
 
 /* Unless an earlier line covers it. */

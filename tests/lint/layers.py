@@ -38,8 +38,8 @@ DIRECT = {
     "setup": ["connect", "feeds", "report"],
     "webhooks": ["report"],
     "console": ["failover", "webhooks", "lab"],
-    "drill": ["report", "lab"],
-    "cli": ["console", "drill", "setup", "discovery"],
+    "drill": ["failover", "setup", "lab"],
+    "cli": ["console", "drill", "discovery"],
 }
 MODULES = {}
 for name, direct in DIRECT.items():

@@ -27,8 +27,18 @@ struct permit_grounds {
 enum fs_status permit_make(struct permit **out, const struct permit_grounds *grounds,
                            struct err *err);
 
-/* Still valid? ST_REFUSED when it was revoked, has expired, or is NULL. */
+/* Limit a new permit, for good, to the lock and to what canary_may_send() allows. */
+void permit_limit_to_canary(struct permit *permit);
+
+/* Still valid? ST_REFUSED when it was revoked, has expired, or is NULL. Enough only to take the lock. */
+enum fs_status permit_check_valid(const struct permit *permit, struct err *err);
+
+/* Valid, and for any change? A canary's permit is not. */
 enum fs_status permit_check(const struct permit *permit, struct err *err);
+
+/* Valid, and for this NATS request? body may be NULL. */
+enum fs_status permit_check_request(const struct permit *permit, const char *subject,
+                                    const char *body, struct err *err);
 
 /* From now on nothing is sent with it. NULL is fine. */
 void permit_revoke(struct permit *permit);

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/names.h"
 #include "farshore/core/priority.h"
 #include "farshore/core/readiness_account.h"
@@ -132,6 +133,13 @@ struct ready_subject {
     uint32_t stream;
 };
 
+enum ready_rehearsal {
+    READY_REHEARSAL_UNASKED,
+    READY_REHEARSAL_UNKNOWN, /* no reply, or a value that cannot be read */
+    READY_REHEARSAL_NEVER,
+    READY_REHEARSAL_PASSED,
+};
+
 struct ready_facts {
     const struct fs_alloc *alloc;
     int64_t mono_ns; /* when the survey ended; 0 never */
@@ -143,6 +151,8 @@ struct ready_facts {
     struct ready_control_plane control_plane;
     struct ready_custom_steps custom;
     int64_t silent_streams; /* without the system account: listed, but they did not respond */
+    enum ready_rehearsal rehearsal;
+    struct canary_result last_rehearsal;
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
     struct ready_stream *streams;

@@ -9,13 +9,21 @@
 #include "api_impl.h"
 #include "farshore/actions/lock.h"
 
-enum fs_status api_check_right(const struct api_right *right, struct err *err)
+enum fs_status api_check_request(const struct api_right *right, const char *subject,
+                                 const char *body, struct err *err)
 {
-    enum fs_status status = permit_check(right->permit, err);
+    enum fs_status status = subject != NULL
+                                ? permit_check_request(right->permit, subject, body, err)
+                                : permit_check(right->permit, err);
     if (status == ST_OK && right->journal == NULL) {
         return err_set(err, ST_REFUSED, "cannot change anything without an open journal");
     }
     return status == ST_OK ? lock_check(right->lock, err) : status;
+}
+
+enum fs_status api_check_right(const struct api_right *right, struct err *err)
+{
+    return api_check_request(right, NULL, NULL, err);
 }
 
 void api_reach(const struct api_right *right, const char *point)
@@ -29,7 +37,8 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
                         struct api_reply *reply, struct err *err)
 {
     uint64_t number = 0;
-    enum fs_status status = api_check_right(right, err);
+    const char *nats_subject = passing->is_nats ? passing->subject : NULL;
+    enum fs_status status = api_check_request(right, nats_subject, passing->body, err);
     if (status != ST_OK) {
         return status;
     }
@@ -43,7 +52,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         return status;
     }
     api_reach(right, "intent");
-    status = api_check_right(right, err);
+    status = api_check_request(right, nats_subject, passing->body, err);
     if (status == ST_OK) {
         status = passing->send(passing->context, reply, err);
         api_reach(right, "sent");
@@ -52,7 +61,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
                                     .code = reply->code,
                                     .text = reply->text,
                                     .took_ns = reply->took_ns};
-    if (status == ST_REFUSED || status == ST_TIMEOUT) { /* by api_check_right() */
+    if (status == ST_REFUSED || status == ST_TIMEOUT) { /* by api_check_request() */
         answer = (struct journal_answer){
             .outcome = OUTCOME_REFUSED,
             .text = "nothing was sent: the lock was lost, or the confirmation is no longer valid"};
@@ -83,6 +92,7 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
                                         .subject = request->subject,
                                         .body = request->body,
                                         .send = send_request,
-                                        .context = &context};
+                                        .context = &context,
+                                        .is_nats = true};
     return api_pass(right, &passing, reply, err);
 }

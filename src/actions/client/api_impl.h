@@ -69,7 +69,7 @@ struct api_pool {
 };
 
 /* Send whatever it is and wait. Rules are the callers': api.c, lock.c, bulk.c,
- * stream_reader.c, own_streams.c and shared_value.c alone. */
+ * stream_reader.c, canary_load.c, own_streams.c and shared_value.c alone. */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
@@ -83,6 +83,7 @@ struct api_passing {
     const char *region, *subject, *body;
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
     void *context;
+    bool is_nats; /* subject and body are a NATS request; a limited permit allows no other kind */
 };
 
 /* The gate before each change: api_change() for what is no request of NATS. Returns as that one. */
@@ -130,6 +131,9 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply);
 bool api_wait_until(struct api_pool *pool, int64_t until_ns);
 /* The right to send, with the lock and the permit of this moment. Not under the mutex. */
 enum fs_status api_check_right(const struct api_right *right, struct err *err);
+/* The same for one NATS request, which a limited permit may allow too. subject NULL: for any change. */
+enum fs_status api_check_request(const struct api_right *right, const char *subject,
+                                 const char *body, struct err *err);
 /* Tell who listens that a change got there. */
 void api_reach(const struct api_right *right, const char *point);
 

@@ -234,7 +234,7 @@ enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const
     if (strncmp(subject, "$JS.SNAPSHOT.RESTORE.", 21) != 0 || length == 0) {
         return err_set(err, ST_INVALID, "cannot send a snapshot chunk to %s", subject);
     }
-    enum fs_status status = api_check_right(right, err);
+    enum fs_status status = api_check_request(right, subject, NULL, err);
     return status == ST_OK ? publish(bulk, &message, 0, err) : status;
 }
 

@@ -212,7 +212,7 @@ static enum fs_status take(struct lock *lock, const struct permit *permit, struc
     int64_t seen_ns = 0;
     int tries = 0;
     for (;;) {
-        enum fs_status status = permit_check(permit, err);
+        enum fs_status status = permit_check_valid(permit, err);
         status = status == ST_OK ? look(lock, &view, err) : status;
         if (status != ST_OK) {
             return status;
@@ -312,7 +312,7 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
 static bool leaves_fences(const char *run)
 {
     static const char *const verbs[] = {"-failover-",  "-fence-",  "-reopen-", "-promote-",
-                                        "-consumers-", "-rescue-", "-setup-"};
+                                        "-consumers-", "-rescue-", "-setup-",  "-canary-"};
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
         if (strstr(run, verbs[i]) != NULL) {
             return true;

@@ -10,10 +10,12 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/core/canary.h"
 
 struct permit {
     atomic_bool is_revoked;
     int64_t until_ns; /* asleep or awake; 0 for ever */
+    bool is_canary;
 };
 
 enum fs_status permit_make(struct permit **out, const struct permit_grounds *grounds,
@@ -36,7 +38,12 @@ enum fs_status permit_make(struct permit **out, const struct permit_grounds *gro
     return ST_OK;
 }
 
-enum fs_status permit_check(const struct permit *permit, struct err *err)
+void permit_limit_to_canary(struct permit *permit)
+{
+    permit->is_canary = true;
+}
+
+enum fs_status permit_check_valid(const struct permit *permit, struct err *err)
 {
     if (permit == NULL) {
         return err_set(err, ST_REFUSED, "read-only: nothing was confirmed");
@@ -48,6 +55,25 @@ enum fs_status permit_check(const struct permit *permit, struct err *err)
         return err_set(err, ST_REFUSED, "the permission to make changes has expired");
     }
     return ST_OK;
+}
+
+enum fs_status permit_check(const struct permit *permit, struct err *err)
+{
+    enum fs_status status = permit_check_valid(permit, err);
+    return status == ST_OK && permit->is_canary
+               ? err_set(err, ST_REFUSED, "a rehearsal may change only its own streams")
+               : status;
+}
+
+enum fs_status permit_check_request(const struct permit *permit, const char *subject,
+                                    const char *body, struct err *err)
+{
+    enum fs_status status = permit_check_valid(permit, err);
+    return status == ST_OK && permit->is_canary && !canary_may_send(subject, body)
+               ? err_set(err, ST_REFUSED,
+                         "a rehearsal may change only its own streams: %.200s was not sent",
+                         subject)
+               : status;
 }
 
 void permit_revoke(struct permit *permit)

@@ -9,6 +9,7 @@
  * See:   step_follow.c; docs/OPERATIONS.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
  */
 #include "farshore/base/text.h"
+#include "farshore/core/canary.h"
 #include "plan_accounts.h"
 
 static bool is_moved(const struct plan *plan, const struct stream_row *origin)
@@ -74,7 +75,8 @@ void plan_add_follows(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count && account == NULL; i++) {
         account = plan->streams[i].lack == NULL ? plan->streams[i].account : NULL;
     }
-    if (account == NULL || (plan->verb == VERB_SWITCHOVER && is_one_left(ctx))) {
+    if (account == NULL || canary_is_stream(plan->streams[0].origin) ||
+        (plan->verb == VERB_SWITCHOVER && is_one_left(ctx))) {
         return;
     }
     const char *home = plan_home_account(ctx);

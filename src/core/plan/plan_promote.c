@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_impl.h"
 
@@ -136,13 +137,15 @@ DEFINE_STEP_KIND(prove, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits 
  * so it is about a stream that every run has. */
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
+    bool is_canary = canary_is_stream(stream->origin); /* it may not change the lock bucket */
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_PROVE, "prove",
-                         "confirm the meta quorum with a no-op update of the lock bucket");
-    step->stream = LOCK_STREAM;
-    step->subject = "$JS.API.STREAM.UPDATE." LOCK_STREAM;
+                         JOIN(ctx->plan, "confirm the meta quorum with a no-op update of ",
+                              is_canary ? stream->origin : "the lock bucket"));
+    step->stream = is_canary ? stream->origin : LOCK_STREAM;
+    step->subject = JOIN(ctx->plan, "$JS.API.STREAM.UPDATE.", step->stream);
     step->body = "{config}";
-    step->expect = LOCK_STREAM;
+    step->expect = step->stream;
     step->undo = "nothing changes";
 }
 

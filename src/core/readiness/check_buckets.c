@@ -1,6 +1,6 @@
 /*
  * check_buckets.c - the lock, the state and the journal that a run keeps in the standby, and who
- * fills the state.
+ * fills the state: the observer, and the last rehearsal.
  *
  * Why:   a run without its lock does not start; one that locks another account's bucket excludes
  *        nobody.
@@ -225,4 +225,38 @@ const struct ready_check_def ready_check_observer = {
     .id = "observer",
     .title = "an observer saves the state that a failover needs",
     .run = check_observer,
+};
+
+/* ---- the last rehearsal ---- */
+
+static bool has_state_bucket(const struct ready_ctx *ctx)
+{
+    return ctx->facts->rehearsal != READY_REHEARSAL_UNASKED;
+}
+
+/* It only informs: a deployment that was never rehearsed keeps its exit code. */
+static void check_rehearsal(struct ready_ctx *ctx)
+{
+    const struct canary_result *last = &ctx->facts->last_rehearsal;
+    struct ready_number age, gap;
+    if (ctx->facts->rehearsal != READY_REHEARSAL_PASSED) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, ctx->facts->rehearsal == READY_REHEARSAL_NEVER
+                          ? "never rehearsed; run `farshore drill canary`"
+                          : "cannot read the last rehearsal from FARSHORE_STATE");
+        return;
+    }
+    int64_t now_ns = model_at_ns(ctx->model);
+    int64_t age_ns = now_ns > last->at_ns ? now_ns - last->at_ns : 0;
+    ready_rests_on(ctx, age_ns);
+    (void)duration_print_age(age.text, age_ns);
+    EVIDENCE(ctx, "last passed ", age.text, " ago in account ", last->account,
+             ", with a write gap of ", ready_print(&gap, last->gap_ms), " ms");
+}
+
+const struct ready_check_def ready_check_rehearsal = {
+    .id = "rehearsal",
+    .title = "a rehearsal on this deployment has passed",
+    .applies = has_state_bucket,
+    .run = check_rehearsal,
 };

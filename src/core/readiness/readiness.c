@@ -42,6 +42,7 @@
     X(ready_check_limits)                                                                          \
     X(ready_check_buckets)                                                                         \
     X(ready_check_observer)                                                                        \
+    X(ready_check_rehearsal)                                                                       \
     X(ready_check_places)                                                                          \
     X(ready_check_control_plane)                                                                   \
     X(ready_check_custom_steps)                                                                    \

@@ -82,6 +82,7 @@ struct drill_settings {
     bool has_tls;
     struct option_number accounts;
     bool has_no_names;
+    const char *account; /* of a live drill; NULL: that of the first operator.app login */
     struct drill_objective_value {
         const char *key;
         int64_t value;

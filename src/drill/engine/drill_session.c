@@ -191,7 +191,7 @@ static bool play(const struct drill_session *session, size_t index, struct drill
         fprintf(stderr, "farshore drill: %s\n", err.text);
     }
     bool has_passed = entry->skipped[0] == '\0' && drill_trouble(&entry->report) == NULL;
-    keep_or_remove(session, index, !has_passed || !is_stopped);
+    keep_or_remove(session, index, !drill->kind->is_live && (!has_passed || !is_stopped));
     return is_stopped;
 }
 

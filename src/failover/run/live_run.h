@@ -55,6 +55,17 @@ struct live_run_hooks {
     void (*ended)(void *context, const struct live_run_end *end);
 };
 
+/*
+ * What a move of `drill canary` borrows from the rehearsal, which was confirmed as a whole. Such a run
+ * publishes neither its state nor its journal.
+ */
+struct live_run_canary {
+    const struct permit *permit;
+    struct lock *lock;
+    const char *run;    /* that holds the lock */
+    const char *folder; /* for the journal */
+};
+
 /* What is run. All that it points to lives until ended(). */
 struct live_run_order {
     struct ev_loop *loop;
@@ -67,6 +78,7 @@ struct live_run_order {
     struct journal_story *story; /* go on with this one: live_run_find(); NULL: a new run */
     /* The waived reasons that a form showed (guard_accepted_print()); NULL: those of the run's own plan. */
     const char *shown;
+    const struct live_run_canary *canary; /* NULL: an ordinary run */
     struct live_run_hooks hooks;
 };
 

@@ -42,7 +42,9 @@ static void name_run(struct live_run *live)
     const struct journal_story *story = live->order.story;
     unsigned random = 0;
     (void)!getrandom(&random, sizeof(random), 0);
-    if (story != NULL) {
+    if (live->order.canary != NULL) {
+        text_copy(live->run, sizeof(live->run), live->order.canary->run);
+    } else if (story != NULL) {
         text_copy(live->run, sizeof(live->run), story->head.run);
     } else {
         /* Keepers of every release send nothing while a run of an unfamiliar verb has the lock, and
@@ -78,8 +80,9 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
         grounds.typed = options->confirm;
     }
     grounds.sentence = sentence->text;
-    return sentence->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : permit_make(out, &grounds, err);
+    return sentence->has_failed         ? err_set(err, ST_NO_MEMORY, "out of memory")
+           : live->order.canary != NULL ? ST_OK
+                                        : permit_make(out, &grounds, err);
 }
 
 static enum fs_status write_head(const struct live_run *live, const char *sentence,
@@ -101,7 +104,9 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .host = live->host,
                                       .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
                                                                                : NULL};
-    if (!state_folder("runs", folder, sizeof(folder))) {
+    if (live->order.canary != NULL) {
+        text_copy(folder, sizeof(folder), live->order.canary->folder);
+    } else if (!state_folder("runs", folder, sizeof(folder))) {
         return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
     }
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, live->run);
@@ -193,31 +198,12 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
     run_reread(&options, &live->report);
 }
 
-/* Behind the last question: from here on something may be sent. */
-static void go(struct live_run *live, struct permit *permit, struct journal *journal)
+static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
+                    struct journal *journal)
 {
-    struct err err = {0};
-    struct lock *lock = NULL;
     const struct option_number *parallel = &live->order.options->parallel;
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
-    const struct lock_options locking = {.api = live->api,
-                                         .region = live->lock_region,
-                                         .operator_ = live->user,
-                                         .host = live->host,
-                                         .run = live->run,
-                                         .permit = permit};
-    if (live_run_setup(live, permit, journal, &err) != ST_OK ||
-        lock_take(&lock, &locking, &err) != ST_OK) {
-        if (live->order.story == NULL) {
-            (void)journal_end(journal, false, err.text, NULL);
-        }
-        refuse(live, err.text);
-        return;
-    }
-    live->had_lock = true;
-    live_run_share_begin(live, permit, journal);
-    live_run_tell_begin(live);
     const struct run_options options = {
         .api = live->api,
         .lock = lock,
@@ -248,6 +234,31 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
                   .keep = leave_keeper}};
     run_steps(&options, &live->report);
     live_run_take_remedy(live);
+}
+
+/* Behind the last question: from here on something may be sent. */
+static void go(struct live_run *live, struct permit *permit, struct journal *journal)
+{
+    struct err err = {0};
+    struct lock *lock = NULL;
+    const struct lock_options locking = {.api = live->api,
+                                         .region = live->lock_region,
+                                         .operator_ = live->user,
+                                         .host = live->host,
+                                         .run = live->run,
+                                         .permit = permit};
+    if (live_run_setup(live, permit, journal, &err) != ST_OK ||
+        lock_take(&lock, &locking, &err) != ST_OK) {
+        if (live->order.story == NULL) {
+            (void)journal_end(journal, false, err.text, NULL);
+        }
+        refuse(live, err.text);
+        return;
+    }
+    live->had_lock = true;
+    live_run_share_begin(live, permit, journal);
+    live_run_tell_begin(live);
+    execute(live, permit, lock, journal);
     say_keeper(live);
     live_run_share_end(live);
     lock_give(lock);
@@ -357,7 +368,12 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
         live->story = journal_taken_up(journal);
-        (live->order.options->reread ? reread : go)(live, permit, journal);
+        if (live->order.canary != NULL) {
+            live_run_tell_begin(live);
+            execute(live, live->order.canary->permit, live->order.canary->lock, journal);
+        } else {
+            (live->order.options->reread ? reread : go)(live, permit, journal);
+        }
     } else {
         refuse(live, err.text);
     }

@@ -53,6 +53,8 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
         link->has_user = link->is_user_info_denied = true;
     } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
+    } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0) { /* nor does it need this */
+        link->survey->open_rehearsal_reads -= link->survey->open_rehearsal_reads > 0 ? 1 : 0;
     } else if (error->kind == NATS_TROUBLE_PERMISSION && !link->is_forbidden) {
         link->is_forbidden = true;
         text_copy(link->reason, sizeof(link->reason), error->text);
@@ -303,6 +305,41 @@ static void stream_round(struct survey *survey, size_t index)
     }
 }
 
+static void request_rehearsal(struct survey *survey, enum survey_use use)
+{
+    for (size_t i = 0; i < survey->options->login_count; i++) {
+        struct survey_link *link = &survey->links[i];
+        if (link->is_up && link->login->use == use && link->login->index == 0 &&
+            survey_send(link, CANARY_RESULT_GET, NULL,
+                        &(struct survey_request){.kind = SURVEY_REHEARSAL})) {
+            survey->open_rehearsal_reads++;
+        }
+    }
+}
+
+/* Every observe login may read the state bucket. Older operator logins may not read this key. */
+static void read_rehearsal(struct survey *survey)
+{
+    struct ready_facts *facts = survey->facts;
+    int64_t end_ns = clock_mono_ns() + SURVEY_TURN_NS;
+    bool has_bucket = false;
+    for (uint32_t i = 0; i < facts->stream_count && !has_bucket; i++) {
+        has_bucket = strcmp(facts->streams[i].name, "KV_FARSHORE_STATE") == 0;
+    }
+    if (!has_bucket) {
+        return;
+    }
+    facts->rehearsal = READY_REHEARSAL_UNKNOWN;
+    request_rehearsal(survey, SURVEY_OBSERVE);
+    if (survey->open_rehearsal_reads == 0) {
+        request_rehearsal(survey, SURVEY_APP);
+    }
+    while (survey->open_rehearsal_reads > 0 && facts->rehearsal == READY_REHEARSAL_UNKNOWN &&
+           clock_mono_ns() < end_ns && !is_stopping(survey)) {
+        take_events(survey, end_ns);
+    }
+}
+
 /* ---- all of it ---- */
 
 static bool add_regions(struct survey *survey)
@@ -342,6 +379,7 @@ static void run(struct survey *survey)
     if (survey->options->has_no_system_account) {
         survey_scan_accounts(survey);
     }
+    read_rehearsal(survey);
     survey_settle_logins(survey);
 }
 

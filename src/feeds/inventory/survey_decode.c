@@ -13,6 +13,7 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
 #include "farshore/core/permission.h"
@@ -171,7 +172,9 @@ static void on_stream(void *context, const struct jsz_account *account, struct j
     struct jsz_stream stream;
     struct json_reader start = *in;
     (void)account;
-    const char *name = jsz_read_stream(in, &stream) ? ready_text(facts, stream.name) : NULL;
+    const char *name = jsz_read_stream(in, &stream) && !canary_is_stream(stream.name)
+                           ? ready_text(facts, stream.name)
+                           : NULL;
     struct ready_stream *row = name != NULL ? ready_add_stream(facts) : NULL;
     if (row == NULL) {
         return;

@@ -27,6 +27,7 @@ enum survey_kind {
     SURVEY_USER,   /* by an operator's login: who am I */
     SURVEY_CONNZ,  /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
+    SURVEY_REHEARSAL, /* the result of the last `drill canary` */
     SURVEY_INFO,
     SURVEY_NAMES
 };
@@ -83,6 +84,7 @@ struct survey {
     struct nats_queue *queue;
     int64_t begin_ns;
     struct survey_asked asked[SURVEY_REGIONS];
+    unsigned open_rehearsal_reads;
     bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
     struct survey_sizes sizes;

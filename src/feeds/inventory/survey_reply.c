@@ -11,6 +11,8 @@
 #include "feeds/decode/jsz_size.h"
 #include "survey_impl.h"
 
+#define KEY_NOT_FOUND 404
+
 /* A copy that lives as long as the facts; NULL for an empty span. */
 static const char *keep_json(struct ready_facts *facts, struct json_span json)
 {
@@ -115,6 +117,19 @@ enum survey_listing survey_choose_listing(const struct survey *survey)
                : SURVEY_AT_ONCE;
 }
 
+static void take_rehearsal(struct survey *survey, const struct nats_message *message)
+{
+    struct ready_facts *facts = survey->facts;
+    struct canary_result result;
+    survey->open_rehearsal_reads -= survey->open_rehearsal_reads > 0 ? 1 : 0;
+    if (canary_result_read(json_span(message->data, message->length), &result)) {
+        facts->rehearsal = READY_REHEARSAL_PASSED;
+        facts->last_rehearsal = result;
+    } else if (message->status == KEY_NOT_FOUND && facts->rehearsal != READY_REHEARSAL_PASSED) {
+        facts->rehearsal = READY_REHEARSAL_NEVER;
+    }
+}
+
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message)
 {
@@ -157,6 +172,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         link->is_ping_refused = message->status == NATS_STATUS_NOBODY;
         link->has_ping =
             link->has_ping || survey_decode_ping(message->data, message->length, &server);
+        return;
+    case SURVEY_REHEARSAL:
+        take_rehearsal(link->survey, message);
         return;
     case SURVEY_INFO:
         link->has_info = true;

@@ -18,6 +18,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/event_table.h"
 
 #define STAMP_NS NS_PER_MS
@@ -66,8 +67,26 @@ static void take_time(struct bus *bus)
     bus->has_time = true;
 }
 
+/* The stream that an event describes; NULL none. */
+static const char *stream_of(const struct event *event)
+{
+    enum event_type type = event->type;
+    return type == EVT_STREAM          ? event->u.stream.stream
+           : type == EVT_MIRROR        ? event->u.mirror.stream
+           : type == EVT_STREAM_CONFIG ? event->u.stream_config.stream
+           : type == EVT_ADVISORY      ? event->u.advisory.stream
+           : type == EVT_CONSUMER      ? event->u.consumer.stream
+           : type == EVT_PAST_STREAM   ? event->u.past_stream.stream
+           : type == EVT_STREAM_END    ? event->u.stream_end.stream
+                                       : NULL;
+}
+
 void bus_put(struct bus *bus, const struct event *event)
 {
+    /* To every other process, a rehearsal would look like a fence, a promotion and a deletion. */
+    if (!bus->shows_canary && canary_is_stream(stream_of(event))) {
+        return;
+    }
     struct event stamped = *event;
     stamped.seq = bus->next_seq++;
     take_time(bus);

@@ -28,7 +28,8 @@ struct bus {
     struct event_sink sinks[BUS_SINKS];
     size_t sink_count;
     uint64_t next_seq;
-    bool has_time; /* an event was stamped */
+    bool shows_canary; /* else events about the streams of `drill canary` are left out */
+    bool has_time;     /* an event was stamped */
     int64_t last_mono_ns;
     int64_t wall_ahead_ns; /* at_ns - mono_ns */
 };

@@ -22,7 +22,7 @@ static unsigned written;
 int64_t __wrap_clock_mono_ns(void);
 int64_t __wrap_clock_suspended_ns(void);
 int __wrap_nanosleep(const struct timespec *time, struct timespec *rest);
-enum fs_status __wrap_permit_check(const struct permit *permit, struct err *err);
+enum fs_status __wrap_permit_check_valid(const struct permit *permit, struct err *err);
 const char *__wrap_api_way_to(struct api *api, const char *region);
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
@@ -46,7 +46,7 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
     return 0;
 }
 
-enum fs_status __wrap_permit_check(const struct permit *permit, struct err *err)
+enum fs_status __wrap_permit_check_valid(const struct permit *permit, struct err *err)
 {
     (void)permit;
     (void)err;

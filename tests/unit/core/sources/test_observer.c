@@ -95,6 +95,17 @@ static void that_there_is_none_is_said_calmly(void **state)
     world_end(&world);
 }
 
+static void the_result_of_a_rehearsal_is_no_sign_of_an_observer(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    struct event event = world_stream("APP", "KV_FARSHORE_STATE", 3, 1);
+    event.u.stream.last_ts_ns = world.at_ns - 60 * NS_PER_S;
+    world_post(&world, &event);
+    is_said(OBSERVER_NONE, SEV_INFO, "none");
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +113,7 @@ int main(void)
         cmocka_unit_test(a_failing_recording_and_a_second_one_are_said),
         cmocka_unit_test(without_its_words_the_bucket_tells_its_age),
         cmocka_unit_test(that_there_is_none_is_said_calmly),
+        cmocka_unit_test(the_result_of_a_rehearsal_is_no_sign_of_an_observer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/view.h"
 #include "session/bus/bus.h"
 
@@ -132,6 +133,29 @@ static void a_sink_too_many_is_refused(void **state)
     model_destroy(model);
 }
 
+static void only_a_rehearsal_sees_its_streams(void **state)
+{
+    const struct event events[] = {
+        {.type = EVT_STREAM, .u.stream.stream = CANARY_STREAM},
+        {.type = EVT_MIRROR, .u.mirror.stream = CANARY_MIRROR},
+        {.type = EVT_STREAM_CONFIG, .u.stream_config.stream = CANARY_STREAM},
+        {.type = EVT_CONSUMER, .u.consumer.stream = CANARY_STREAM},
+        {.type = EVT_PAST_STREAM, .u.past_stream.stream = CANARY_STREAM},
+        {.type = EVT_ADVISORY, .u.advisory.stream = CANARY_MIRROR}};
+    (void)state;
+    begin(1000, 5000);
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        bus_put(&bus, &events[i]);
+    }
+    assert_int_equal(seen.count, 0);
+    bus_put(&bus, &(struct event){.type = EVT_ADVISORY, .u.advisory.stream = CANARY_PREFIX "_X"});
+    assert_int_equal(seen.count, 1);
+    bus.shows_canary = true;
+    bus_put(&bus, &events[5]);
+    assert_int_equal(seen.count, 2);
+    model_destroy(model);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,6 +164,7 @@ int main(void)
         cmocka_unit_test(monotonic_time_never_goes_back_but_wall_time_may),
         cmocka_unit_test(stamps_are_whole_milliseconds_apart_and_noise_is_rounded),
         cmocka_unit_test(a_sink_too_many_is_refused),
+        cmocka_unit_test(only_a_rehearsal_sees_its_streams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

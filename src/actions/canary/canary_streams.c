@@ -1,0 +1,264 @@
+/*
+ * canary_streams.c - find, create and delete the canary's streams.
+ *
+ * Rules: every change passes api_change(), and its outcome is read back. The description is the only
+ *        proof that an earlier rehearsal created a stream.
+ * See:   include/farshore/actions/canary.h; tests/integration/drills/canary.py
+ */
+#include "farshore/actions/canary.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+
+#define READ_BACK_NS (30 * NS_PER_S)
+#define NAME_BYTES 256
+#define ACK_WAIT_NS (5 * NS_PER_S)
+
+/* Pause; false when the time is over. */
+static bool may_retry(int64_t until_ns)
+{
+    static const struct timespec pause = {0, 200 * NS_PER_MS};
+    (void)nanosleep(&pause, NULL);
+    return clock_mono_ns() < until_ns;
+}
+
+static bool query(struct api *api, const char *subject, const char *body, struct api_reply *reply)
+{
+    const struct api_request request = {.subject = subject, .body = body};
+    return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
+}
+
+/* ---- finding ---- */
+
+enum owner {
+    OWNER_NONE, /* there is no such stream */
+    OWNER_CANARY,
+    OWNER_OTHER,
+    OWNER_UNKNOWN,
+};
+
+static enum owner read_owner(struct api *api, const char *stream)
+{
+    char subject[64];
+    struct api_reply reply = {0};
+    enum owner owner = OWNER_UNKNOWN;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
+    if (query(api, subject, NULL, &reply)) {
+        owner = json_is_text(json_span_buf(&reply.body), "config.description", CANARY_DESCRIPTION)
+                    ? OWNER_CANARY
+                    : OWNER_OTHER;
+    } else if (reply.code == API_NO_STREAM) {
+        owner = OWNER_NONE;
+    }
+    api_reply_end(&reply);
+    return owner;
+}
+
+static enum fs_status classify(struct api *api, const char *stream, unsigned *leftovers,
+                               struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + READ_BACK_NS;
+    enum owner owner = OWNER_OTHER;
+    while (canary_is_stream(stream) && (owner = read_owner(api, stream)) == OWNER_UNKNOWN) {
+        if (!may_retry(until_ns)) {
+            return err_set(err, ST_TIMEOUT,
+                           "the stream %s does not respond, so it is unknown whether a rehearsal "
+                           "created it; if one did, delete it with `nats stream rm %s`",
+                           stream, stream);
+        }
+    }
+    *leftovers += owner == OWNER_CANARY ? 1 : 0;
+    return owner != OWNER_OTHER ? ST_OK
+                                : err_set(err, ST_REFUSED,
+                                          "the stream %s has the reserved prefix " CANARY_PREFIX
+                                          ", but no rehearsal created it; rename or delete it",
+                                          stream);
+}
+
+enum fs_status canary_find(struct api *api, unsigned *leftovers, struct err *err)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    *leftovers = 0;
+    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
+        char body[48], name[NAME_BYTES];
+        (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
+        if (!query(api, "$JS.API.STREAM.NAMES", body, &reply)) {
+            status = err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
+            break;
+        }
+        struct json_span page = json_span_buf(&reply.body);
+        struct json_list names = json_list(page, "streams");
+        while (status == ST_OK && json_list_string(&names)) {
+            if (json_get_text(names.item, "", name, sizeof(name)) && canary_is_reserved(name)) {
+                status = classify(api, name, leftovers, err);
+            }
+        }
+        uint64_t limit = json_u64(page, "limit");
+        total = limit > 0 ? json_u64(page, "total") : 0;
+        offset += limit;
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status canary_check_subjects(struct api *api, struct err *err)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; status == ST_OK && canary_subjects[i] != NULL; i++) {
+        char body[96], name[NAME_BYTES];
+        (void)snprintf(body, sizeof(body), "{\"subject\":\"%s\"}", canary_subjects[i]);
+        if (!query(api, "$JS.API.STREAM.NAMES", body, &reply)) {
+            status = err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
+            break;
+        }
+        struct json_list names = json_list(json_span_buf(&reply.body), "streams");
+        while (status == ST_OK && json_list_string(&names)) {
+            if (json_get_text(names.item, "", name, sizeof(name)) && !canary_is_stream(name)) {
+                status = err_set(err, ST_REFUSED,
+                                 "the subjects of the stream %s overlap %s, which the rehearsal "
+                                 "needs; choose another account with --account",
+                                 name, canary_subjects[i]);
+            }
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- creating ---- */
+
+/* Send the request, then poll info_subject until what it describes has a leader. */
+static enum fs_status create(struct api *api, const struct api_right *right,
+                             const struct api_request *request, const char *info_subject,
+                             struct err *err)
+{
+    struct api_reply reply = {0};
+    int64_t until_ns = clock_mono_ns() + READ_BACK_NS;
+    enum fs_status status = api_change(api, right, request, &reply, err);
+    if (status == ST_OK && reply.outcome == OUTCOME_REFUSED) {
+        status = err_set(err, ST_REFUSED, "%s: %.400s", request->subject, reply.text);
+    }
+    while (status == ST_OK && !(query(api, info_subject, NULL, &reply) &&
+                                json_has(json_span_buf(&reply.body), "cluster.leader"))) {
+        if (!may_retry(until_ns)) {
+            status =
+                err_set(err, ST_TIMEOUT, "%s: there is no leader after 30 s", request->subject);
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status create_stream(struct api *api, const struct api_right *right,
+                                    const struct canary_site *site, bool is_mirror, struct err *err)
+{
+    char subject[64], info_subject[64];
+    const char *name = is_mirror ? CANARY_MIRROR : CANARY_STREAM;
+    const char *region = is_mirror ? site->standby : site->primary;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out json = json_out_object(&body);
+    json_text(&json, "name", name);
+    json_text(&json, "description", CANARY_DESCRIPTION);
+    if (is_mirror) {
+        json_raw(&json, "mirror", "{\"name\":\"" CANARY_STREAM "\"}");
+    } else {
+        json_raw(&json, "subjects", "[\"" CANARY_SUBJECT "\"]");
+    }
+    json_text(&json, "storage", "file");
+    json_int(&json, "max_bytes", CANARY_MAX_BYTES);
+    json_uint(&json, "num_replicas", is_mirror ? site->standby_replicas : site->primary_replicas);
+    json_open(&json, "placement", '{');
+    json_text(&json, "cluster", region);
+    json_close(&json, '}');
+    json_close(&json, '}');
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s", name);
+    (void)snprintf(info_subject, sizeof(info_subject), "$JS.API.STREAM.INFO.%s", name);
+    const struct api_request request = {.region = region, .subject = subject, .body = body.text};
+    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : create(api, right, &request, info_subject, err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+enum fs_status canary_create(struct api *api, const struct api_right *right,
+                             const struct canary_site *site, struct err *err)
+{
+    char body[192];
+    (void)snprintf(body, sizeof(body),
+                   "{\"stream_name\":\"" CANARY_STREAM "\",\"config\":{\"durable_name\":"
+                   "\"" CANARY_CONSUMER "\",\"ack_policy\":\"explicit\",\"ack_wait\":%lld}}",
+                   (long long)ACK_WAIT_NS);
+    const struct api_request consumer = {.region = site->primary,
+                                         .subject = "$JS.API.CONSUMER.DURABLE.CREATE." CANARY_STREAM
+                                                    "." CANARY_CONSUMER,
+                                         .body = body};
+    enum fs_status status = create_stream(api, right, site, false, err);
+    status = status == ST_OK ? create_stream(api, right, site, true, err) : status;
+    return status == ST_OK ? create(api, right, &consumer,
+                                    "$JS.API.CONSUMER.INFO." CANARY_STREAM "." CANARY_CONSUMER, err)
+                           : status;
+}
+
+/* ---- removing ---- */
+
+static enum fs_status remove_stream(struct api *api, const struct api_right *right,
+                                    const char *stream, bool is_own, struct err *err)
+{
+    char subject[64];
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    int64_t until_ns = clock_mono_ns() + READ_BACK_NS;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", stream);
+    while (status == ST_OK) {
+        enum owner owner = read_owner(api, stream);
+        if (owner == OWNER_NONE || owner == OWNER_OTHER) {
+            break;
+        }
+        if (owner == OWNER_CANARY || is_own) {
+            status = api_change(api, right, &(struct api_request){.subject = subject}, &reply, err);
+        }
+        if (status == ST_OK && (reply.is_denied || !may_retry(until_ns))) {
+            status = err_set(err, ST_TIMEOUT, "cannot delete %s: %.300s", stream,
+                             reply.text[0] != '\0' ? reply.text : "the stream does not respond");
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status canary_remove(struct api *api, const struct api_right *right, bool is_own,
+                             struct err *err)
+{
+    enum fs_status status = remove_stream(api, right, CANARY_MIRROR, is_own, err);
+    return status == ST_OK ? remove_stream(api, right, CANARY_STREAM, is_own, err) : status;
+}
+
+/* ---- the result ---- */
+
+enum fs_status canary_store_result(struct api *api, const struct api_right *right,
+                                   const struct canary_result *result, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    canary_result_print(result, &body);
+    const struct api_request request = {.subject = CANARY_RESULT_SUBJECT, .body = body.text};
+    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : api_change(api, right, &request, &reply, err);
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status = err_set(err, ST_TIMEOUT, "cannot store the result in FARSHORE_STATE: %.400s",
+                         reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
+}

@@ -1,0 +1,145 @@
+/*
+ * canary_confirm.c - the preview, the confirmation, the journal and the lock of a rehearsal.
+ *
+ * Rules: the permit is limited to the canary's streams. The journals are kept apart from those of real
+ *        runs, so that no plan or console takes a killed rehearsal for an unfinished run.
+ * See:   docs/DRILLS.md "canary"
+ */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "canary_impl.h"
+#include "config/state_folder.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/file.h"
+
+#define PHRASE_BYTES 1024
+
+static void print_preview(const struct canary *canary, const char *phrase)
+{
+    const struct canary_site *site = &canary->site;
+    fprintf(stderr, "The rehearsal takes the run lock, and does this in the account %s:\n",
+            canary->account->name);
+    if (canary->leftovers > 0) {
+        fprintf(stderr, "  - delete what an earlier rehearsal left: %u %s\n", canary->leftovers,
+                canary->leftovers == 1 ? "stream" : "streams");
+    }
+    fprintf(stderr,
+            "  - create " CANARY_STREAM " (R%u, %d MiB) in %s, with the consumer " CANARY_CONSUMER
+            "\n"
+            "  - create its mirror " CANARY_MIRROR " (R%u) in %s\n"
+            "  - publish and consume up to %d messages a second on " CANARY_SUBJECT "\n"
+            "  - switch this stream over to %s and back, %s\n"
+            "  - count lost and duplicated messages, and delete both streams\n"
+            "  - if it passes, store the result in the key `canary` of FARSHORE_STATE\n"
+            "It changes nothing else. No other run can start until it ends.\n"
+            "Confirmation phrase: %s\n",
+            site->primary_replicas, (int)(CANARY_MAX_BYTES >> 20), site->primary,
+            site->standby_replicas, site->standby, CANARY_RATE_PER_S, site->standby,
+            canary->keeps_names ? "keeping its name" : "by promoting the mirror", phrase);
+}
+
+static void make_phrase(const struct canary *canary, const struct options *options,
+                        struct strbuf *out)
+{
+    strbuf_printf(out, "canary %s %s %s", canary->site.primary, canary->site.standby,
+                  canary->account->name);
+    for (size_t i = 0; i < options->waive.count; i++) {
+        strbuf_printf(out, "%s%s", i == 0 ? " waive " : ",", options->waive.rows[i]);
+    }
+}
+
+static enum fs_status make_permit(struct canary *canary, const struct options *options,
+                                  const char *phrase, struct err *err)
+{
+    char typed[PHRASE_BYTES] = "";
+    struct permit_grounds grounds = {
+        .sentence = phrase, .typed = options->confirm, .reason = options->reason};
+    if (options->reason == NULL || (options->confirm == NULL && isatty(STDIN_FILENO) == 0)) {
+        return err_set(err, ST_REFUSED,
+                       "nothing was changed; to rehearse, give --confirm PHRASE and --reason TEXT");
+    }
+    if (options->confirm == NULL) {
+        fputs("Type the phrase to start: ", stderr);
+        (void)!fgets(typed, sizeof(typed), stdin);
+        typed[strcspn(typed, "\r\n")] = '\0';
+        grounds.typed = typed;
+    }
+    enum fs_status status = permit_make(&canary->permit, &grounds, err);
+    if (status == ST_OK) {
+        permit_limit_to_canary(canary->permit);
+        canary->right.permit = canary->permit;
+    }
+    return status;
+}
+
+static enum fs_status open_journal(struct canary *canary, const struct options *options,
+                                   const char *phrase, struct err *err)
+{
+    static const struct plan_step steps[] = {
+        {.kind = DO_DETACH, .id = CANARY_STEP_LEFTOVERS, .title = "delete leftover streams"},
+        {.kind = DO_MIRROR, .id = CANARY_STEP_CREATE, .title = "create the streams and consumer"},
+        {.kind = DO_DETACH, .id = CANARY_STEP_REMOVE, .title = "delete the streams"},
+        {.kind = DO_CONFIGURE, .id = CANARY_STEP_STORE, .title = "store the result"}};
+    const struct journal_head head = {.run = canary->run,
+                                      .verb = "canary",
+                                      .from = canary->site.primary,
+                                      .to = canary->site.standby,
+                                      .sentence = phrase,
+                                      .reason = options->reason,
+                                      .operator_ = canary->user,
+                                      .host = canary->host};
+    char parent[DRILL_PATH_BYTES];
+    if (!state_folder("canary", parent, sizeof(parent))) {
+        return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
+    }
+    enum fs_status status =
+        path_join(canary->folder, sizeof(canary->folder), parent, canary->run, err);
+    return status == ST_OK ? journal_begin(&canary->right.journal, canary->folder, &head, steps,
+                                           sizeof(steps) / sizeof(steps[0]), err)
+                           : status;
+}
+
+/* The lock of a rehearsal that was just killed looks alive for a few seconds. */
+static void await_other_rehearsal(const struct canary *canary)
+{
+    static const struct timespec pause = {0, 250 * NS_PER_MS};
+    int64_t until_ns = clock_mono_ns() + LOCK_SILENCE_NS + LOCK_BEAT_NS;
+    struct lock_view view;
+    for (bool is_first = true;
+         lock_read(canary->root, canary->facts.lock_region, NULL, &view, NULL) == ST_OK &&
+         view.state == LOCK_OTHERS && strstr(view.run, "-canary-") != NULL &&
+         clock_mono_ns() < until_ns && drill_signal() == 0;
+         is_first = false) {
+        if (is_first) {
+            fprintf(stderr, "Waiting for the lock of the rehearsal %s.\n", view.run);
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+enum fs_status canary_confirm(struct canary *canary, const struct options *options, struct err *err)
+{
+    struct strbuf phrase;
+    strbuf_init(&phrase, alloc_heap());
+    make_phrase(canary, options, &phrase);
+    print_preview(canary, phrase.text);
+    enum fs_status status = phrase.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : make_permit(canary, options, phrase.text, err);
+    status = status == ST_OK ? open_journal(canary, options, phrase.text, err) : status;
+    strbuf_destroy(&phrase);
+    if (status != ST_OK) {
+        return status;
+    }
+    const struct lock_options locking = {.api = canary->root,
+                                         .region = canary->facts.lock_region,
+                                         .operator_ = canary->user,
+                                         .host = canary->host,
+                                         .run = canary->run,
+                                         .permit = canary->permit};
+    await_other_rehearsal(canary);
+    return drill_signal() == 0 ? lock_take(&canary->right.lock, &locking, err)
+                               : err_set(err, ST_REFUSED, "interrupted; nothing was changed");
+}
