@@ -141,14 +141,14 @@ static void put_request(struct strbuf *out, const struct config *config,
     const struct config_step_value *headers = step->http.headers.rows;
     put_action(out, config, step);
     for (size_t i = 0; i < step->http.headers.count; i++) {
-        strbuf_printf(out, "\n%s: %s", headers[i].name,
+        strbuf_printf(out, "; %s: %s", headers[i].name,
                       headers[i].value != NULL ? config_shown(config, headers[i].value) : "***");
     }
     if (step->http.body != NULL) {
-        strbuf_printf(out, "\n%s", config_shown(config, step->http.body));
+        strbuf_printf(out, "; %s", config_shown(config, step->http.body));
     }
     if (step->verify.count > 0) {
-        strbuf_put(out, "\nverify with ");
+        strbuf_put(out, "; verify with ");
         put_command(out, &step->verify);
     }
 }

@@ -153,16 +153,25 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
     }
 }
 
+static bool is_custom(enum phase phase)
+{
+    return phase >= PHASE_CUSTOM_FIRST && phase <= PHASE_CUSTOM_THIRD;
+}
+
 static void add_effects(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     const struct phases *phases = &summary->phases;
     struct strbuf *out = &summary->text;
     for (uint32_t i = 0; i < phases->count; i++) {
-        if (!is_means(phases, phases->order[i])) {
+        if (!is_means(phases, phases->order[i]) && !is_custom(phases->order[i])) {
             put_separator(", ", out);
             put_effect(summary, phases->order[i], out);
         }
+    }
+    if (phases->steps[PHASE_CUSTOM_FIRST] > 0) {
+        put_separator(", ", out);
+        strbuf_put(out, "run the custom steps below");
     }
     strbuf_put(out, out->length == 0 ? "change no stream" : "");
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
