@@ -62,7 +62,8 @@ class Completion(unittest.TestCase):
             listed = re.findall(r"^ +(?:-\w, )?(--[a-z-]+)(?:[ ,]\S*)*  ", self.output(*command.split(), "--help"), flags=re.M)
             self.assertEqual(set(self.candidates(f"{command} --".strip())), {*listed, "--help"}, command)
         for line, expected in (("config ", "check init show rbac schema"), ("config check ", "<files>"), ("config show x", ""),
-                               ("setup ", "users unit"), ("drill reg", "region-loss"), ("completion ", "bash zsh fish"), ("help ve", "verify"),
+                               ("setup ", "users unit"), ("drill reg", "region-loss"), ("drill sp", "split-brain"), ("drill l", "list"),
+                               ("completion ", "bash zsh fish"), ("help ve", "verify"),
                                ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"),
                                ("lab fault stop st", ""),
                                ("lab down ", "--dir --help"), ("lab up --auth ", "password operator"), ("lab --dir ", "<dirs>"),

@@ -228,9 +228,10 @@ const char *drill_reason(const struct drill_report *report, char out[DRILL_REASO
 {
     char value[DRILL_VALUE_BYTES], limit[DRILL_VALUE_BYTES];
     const struct drill_phase *phase = drill_trouble(report);
+    const struct drill_measurement *missed =
+        phase != NULL && phase->state == DRILL_DONE ? drill_missed(report, phase) : NULL;
     out[0] = '\0';
-    if (phase != NULL && phase->state == DRILL_DONE) {
-        const struct drill_measurement *missed = drill_missed(report, phase);
+    if (missed != NULL) {
         (void)snprintf(out, DRILL_REASON_BYTES,
                        "%s missed its objective: %s is %s, and must be %s %s", phase->name,
                        missed->name, drill_value_text(value, missed->unit, missed->value),

@@ -106,10 +106,11 @@ static void put_phases(const struct drill_report *report, struct strbuf *out)
         }
     }
     grid_end(&grid, out);
-    strbuf_put(out, "\n");
+    const char *separator = "\n";
     for (size_t i = 0; i < report->phase_count; i++) {
         if (report->phases[i].text[0] != '\0') {
-            strbuf_printf(out, "- %s: ", report->phases[i].name);
+            strbuf_printf(out, "%s- %s: ", separator, report->phases[i].name);
+            separator = "";
             markdown_text(out, report->phases[i].text);
             strbuf_put(out, "\n");
         }

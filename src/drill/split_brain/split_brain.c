@@ -156,6 +156,7 @@ enum fs_status split_brain_check_run(const char *attempt, const char *output, in
                                      struct err *err)
 {
     struct json_span end = json_span_text(NULL);
+    char text[DRILL_TEXT_BYTES] = "";
     for (const char *line = output; *line != '\0'; line += strspn(line, "\n")) {
         end = json_span(line, strcspn(line, "\n"));
         line += end.length;
@@ -170,7 +171,12 @@ enum fs_status split_brain_check_run(const char *attempt, const char *output, in
         return err_set(err, ST_CORRUPT, "%s: the run was not refused, and exited with %d", attempt,
                        code);
     }
-    return ST_OK;
+    (void)json_get_text(end, "text", text, sizeof(text));
+    return strncmp(text, VERDICT_GUARD " ", strlen(VERDICT_GUARD " ")) == 0
+               ? ST_OK
+               : err_set(err, ST_CORRUPT,
+                         "%s: the run was refused, but not by " VERDICT_GUARD ": %s", attempt,
+                         text);
 }
 
 static enum fs_status try_failover(struct drill *drill, const char *attempt,
@@ -195,8 +201,8 @@ static enum fs_status refuse(struct drill *drill, struct drill_phase *phase, str
     status = status == ST_OK ? try_failover(drill, "with --assert-death", insistent, err) : status;
     own->was_refused = status == ST_OK;
     drill_note(phase,
-               VERDICT_GUARD " stopped both plans; both runs were refused before their first step, "
-                             "and %s still accepts writes",
+               VERDICT_GUARD " stopped both plans, and refused both runs before their first step; "
+                             "%s still accepts writes",
                drill->report->from);
     return status == ST_OK ? await_writes(drill, err) : status;
 }

@@ -10,7 +10,7 @@
 enum fs_status split_brain_check_plan(struct drill_report *report, const char *attempt,
                                       struct json_span plan, int code, struct err *err);
 
-/* output is that of `farshore run --json`. It fails unless the run was refused before any step. */
+/* output is that of `farshore run --json`. It fails unless that guard refused it before any step. */
 enum fs_status split_brain_check_run(const char *attempt, const char *output, int code,
                                      struct err *err);
 
