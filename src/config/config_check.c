@@ -501,6 +501,23 @@ void config_fill_webhooks(struct config *config)
     }
 }
 
+/* The name of a file or variable is printed, so a URL, a routing key or a token must not be taken for one. */
+static void check_webhook_source(const struct config_secret *secret,
+                                 struct config_problems *problems)
+{
+    if (secret->source != SECRET_FILE && secret->source != SECRET_ENV) {
+        return;
+    }
+    const char *text = secret->text;
+    size_t length = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789");
+    if (strstr(text, "://") != NULL || (length == 32 && text[length] == '\0') ||
+        (secret->source == SECRET_ENV && strchr(text, ' ') != NULL)) {
+        config_problem_add(problems, CONFIG_ERROR, secret->place,
+                           "a key that ends in _file or _env names the file or variable that holds "
+                           "the secret, not the secret itself");
+    }
+}
+
 static void check_webhook_lists(const struct config *config, const struct config_webhook *row,
                                 struct config_problems *problems)
 {
@@ -528,6 +545,7 @@ static void check_webhook_lists(const struct config *config, const struct config
     }
     for (size_t i = 0; i < row->headers.count; i++) {
         const char *name = headers[i].name != NULL ? headers[i].name : "";
+        check_webhook_source(&headers[i].value, problems);
         if (headers[i].value.source == SECRET_NONE) {
             config_problem_add(problems, CONFIG_ERROR, headers[i].place,
                                "a header needs value, value_file, value_env or value_command");
@@ -559,10 +577,6 @@ static void check_webhooks(const struct config *config, struct config_problems *
             problem = "a webhook needs url, url_file, url_env or url_command";
         } else if (row->url.source == SECRET_INLINE && !url_is_web(row->url.text)) {
             problem = "a webhook's url must be " URL_WEB_FORM;
-        } else if ((row->url.source == SECRET_FILE || row->url.source == SECRET_ENV) &&
-                   strstr(row->url.text, "://") != NULL) {
-            problem = "url_file and url_env name the file or variable that holds the URL, not the "
-                      "URL itself";
         }
         for (size_t k = 0; k < i && problem == NULL; k++) {
             if (row->name != NULL && text_equal(rows[k].name, row->name)) {
@@ -572,6 +586,8 @@ static void check_webhooks(const struct config *config, struct config_problems *
         if (problem != NULL) {
             config_problem_add(problems, CONFIG_ERROR, row->place, "%s", problem);
         }
+        check_webhook_source(&row->url, problems);
+        check_webhook_source(&row->routing_key, problems);
         check_webhook_lists(config, row, problems);
     }
 }

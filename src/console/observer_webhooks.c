@@ -40,7 +40,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct observer_webhooks *self = timer->data;
     const struct model *model = session_model(self->session);
-    struct region_view regions[CONFIG_MAX_REGIONS];
+    struct region_view *regions = self->regions;
     struct run_view run;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};

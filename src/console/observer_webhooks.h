@@ -6,6 +6,7 @@
 
 #include <ev.h>
 
+#include "farshore/core/view.h"
 #include "session/session.h"
 
 /* It starts zeroed, and must outlive the session, whose bus it listens to. */
@@ -15,6 +16,7 @@ struct observer_webhooks {
     struct webhooks *webhooks; /* NULL: none is configured */
     struct tracker *tracker;
     ev_timer timer;
+    struct region_view regions[CONFIG_MAX_REGIONS]; /* filled anew at each tick */
 };
 
 /* Call it before session_start(). It does nothing without a configured webhook. */

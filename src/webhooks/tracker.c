@@ -4,6 +4,8 @@
  * Only OK resolves a region's incident. BLIND and UNKNOWN say nothing about the region, so they neither
  * trigger nor resolve it. An observer that reaches no region at all has one incident for that.
  */
+#include "tracker.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 

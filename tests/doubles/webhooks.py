@@ -8,6 +8,7 @@ Slack      github.com/slackapi/python-slack-sdk: webhook/client.py for the membe
            api.slack.com/docs/message-formatting for the escaping of &, < and >, and for "mrkdwn".
 generic    docs/NOTIFICATIONS.md
 """
+import contextlib
 import dataclasses
 import datetime
 import http.server
@@ -148,8 +149,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         for name, value in {**headers, "Content-Length": str(len(text.encode()))}.items():
             self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(text.encode())
+        with contextlib.suppress(ConnectionError):  # an observer that stops abandons its request
+            self.end_headers()
+            self.wfile.write(text.encode())
 
     def log_message(self, *_: object) -> None:
         pass

@@ -104,7 +104,9 @@ class Webhooks(Nowhere):
         url = self.hook("a", "json")["url"]
         for hooks, text in (([{"name": "a", "type": "slack"}], "needs url"),
                             ([{"name": "a", "type": "pagerduty", "url": url}], "needs routing_key_file"),
-                            ([{"name": "a", "type": "json", "url_env": url}], "not the URL itself"),
+                            ([{"name": "a", "type": "json", "url_env": url}], "not the secret itself"),
+                            ([self.hook("a", "pagerduty", routing_key_env=ROUTING_KEY)], "not the secret itself"),
+                            ([self.hook("a", "json", headers=[{"name": "X", "value_env": f"Bearer {SECRET}"}])], "not the secret itself"),
                             ([self.hook("a", "json", url=f"http://user:{SECRET}@127.0.0.1/")], "url must be"),
                             ([self.hook("a", "slack", routing_key_env="X")], "only a webhook of type pagerduty"),
                             ([self.hook("a", "json", events=["runs"])], 'not "runs"'),

@@ -249,6 +249,27 @@ static void the_kubernetes_operator_is_refused_as_view_and_stripped(void **state
     config_destroy(&config);
 }
 
+static void the_secrets_of_webhooks_are_wiped(void **state)
+{
+    static const char text[] =
+        "version: 1\n"
+        "regions: [{name: a, role: primary, nats: {urls: [nats://a]}}]\n"
+        "notifications: {webhooks: [{name: a, type: pagerduty, url: 'http://127.0.0.1:1/a',\n"
+        "  routing_key_command: b, headers: [{name: X, value: c}]}]}\n";
+    struct config config;
+    (void)state;
+    assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+    const struct config_webhook *webhook = config.notifications.webhooks.rows;
+    const struct config_webhook_header *header = webhook->headers.rows;
+    const char *texts[] = {webhook->url.text, webhook->routing_key.text, header->value.text};
+    wall_config_strip(&config);
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_string_equal(texts[i], "");
+    }
+    assert_int_equal(config.notifications.webhooks.count, 0);
+    config_destroy(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +282,7 @@ int main(void)
         cmocka_unit_test(users_of_an_auth_callout_may_share_its_sentinel),
         cmocka_unit_test(the_shared_section_is_stripped_but_for_its_view),
         cmocka_unit_test(the_kubernetes_operator_is_refused_as_view_and_stripped),
+        cmocka_unit_test(the_secrets_of_webhooks_are_wiped),
     };
 
     return cmocka_run_group_tests_name("app_wall_config", tests, sample_begin, sample_end);
