@@ -21,7 +21,7 @@ struct drill_args {
     struct lab_options lab;
     const char *report, *compare, *dir, *account;
     struct option_list objectives;
-    bool json, has_no_names;
+    bool json, has_no_kubernetes, has_no_names;
 };
 
 #define OWN(member) OPTION_IN(struct drill_args, member)
@@ -33,6 +33,10 @@ static const struct option_spec own_table[] = {
      OWN(lab.accounts)},
     {"--no-keep-names", NULL, "fail over without keeping stream names, as on nats-server 2.9",
      OWN(has_no_names)},
+    {"--kubernetes", NULL,
+     "region-loss includes Kubernetes (default: if its programs are installed)",
+     OWN(lab.has_kubernetes)},
+    {"--no-kubernetes", NULL, "start no Kubernetes cluster", OWN(has_no_kubernetes)},
     {"--report", "FILE", "write the report to this .md or .json file (default: standard output)",
      OWN(report)},
     {"--compare", "REPORT", "show what got better or worse since this earlier JSON report",
@@ -67,9 +71,10 @@ static const char *misplaced_option(const struct options *options, bool is_live)
 {
     const struct drill_args *args = options->own;
     if (is_live) {
-        return option_first_given(
-            own_table, args,
-            (const char *const[]){"--auth", "--tls", "--accounts", "--server", "--dir", NULL});
+        return option_first_given(own_table, args,
+                                  (const char *const[]){"--auth", "--tls", "--accounts",
+                                                        "--kubernetes", "--no-kubernetes",
+                                                        "--server", "--dir", NULL});
     }
     return args->account != NULL ? "--account" : option_first_given(live_table, options, NULL);
 }
@@ -102,6 +107,9 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                  misplaced, session->kinds[0]->name)
                    : usage_error("%s is an option of the drill canary", misplaced);
     }
+    if (args->lab.has_kubernetes && args->has_no_kubernetes) {
+        return usage_error("--kubernetes and --no-kubernetes cannot be used together");
+    }
     session->dir = args->dir;
     session->settings = (struct drill_settings){.nats_server = args->lab.nats_server,
                                                 .auth = args->lab.auth,
@@ -109,6 +117,8 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .accounts = args->lab.accounts,
                                                 .has_no_names = args->has_no_names,
                                                 .account = args->account,
+                                                .has_kubernetes = args->lab.has_kubernetes,
+                                                .has_no_kubernetes = args->has_no_kubernetes,
                                                 .options = options};
     return lab_check_options(&args->lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
 }

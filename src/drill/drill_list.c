@@ -9,6 +9,7 @@
     DRILL(drill_split_brain) \
     DRILL(drill_mirror_lag) \
     DRILL(drill_latency_spike) \
+    DRILL(drill_secret_rotation) \
     DRILL(drill_canary) \
     /* end of the list */
 /* clang-format on */

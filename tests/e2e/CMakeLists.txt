@@ -11,6 +11,7 @@ fs_e2e(completion 5 PARTS DEFAULT release:*bash* release:*candidates* EXTENDED a
 fs_e2e(console 60 DEFAULT asan)
 fs_e2e(drill 120 PARTS DEFAULT release:*signal* release:*killed* release:*wrong* EXTENDED asan TIMEOUT 9000)
 fs_e2e(drill_suite 150 PARTS DEFAULT release:*quick* EXTENDED asan TIMEOUT 3000)
+fs_e2e(drill_kubernetes 150 PARTS DEFAULT release:*cannot_run* EXTENDED release TIMEOUT 3600)
 fs_e2e(habits 60 EXTENDED asan)
 fs_e2e(inputs 3 DEFAULT release EXTENDED asan)
 fs_e2e(pages 50 EXTENDED asan)

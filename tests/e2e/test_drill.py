@@ -46,7 +46,7 @@ class Drill(unittest.TestCase):
         self.environment.update(TMPDIR=self.place, XDG_CONFIG_HOME=self.place, FARSHORE_DNS_SERVERS=DNS_SERVERS)
 
     def start(self, *words):
-        return subprocess.Popen([PROGRAM, "drill", "region-loss", *words], env=self.environment, text=True,
+        return subprocess.Popen([PROGRAM, "drill", "region-loss", "--no-kubernetes", *words], env=self.environment, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def drill(self, server, *options):

@@ -81,7 +81,7 @@ struct drill_settings {
     const char *nats_server, *auth; /* these and the next two: as for `lab up` */
     bool has_tls;
     struct option_number accounts;
-    bool has_no_names;
+    bool has_no_names, has_kubernetes, has_no_kubernetes;
     const char *account; /* of a live drill; NULL: that of the first operator.app login */
     struct drill_objective_value {
         const char *key;

@@ -130,11 +130,11 @@ static void take_lines(struct drill_hands *hands)
 /* Wait a moment for either; child may be NULL. */
 static void read_both(struct drill_hands *hands, struct drill_child *child)
 {
-    struct pollfd fds[2] = {{.fd = hands->watch.out_fd, .events = POLLIN},
-                            {.fd = child != NULL ? child->out_fd : -1, .events = POLLIN}};
     if (hands->on_wait != NULL) {
         hands->on_wait(hands->context);
     }
+    struct pollfd fds[2] = {{.fd = hands->watch.out_fd, .events = POLLIN},
+                            {.fd = child != NULL ? child->out_fd : -1, .events = POLLIN}};
     if (poll(fds, 2, POLL_MS) <= 0) {
         return;
     }

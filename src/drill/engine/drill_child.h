@@ -27,7 +27,10 @@ struct drill_hands {
     uint64_t lines;           /* how many it printed */
     struct strbuf output;     /* of the last command */
 
-    /* Optional hooks, which a phase may set and clear. Neither may wait or run a command here. */
+    /*
+     * Optional hooks, which a phase may set and clear. Neither may wait or run a command, except on_wait
+     * once it has cleared itself.
+     */
     void (*on_line)(void *context, struct json_span status); /* for every line of the watch */
     void (*on_wait)(void *context); /* at least every 100 ms while anything here waits */
     void *context;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drill/kube/drill_kube.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -25,6 +26,11 @@ static bool keeps_names(const struct drill *drill)
     return drill->report->names == DRILL_NAMES_KEPT;
 }
 
+static bool has_kubernetes(const struct drill *drill)
+{
+    return json_has(json_span_buf(&drill->hands.seen), "kubernetes");
+}
+
 /* Add a time to the report. objective is a key, or NULL. */
 static void measure(struct drill *drill, const struct drill_phase *phase, const char *name,
                     int64_t ns, const char *objective)
@@ -35,6 +41,35 @@ static void measure(struct drill *drill, const struct drill_phase *phase, const 
         measurement.objective = drill_objective(drill, objective);
     }
     drill_measure(drill->report, phase, measurement);
+}
+
+#define PODS_READY "pods Ready"
+
+/* After a move to the region: how long after since_ns (UTC) the run saw its planned pods Ready. */
+static enum fs_status measure_pods(struct drill *drill, const struct drill_phase *phase,
+                                   const char *region, int64_t since_ns, struct err *err)
+{
+    int64_t at_ns = 0;
+    if (!has_kubernetes(drill)) {
+        return ST_OK;
+    }
+    enum fs_status status = drill_kube_read_ready_time(drill, &at_ns, err);
+    status = status == ST_OK ? drill_kube_await_pods(drill, region, err) : status;
+    measure(drill, phase, PODS_READY, status == ST_OK ? at_ns - since_ns : DRILL_UNKNOWN,
+            "api_rto");
+    return status;
+}
+
+/* The time from the kill until the standby's pods were Ready; DRILL_UNKNOWN without Kubernetes. */
+static int64_t find_standby_ready(const struct drill_report *report)
+{
+    for (size_t i = 0; i < report->measurement_count; i++) {
+        const struct drill_measurement *row = &report->measurements[i];
+        if (text_equal(row->phase, "failover") && text_equal(row->name, PODS_READY)) {
+            return row->value;
+        }
+    }
+    return DRILL_UNKNOWN;
 }
 
 /* ---- the phases ---- */
@@ -136,7 +171,9 @@ static enum fs_status move_streams(struct drill *drill, struct drill_phase *phas
 
 enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    return move_streams(drill, phase, "failover", drill->report->at_ns / NS_PER_MS, err);
+    int64_t since_ns = drill->report->at_ns;
+    enum fs_status status = move_streams(drill, phase, "failover", since_ns / NS_PER_MS, err);
+    return status == ST_OK ? measure_pods(drill, phase, drill->report->to, since_ns, err) : status;
 }
 
 /*
@@ -263,7 +300,9 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
         int64_t oldest_ns = (int64_t)json_u64(audit, "oldest_missing_ms") * NS_PER_MS;
         lost_ns = since_ns - gap_ns - (oldest_ns - drill->report->at_ns);
     }
-    measure(drill, phase, "API RTO", since_ns, "api_rto");
+    int64_t ready_ns = find_standby_ready(drill->report);
+    measure(drill, phase, "API RTO", since_ns >= 0 && ready_ns > since_ns ? ready_ns : since_ns,
+            "api_rto");
     measure(drill, phase, "RPO", lost_ns > 0 ? lost_ns : 0, "rpo");
     drill_measure(drill->report, phase,
                   (struct drill_measurement){.name = "missing",
@@ -311,7 +350,8 @@ static enum fs_status start_all_at_once(struct drill *drill, struct drill_phase 
     return status == ST_OK ? drill_await_verdict(drill, region, "OK", WELL_NS, err) : status;
 }
 
-static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
+static enum fs_status start_old_region(struct drill *drill, struct drill_phase *phase,
+                                       struct err *err)
 {
     struct return_wait wait = {.region = drill->report->from, .strays = -1};
     if (keeps_names(drill)) {
@@ -333,6 +373,19 @@ static enum fs_status make_return(struct drill *drill, struct drill_phase *phase
     return ST_OK;
 }
 
+/* A failback that is planned before the cluster responds would leave its workloads out. */
+static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    int64_t begin_ns = clock_mono_ns();
+    enum fs_status status = start_old_region(drill, phase, err);
+    if (status == ST_OK && has_kubernetes(drill)) {
+        status = drill_kube_await_pods(drill, drill->report->from, err);
+        measure(drill, phase, PODS_READY,
+                status == ST_OK ? clock_mono_ns() - begin_ns : DRILL_UNKNOWN, NULL);
+    }
+    return status;
+}
+
 static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *phase,
                                      struct err *err)
 {
@@ -342,7 +395,10 @@ static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *ph
 
 static enum fs_status make_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    return move_streams(drill, phase, "failback", clock_wall_ns() / NS_PER_MS, err);
+    int64_t since_ns = clock_wall_ns();
+    enum fs_status status = move_streams(drill, phase, "failback", since_ns / NS_PER_MS, err);
+    return status == ST_OK ? measure_pods(drill, phase, drill->report->from, since_ns, err)
+                           : status;
 }
 
 static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -366,6 +422,10 @@ static void conclude(struct drill *drill)
         drill_conclude(report, "Every kind of client worked again after %s.",
                        drill_value_text(value, DRILL_TIME, pause_ns));
     }
+    if (find_standby_ready(report) >= 0) {
+        drill_conclude(report, "The pods in %s were Ready after %s.", report->to,
+                       drill_value_text(value, DRILL_TIME, find_standby_ready(report)));
+    }
     if (report->messages.missing >= 0) {
         drill_conclude(report, "Acknowledged messages missing after the failover: %s.",
                        drill_value_text(value, DRILL_COUNT, report->messages.missing));
@@ -373,6 +433,19 @@ static void conclude(struct drill *drill)
     if (report->messages.missing_at_end >= 0) {
         drill_conclude(report, "Missing at the end: %s.",
                        drill_value_text(value, DRILL_COUNT, report->messages.missing_at_end));
+    }
+}
+
+static enum fs_status check(const struct drill *drill, struct err *err)
+{
+    return drill->settings->has_kubernetes ? drill_kube_find_programs(err) : ST_OK;
+}
+
+static void choose_lab(struct drill *drill)
+{
+    if (!drill->settings->has_no_kubernetes && drill_kube_find_programs(NULL) == ST_OK) {
+        drill_lab_option(drill, "--kubernetes");
+        drill_say(drill, "the lab includes Kubernetes; --no-kubernetes leaves it out");
     }
 }
 
@@ -399,5 +472,7 @@ const struct drill_kind drill_region_loss = {
     .lab = {.keeps_names = true},
     .objectives = objectives,
     .phases = phases,
+    .check = check,
+    .choose_lab = choose_lab,
     .finish = conclude,
 };

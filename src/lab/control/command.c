@@ -383,7 +383,7 @@ static const struct option_spec secrets_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--rotate", "REGION",
      "first write the next version into both regions' stores, and refresh\n"
-     "only REGION, which leaves the other region stale",
+     "only REGION, which leaves the other region stale; \"stores\" refreshes neither",
      ARG(rotate)},
     {"--json", NULL, "print one JSON object: regions, each with region, controller, source, held",
      ARG(is_json)},
