@@ -14,8 +14,8 @@
 const char *const canary_subjects[] = {CANARY_SUBJECT,
                                        "_FENCED." CANARY_STREAM ".>",
                                        "_FENCED." CANARY_MIRROR ".>",
-                                       "_RESTORED." CANARY_STREAM,
-                                       "_RESTORED." CANARY_MIRROR,
+                                       "_RESTORED." CANARY_STREAM ".>",
+                                       "_RESTORED." CANARY_MIRROR ".>",
                                        NULL};
 
 /* The rest of the text after a prefix; NULL if it has another beginning. */

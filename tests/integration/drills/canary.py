@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from operator_mode import SuperCluster, retry, write_private
-from scenario import ROLES, Scenario, run, state_of
+from scenario import ROLES, Scenario, login, run, state_of
 from servers import check, die_with_parent
 
 STREAM, MIRROR = "FARSHORE_CANARY", "FARSHORE_CANARY_MIRROR"
@@ -126,6 +126,17 @@ def keeps_names(site: Scenario) -> None:
     report = check_passes(site, "with keep_names and three replicas")
     check("the stream kept its name", f"{STREAM} accepts the writes in west" in json.dumps(report), report)
     check_unchanged(site, before, "after a rehearsal that kept names")
+
+
+def without_the_system_account(site: Scenario) -> None:
+    if "-2.9." in site.servers.path:
+        print("servers before 2.10 need the system account")
+        return
+    deploy(site)
+    site.configure(nats={"view": None, "operator": {"app": login("app")}}, no_system_account=True)
+    before = assets(site)
+    check_passes(site, "without the system account")
+    check_unchanged(site, before, "after it")
 
 
 def fails_on_loss_and_on_a_missed_objective(site: Scenario) -> None:
@@ -240,4 +251,4 @@ run(passes_and_is_reported, keeps_names, fails_on_loss_and_on_a_missed_objective
     killed_at((outcome("promote." + STREAM), 0), (outcome("remove." + STREAM), 0)),
     killed_at((outcome("fence." + MIRROR), 0), (outcome("mirror." + MIRROR), 0),
               ('"kind":"end"', 1)),
-    leftovers_are_not_failed_over, operator_mode_with_the_printed_permissions)
+    without_the_system_account, leftovers_are_not_failed_over, operator_mode_with_the_printed_permissions)
