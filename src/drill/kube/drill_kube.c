@@ -1,5 +1,5 @@
 /*
- * drill_kube.c - find the Kubernetes programs, and find out when a region's pods were Ready.
+ * drill_kube.c - find out when a region's pods were Ready.
  *
  * See: docs/DRILLS.md "With Kubernetes"; tests/e2e/test_drill_kubernetes.py
  */
@@ -9,15 +9,8 @@
 
 #include "drill_journal.h"
 #include "farshore/base/clock.h"
-#include "lab/kube/control_plane.h"
 
 #define PODS_NS (300 * NS_PER_S)
-
-enum fs_status drill_kube_find_programs(struct err *err)
-{
-    struct lab_layout layout = {.dir = ""};
-    return lab_kube_find_programs(&layout, err);
-}
 
 struct pods_wait {
     const char *region;

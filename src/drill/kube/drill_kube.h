@@ -6,9 +6,6 @@
 
 #include "drill/engine/drill.h"
 
-/* Does this machine have the Kubernetes programs? If not, err says how to get them. */
-enum fs_status drill_kube_find_programs(struct err *err);
-
 /* Wait until the region's API server has reported, after this call, that all its pods are Ready. */
 enum fs_status drill_kube_await_pods(struct drill *drill, const char *region, struct err *err);
 

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/lab/lab_programs.h"
 
 #define WELL_NS (120 * NS_PER_S)
 #define DOWN_NS (120 * NS_PER_S)
@@ -438,12 +439,12 @@ static void conclude(struct drill *drill)
 
 static enum fs_status check(const struct drill *drill, struct err *err)
 {
-    return drill->settings->has_kubernetes ? drill_kube_find_programs(err) : ST_OK;
+    return drill->settings->has_kubernetes ? lab_find_kubernetes(err) : ST_OK;
 }
 
 static void choose_lab(struct drill *drill)
 {
-    if (!drill->settings->has_no_kubernetes && drill_kube_find_programs(NULL) == ST_OK) {
+    if (!drill->settings->has_no_kubernetes && lab_find_kubernetes(NULL) == ST_OK) {
         drill_lab_option(drill, "--kubernetes");
         drill_say(drill, "the lab includes Kubernetes; --no-kubernetes leaves it out");
     }

@@ -16,7 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "lab/env/server_find.h"
+#include "farshore/lab/lab_programs.h"
 
 #define SECRETS_NS (120 * NS_PER_S)
 #define DOWN_NS (120 * NS_PER_S)
@@ -268,12 +268,11 @@ static enum fs_status run_verify(struct drill *drill, struct drill_phase *phase,
 
 static enum fs_status check(const struct drill *drill, struct err *err)
 {
-    char folder[FILE_PATH_BYTES];
     if (drill->settings->has_no_kubernetes) {
         return err_set(err, ST_UNSUPPORTED, "the drill needs Kubernetes; remove --no-kubernetes");
     }
-    enum fs_status status = drill_kube_find_programs(err);
-    return status == ST_OK && !server_find_dns(folder, sizeof(folder))
+    enum fs_status status = lab_find_kubernetes(err);
+    return status == ST_OK && !lab_has_dns_servers()
                ? err_set(err, ST_NOT_FOUND,
                          "the drill needs the lab's DNS servers. Run scripts/dns-servers (in the "
                          "source, or in share/farshore) to install them")

@@ -1,0 +1,17 @@
+/*
+ * lab_programs.h - which of a lab's optional programs this machine has. Nothing is started.
+ */
+#ifndef FARSHORE_LAB_LAB_PROGRAMS_H
+#define FARSHORE_LAB_LAB_PROGRAMS_H
+
+#include <stdbool.h>
+
+#include "farshore/base/err.h"
+
+/* Would `lab up --kubernetes` find its programs? If not, err says how to get them. */
+enum fs_status lab_find_kubernetes(struct err *err);
+
+/* Would `lab up` run DNS servers? */
+bool lab_has_dns_servers(void);
+
+#endif
