@@ -48,9 +48,10 @@ KINDS = {
     "stream_end": ("account stream", "", "", []),
     "dns_record": ("name kind region", "", "", []), "dns_server": ("name kind role server", "", "", []),
     "dns_answer": ("name kind role server", "", "", [("ttl_s", 1), ("rtt_ns", 100_000)]),
+    "cost": ("", "", "", []), "gateway_tls": ("server remote", "", "", []),
 }
 # These types have no number, and nothing follows them.
-APART = {"run", "step", "lock", "stream_end", "dns_record", "dns_server", "dns_answer"}
+APART = {"run", "step", "lock", "stream_end", "dns_record", "dns_server", "dns_answer", "cost", "gateway_tls"}
 CLOCKS = {("gateway", "uptime_ns")}
 OWN = {"type", "seq", "mono_ns", "at_ns", "after_ms", "by", "of"}
 

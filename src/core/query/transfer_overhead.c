@@ -31,7 +31,7 @@
 /* What no server reports is assumed. */
 #define WILDCARD_BYTES 8 /* of the text that a wildcard stands for */
 #define UNKNOWN_SUBJECT_BYTES 16
-#define OTHER_SUBJECTS_BYTES 40 /* subject and reply: 15 to 30 for Raft, 60 to 80 for requests */
+#define OTHER_SUBJECTS_BYTES 32 /* subject and reply: 15 to 30 for Raft, 50 to 80 for requests */
 
 /* The deliveries of a window. */
 struct deliveries {
@@ -156,7 +156,8 @@ int64_t transfer_overhead(const struct model *model, const struct transfer_row *
     }
     struct deliveries sum = count_deliveries(model, row, row->last_mono_ns - view->window_ns);
     int64_t delivered = sum.msgs < view->msgs ? sum.msgs : view->msgs;
-    int64_t other_bytes = FRAME_BYTES + system_account_bytes(model) + OTHER_SUBJECTS_BYTES;
+    /* Usage updates and account events, taken as half of the rest, name an account in the subject too. */
+    int64_t other_bytes = FRAME_BYTES + system_account_bytes(model) * 3 / 2 + OTHER_SUBJECTS_BYTES;
     int64_t size_bytes = digits_of((uint64_t)(view->payload_bytes / view->msgs));
     int64_t bytes = wide_scale(sum.line_bytes, delivered, sum.msgs);
     bytes = wide_add(bytes, wide_scale(view->msgs - delivered, other_bytes, 1));

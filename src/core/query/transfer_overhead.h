@@ -5,7 +5,7 @@
 #define FARSHORE_CORE_TRANSFER_OVERHEAD_H
 
 #include "core/model/model_impl.h"
-#include "core/model/rows_transfer.h"
+#include "core/sources/rows_transfer.h"
 #include "farshore/core/view_transfer.h"
 
 /* An estimate for the view's messages and payload, which were sent in the view's window. */

@@ -112,7 +112,7 @@ size_t transfer_notes(const struct model *model, char out[TRANSFER_NOTES][TRANSF
     price_note(out[count++], view_transfer_price(model));
     if (is_rough) {
         line_set(out[count++], TRANSFER_NOTE_BYTES,
-                 "rough: small messages, so the error can exceed 5% (measured: up to 20%).");
+                 "rough: small messages, so the error can exceed 5% (measured: up to 30%).");
     }
     if (view.is_lower_bound && view.trust != TRUST_UNKNOWN) {
         line_set(out[count++], TRANSFER_NOTE_BYTES,

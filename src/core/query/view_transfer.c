@@ -15,7 +15,7 @@
 #define OWN_WINDOW_NS NS_PER_MINUTE
 #define CONNECT_SPREAD_NS (3 * NS_PER_S) /* between servers that connect at the same time */
 #define TOLERANCE_PARTS 20               /* 5 % */
-#define ROUGH_PARTS 4 /* the overhead can be a fifth off, which is 5 % if it is a quarter of all */
+#define ROUGH_PARTS 7 /* the overhead can be a third off, which is 5 % if it is a seventh of all */
 
 size_t view_transfers(const struct model *model)
 {

@@ -6,7 +6,7 @@
  *
  * See: core/query/view_transfer.c; tests/unit/core/query/test_transfer.c
  */
-#include "core/model/rows_transfer.h"
+#include "core/sources/rows_transfer.h"
 #include "core/util/wide.h"
 #include "source.h"
 

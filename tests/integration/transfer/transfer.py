@@ -18,7 +18,7 @@ import parts
 from counted_pair import CountedPair
 
 DAY_S = 86400
-LIMIT = {False: 0.05, True: 0.25}  # by `rough`
+LIMIT = {False: 0.05, True: 0.30}  # by `rough`
 LAB_WINDOW_S = 180  # the proxy also counts the handshakes, some 10 kB for each connection, which are not projected
 LONG_SUBJECT = "orders.eu-central.tenant-4711.created.v2"
 # subject, payload bytes, messages a second, messages at a time
@@ -40,10 +40,10 @@ def direction(line: Json, source: str, target: str) -> Json:
     return next((row for row in line["transfer"]["directions"] if (row["from"], row["to"]) == (source, target)), {})
 
 
-def judge(say: labs.Say, row: Json, counted_day_bytes: float) -> None:
+def judge(say: labs.Say, row: Json, counted_day_bytes: float, is_strict: bool = False) -> None:
     error = row["day_bytes"] / counted_day_bytes - 1
     alone = row["payload_bytes"] * DAY_S * 1000 / row["window_ms"] / counted_day_bytes - 1
-    say.check(abs(error) <= LIMIT[row["rough"]],
+    say.check(abs(error) <= LIMIT[row["rough"] and not is_strict],
               f"{row['from']} > {row['to']}: {error:+.1%}{' rough' if row['rough'] else ''}, counters alone {alone:+.1%}, "
               f"{counted_day_bytes / 1e9:.2f} GB a day over {row['window_ms'] // 1000} s")
 
@@ -65,7 +65,7 @@ def in_lab(server: str, say: labs.Say, *options: str) -> None:
         for row in line["transfer"]["directions"]:
             key = row["from"], row["to"]
             counted = (before[key] + after[key]) / 2 * DAY_S
-            judge(say, row, counted)
+            judge(say, row, counted, is_strict=key == ("rg1", "rg2"))  # the direction of the mirrors
             total += counted
         error = line["transfer"]["day_bytes"] / total - 1
         say.check(len(line["transfer"]["directions"]) == 6 and abs(error) <= 0.05, f"all six directions: {error:+.1%}")

@@ -249,13 +249,13 @@ static void a_delivery_to_a_mirror_costs_the_line_that_the_servers_send(void **s
 static void messages_from_before_the_window_are_no_deliveries_and_tls_adds_records(void **state)
 {
     (void)state;
-    add_mirrored_origin(300, 150); /* 50 in the window, at 125 bytes; the others have 59 */
+    add_mirrored_origin(300, 150); /* 50 in the window, at 125 bytes; the others have 53 */
     post(0, GATEWAY_OUTBOUND, 100, 150, 150 * 1000);
-    assert_int_equal(first().overhead_bytes, 50 * 125 + 100 * 59);
+    assert_int_equal(first().overhead_bytes, 50 * 125 + 100 * 53);
     assert_false(first().is_rough);
     world_post(&world, &(struct event){.type = EVT_GATEWAY_TLS,
                                        .u.gateway_tls = {"rg1-n1", "rg1", "rg2", "1.3"}});
-    assert_int_equal(first().overhead_bytes, 50 * 125 + 100 * 59 + (9 + 100 + 25) * 22);
+    assert_int_equal(first().overhead_bytes, 50 * 125 + 100 * 53 + (9 + 100 + 25) * 22);
 }
 
 static void huge_numbers_saturate_and_notes_fit_80_columns(void **state)

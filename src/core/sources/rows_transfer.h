@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_ROWS_TRANSFER_H
 #define FARSHORE_CORE_ROWS_TRANSFER_H
 
-#include "rows.h"
+#include "core/model/rows.h"
 
 struct cost_row {
     int64_t per_gb_micros; /* -1: no price */
