@@ -86,11 +86,17 @@ def mirrored_pair(server: str, has_tls: bool) -> CountedPair:
     return pair
 
 
+def reported_at(line: Json) -> float:
+    """When east last reported its connection; 0 before that."""
+    row = direction(line, "east", "west")
+    return labs.wall(line) - row["age_ms"] / 1000 if row else 0.0
+
+
 def judge_pair(say: labs.Say, pair: CountedPair, line: Json) -> Json:
     """The publisher has stopped, so the bytes are compared, and the window separately."""
     row = direction(line, "east", "west")
     judge(say, row, pair.sent["east"] * DAY_S * 1000 / row["window_ms"])
-    window_s = labs.wall(line) - row["age_ms"] / 1000 - pair.connected_at
+    window_s = reported_at(line) - pair.connected_at
     say.check(abs(row["window_ms"] / 1000 - window_s) <= 3, f"the window is the proxy's {window_s:.0f} s")
     return row
 
@@ -116,15 +122,13 @@ def reconnects(server: str, say: labs.Say) -> None:
     """The counters start again twice, and the second connection sends more than the first."""
     pair = mirrored_pair(server, False)
     with labs.Watch(sys.argv[1], pair.farshore_config(), say) as watch:
-        sent = 0
         for number, seconds in enumerate((4, 8, 2)):
             if number > 0:
                 pair.disconnect()
             pair.publish("orders.created", 2000, 200, 1, seconds)
             pair.wait_for_mirror()
-            sent += seconds * 200 * 2000
-            line = watch.wait("the messages are counted",
-                              lambda line, sent=sent: direction(line, "east", "west").get("payload_bytes", 0) >= sent, 30)
+            since = time.time() + 2  # a mirror may get messages twice, so their number does not say when all are counted
+            line = watch.wait("a later report", lambda line, since=since: reported_at(line) >= since, 30)
         say.check(len(pair.sockets) >= 12, "the gateways have connected three times")
         judge_pair(say, pair, line)
     pair.servers.end()

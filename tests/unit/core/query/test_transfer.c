@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/snapshot.h"
 #include "farshore/core/view_transfer.h"
 #include "support/core/world.h"
 
@@ -164,6 +165,33 @@ static void a_counter_that_falls_on_an_old_connection_only_moves_the_base(void *
     assert_int_equal(first().payload_bytes, 550);
 }
 
+/* A replay may begin at any snapshot. */
+static void the_count_continues_from_a_snapshot(void **state)
+{
+    struct model *copy = model_create(alloc_heap(), NULL);
+    struct strbuf lines;
+    struct err err = {0};
+    (void)state;
+    set_price(20000);
+    report(0, HOUR_S - 2, 800 * MB);
+    pass(1);
+    report(0, HOUR_S - 1, 900 * MB);
+    strbuf_init(&lines, alloc_heap());
+    snapshot_write(world.model, &lines);
+    for (const char *at = lines.text; *at != '\0'; at += strcspn(at, "\n") + 1) {
+        assert_int_equal(snapshot_read_line(copy, at, strcspn(at, "\n"), &err), ST_OK);
+    }
+    strbuf_destroy(&lines);
+    assert_int_equal(snapshot_read_end(copy, &err), ST_OK);
+    model_destroy(world.model);
+    world.model = copy;
+    pass(1);
+    report(0, HOUR_S, 1000 * MB);
+    assert_int_equal(first().day_bytes, 24000 * MB);
+    assert_int_equal(first().watched_bytes, 200 * MB);
+    assert_string_equal(texts()->cost, "14.40");
+}
+
 static void connections_of_different_ages_give_a_lower_bound_for_a_minute(void **state)
 {
     (void)state;
@@ -302,6 +330,7 @@ int main(void)
         TEST(a_new_connection_counts_from_zero_even_if_it_has_sent_more),
         TEST(repeated_late_and_delayed_replies_count_once),
         TEST(a_counter_that_falls_on_an_old_connection_only_moves_the_base),
+        TEST(the_count_continues_from_a_snapshot),
         TEST(connections_of_different_ages_give_a_lower_bound_for_a_minute),
         TEST(a_server_that_is_missing_or_reports_late_gives_a_lower_bound),
         TEST(the_total_is_a_lower_bound_until_every_direction_is_known),
