@@ -48,7 +48,7 @@ for name, direct in DIRECT.items():
 # Prefix of a library's header: who may include it. ui gets callbacks instead of a loop; core and base
 # know no library at all.
 LIBRARIES = {
-    "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "cli"},
+    "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "drill", "cli"},
     "nats/": {"net", "feeds", "actions", "lab"},
     "cjson/": {"net"},
     "ares.h": {"net"},

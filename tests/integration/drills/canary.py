@@ -9,6 +9,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -221,6 +222,19 @@ def leftovers_are_not_failed_over(site: Scenario) -> None:
     check("the failover succeeds", done.returncode == 0, done.stdout)
 
 
+def gives_way_when_the_primary_dies(site: Scenario) -> None:
+    deploy(site)
+    site.move_meta_leader("west")
+    site.observe()
+    with held(site, outcome("compare." + STREAM)) as child:
+        site.kill("east")
+    began, output = time.monotonic(), child.communicate()[0]
+    print(f"the rehearsal ended {time.monotonic() - began:.0f} s after the primary died")
+    check("the rehearsal fails", child.returncode == 2, output)
+    done = site.execute(site.plan_once_dead())
+    check("a failover then succeeds", done.returncode == 0, done.stdout)
+
+
 def operator_mode_with_the_printed_permissions(site: Scenario) -> None:
     with SuperCluster(dict.fromkeys(ROLES, 1)) as cluster:
         def farshore(allow: dict[str, list[str]], *words: str) -> subprocess.CompletedProcess[str]:
@@ -251,4 +265,5 @@ run(passes_and_is_reported, keeps_names, fails_on_loss_and_on_a_missed_objective
     killed_at((outcome("promote." + STREAM), 0), (outcome("remove." + STREAM), 0)),
     killed_at((outcome("fence." + MIRROR), 0), (outcome("mirror." + MIRROR), 0),
               ('"kind":"end"', 1)),
-    without_the_system_account, leftovers_are_not_failed_over, operator_mode_with_the_printed_permissions)
+    without_the_system_account, leftovers_are_not_failed_over, gives_way_when_the_primary_dies,
+    operator_mode_with_the_printed_permissions)
