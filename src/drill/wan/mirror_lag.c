@@ -170,7 +170,7 @@ static void report_link(struct drill *drill, struct drill_phase *phase,
     if (broken != NULL) {
         drill_measure(drill->report, phase,
                       (struct drill_measurement){.name = "rate that breaks the RPO",
-                                                 .value = broken->requested_per_s,
+                                                 .value = outlook_rate_per_s(broken),
                                                  .unit = DRILL_PER_S,
                                                  .better = DRILL_HIGHER});
     }

@@ -123,13 +123,16 @@ const struct outlook *outlook_last_held(const struct outlook *rates, size_t coun
     return held;
 }
 
-/* The requested rate, unless the machine fell well short of it. */
-static const char *rate_text(char out[DRILL_VALUE_BYTES], const struct outlook *rate)
+int64_t outlook_rate_per_s(const struct outlook *outlook)
 {
-    bool is_short = rate->achieved_per_s != DRILL_UNKNOWN &&
-                    !outlook_is_rate_reached(rate->requested_per_s, rate->achieved_per_s);
-    return drill_value_text(out, DRILL_PER_S,
-                            is_short ? rate->achieved_per_s : rate->requested_per_s);
+    bool is_short = outlook->achieved_per_s != DRILL_UNKNOWN &&
+                    !outlook_is_rate_reached(outlook->requested_per_s, outlook->achieved_per_s);
+    return is_short ? outlook->achieved_per_s : outlook->requested_per_s;
+}
+
+static const char *rate_text(char out[DRILL_VALUE_BYTES], const struct outlook *outlook)
+{
+    return drill_value_text(out, DRILL_PER_S, outlook_rate_per_s(outlook));
 }
 
 void outlook_summarize(const struct outlook *rates, size_t count, char out[DRILL_TEXT_BYTES])

@@ -28,6 +28,9 @@ bool outlook_is_rate_reached(int64_t requested_per_s, int64_t achieved_per_s);
 struct outlook outlook_evaluate(const struct window *window, int64_t requested_per_s,
                                 int64_t achieved_per_s, int64_t objective_ns);
 
+/* The rate that the report names: the requested one, or the achieved one if that fell short. */
+int64_t outlook_rate_per_s(const struct outlook *outlook);
+
 /* For the report's table, such as "breaks (projected)". */
 const char *outlook_text(enum outlook_kind kind);
 
