@@ -3,8 +3,8 @@
  *
  * How:   the model only shows that a run waits. The request itself is read with the operator's login when
  *        the form opens, and the decision is bound to what was read then.
- * Rules: a key only opens the form. It needs an armed console, whose reason is the decision's, and the
- *        typed phrase.
+ * Rules: a key only opens the form. It needs an armed console, a reason that was given for this decision,
+ *        and the typed phrase.
  * See:   include/farshore/actions/approval.h; docs/APPROVALS.md
  */
 #include <stdio.h>
@@ -86,12 +86,17 @@ void approval_form_fill(struct forms *forms)
         return;
     }
     add_line(form, is_override ? SEV_CRIT : SEV_INFO, "Effect", approval_effect(decision->state));
-    (void)snprintf(text, sizeof(text), "%s on %s: %s", decision->by, decision->host,
-                   decision->reason);
+    bool has_reason = decision->reason[0] != '\0';
+    (void)snprintf(text, sizeof(text), "%s on %s%s%s", decision->by, decision->host,
+                   has_reason ? ": " : "", decision->reason);
     add_line(form, SEV_INFO, "Signed", text);
     approval_lines(&approval->request, &(struct approval_line_sink){form, add_line});
-    text_copy(form->label, sizeof(form->label), "Type");
-    approval_phrase(&approval->request, decision->state, form->wanted);
+    text_copy(form->label, sizeof(form->label), has_reason ? "Type" : "Your reason");
+    if (has_reason) {
+        approval_phrase(&approval->request, decision->state, form->wanted);
+    } else {
+        text_copy(form->act, sizeof(form->act), "Next");
+    }
 }
 
 /* ---- the workers ---- */
@@ -166,7 +171,7 @@ static void start_worker(struct forms *forms, const struct worker_job *job)
 
 /* ---- keys ---- */
 
-bool approval_form_open(struct forms *forms, char key)
+bool approval_form_open(struct forms *forms, char key, const char *reason)
 {
     struct approval_form *approval = &forms->approval;
     struct session_view session;
@@ -188,7 +193,7 @@ bool approval_form_open(struct forms *forms, char key)
                   : key == RUN_KEY_REJECT ? APPROVAL_REJECTED
                                           : APPROVAL_OVERRIDDEN,
                   session.operator_name);
-    text_copy(approval->decision.reason, sizeof(approval->decision.reason), forms->arming.reason);
+    text_copy(approval->decision.reason, sizeof(approval->decision.reason), reason);
     approval->has_request = approval->is_sending = false;
     forms->form = OPEN_FORM_APPROVAL;
     forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
@@ -199,11 +204,31 @@ bool approval_form_open(struct forms *forms, char key)
     return true;
 }
 
+/* The form then asks for the phrase. */
+static void take_reason(struct forms *forms, const char *typed)
+{
+    struct approval_decision *decision = &forms->approval.decision;
+    typed += strspn(typed, " ");
+    if (text_clean(decision->reason, sizeof(decision->reason), typed, strlen(typed)) >=
+        sizeof(decision->reason)) {
+        decision->reason[0] = '\0';
+        ui_say(forms->host.ui, SEV_WARN, "the reason is too long: it can have 255 bytes");
+        return;
+    }
+    approval_form_fill(forms);
+    ui_open_form(forms->host.ui, &forms->shown, "");
+    forms_refresh(forms);
+}
+
 void approval_form_answer(struct forms *forms, const char *typed)
 {
     const char *obstacle = find_obstacle(forms);
     if (obstacle != NULL) {
         ui_say(forms->host.ui, SEV_WARN, obstacle);
+        return;
+    }
+    if (forms->approval.decision.reason[0] == '\0') {
+        take_reason(forms, typed);
         return;
     }
     text_copy(forms->approval.typed, sizeof(forms->approval.typed), typed);

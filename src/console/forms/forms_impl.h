@@ -213,7 +213,8 @@ void run_begin(struct forms *forms);  /* what stands in struct console_run */
 void run_finish(struct forms *forms); /* waits for its step */
 
 /* forms_approval.c */
-bool approval_form_open(struct forms *forms, char key); /* false: the key is no decision's */
+/* False: the key is no decision's. Without a reason (""), the form asks for one. */
+bool approval_form_open(struct forms *forms, char key, const char *reason);
 void approval_form_fill(struct forms *forms);
 void approval_form_answer(struct forms *forms, const char *typed);
 bool approval_form_is_sending(const struct forms *forms);

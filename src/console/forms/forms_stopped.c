@@ -224,7 +224,7 @@ void run_choose(struct forms *forms, char key)
     if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* those of a plan's form */
         return;
     }
-    if (approval_form_open(forms, key)) {
+    if (approval_form_open(forms, key, "")) {
         return;
     }
     if (key == FORM_KEY_COPY) {

@@ -315,10 +315,18 @@ static void add_names(const struct model *model, enum run_place place, const str
 
 static void add_approval(const struct model *model, enum run_place place, struct ui_form *out)
 {
-    const struct ui_form_line head = {.severity = SEV_WARN, .mark = "APPROVAL", .age_ns = -1};
     struct approval_view approval;
-    if (view_approval(model, &approval) && approval.place == place) {
-        ui_form_add_text(out, &head, approval.step.text);
+    char command[sizeof(out->lines[0].text)];
+    if (!view_approval(model, &approval) || approval.place != place) {
+        return;
+    }
+    /* The phrase gets a line of its own, so that it does not wrap. */
+    const char *rest = strstr(approval.step.text, "` and ");
+    size_t bytes = rest != NULL ? (size_t)(rest - approval.step.text) + 2 : sizeof(command);
+    text_copy(command, bytes < sizeof(command) ? bytes : sizeof(command), approval.step.text);
+    ui_form_add(out, SEV_WARN, "APPROVAL", "", -1, command);
+    if (rest != NULL) {
+        ui_form_add(out, SEV_WARN, "", "", -1, rest + 2);
     }
 }
 

@@ -12,6 +12,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_custom.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
 #include "source.h"
@@ -206,6 +207,12 @@ static void take_next_states(struct model *model, struct run_row *row, const str
     }
 }
 
+static bool is_running_approval(const struct evt_step *event)
+{
+    return event->state == ACT_STEP_RUNNING && event->id != NULL &&
+           strncmp(event->id, APPROVAL_STEP_PREFIX, strlen(APPROVAL_STEP_PREFIX)) == 0;
+}
+
 static void say_step(struct model *model, const struct evt_step *event)
 {
     const char *id = or_else(event->id, "?");
@@ -217,7 +224,15 @@ static void say_step(struct model *model, const struct evt_step *event)
         NOTE(model, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect", colon, text);
     } else if (event->state == ACT_STEP_REFUSED) {
         NOTE(model, SEV_WARN, "step ", id, " was REFUSED", colon, text);
+    } else if (is_running_approval(event) && text[0] != '\0') {
+        NOTE(model, SEV_WARN, "step ", id, " is waiting", colon, text);
     }
+}
+
+/* A waiting approval repeats its text as a reminder; only the first one is news. */
+static bool is_approval_request(const struct run_step_row *step, const struct evt_step *event)
+{
+    return is_running_approval(event) && !text_equal(step->text, event->text);
 }
 
 static void apply_step(struct model *model, const struct event *any)
@@ -232,7 +247,7 @@ static void apply_step(struct model *model, const struct event *any)
             continue;
         }
         struct run_step_row *step = &row->steps[event->index];
-        if (step->state != event->state && !is_said) {
+        if ((step->state != event->state || is_approval_request(step, event)) && !is_said) {
             say_step(model, event);
             is_said = true; /* once, where the run is known both here and elsewhere */
         }

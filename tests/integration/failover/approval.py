@@ -92,7 +92,8 @@ def check_refusals(scenario: Scenario, run_id: str, phrase: str) -> None:
 def check_records(scenario: Scenario, run_id: str, decisions: list[str]) -> None:
     state = as_person(scenario, "ana").env["XDG_STATE_HOME"]
     journal = read(f"{state}/farshore/runs/{run_id}.jsonl")
-    exports = "".join(scenario.farshore("export", path, "--format", "markdown").stdout for path in glob.glob(state + "/farshore/recordings/*"))
+    recordings = glob.glob(state + "/farshore/recordings/*")
+    exports = "".join(scenario.farshore("export", path, "--format", "markdown").stdout for path in recordings)
     for decision in decisions:
         check(f"the journal has: {decision}", re.search(decision, journal), journal)
         check(f"the export of the recording has: {decision}", re.search(decision, exports), exports)
