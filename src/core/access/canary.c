@@ -21,12 +21,8 @@ const char *const canary_subjects[] = {CANARY_SUBJECT,
 /* The rest of the text after a prefix; NULL if it has another beginning. */
 static const char *after(const char *text, const char *prefix)
 {
-    for (; *prefix != '\0'; text++, prefix++) {
-        if (*text != *prefix) {
-            return NULL;
-        }
-    }
-    return text;
+    size_t length = strlen(prefix);
+    return strncmp(text, prefix, length) == 0 ? text + length : NULL;
 }
 
 bool canary_is_stream(const char *name)
