@@ -30,9 +30,9 @@ def as_person(scenario: Scenario, name: str) -> Scenario:
     return scenario
 
 
-def start(scenario: Scenario, verb: str, plan: dict[str, Any]) -> Any:
+def start(scenario: Scenario, verb: str, plan: dict[str, Any], *words: str) -> Any:
     waivers = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-    return as_person(scenario, "ana").spawn("run", verb, *(f"--waive={waiver}" for waiver in waivers),
+    return as_person(scenario, "ana").spawn("run", verb, *words, *(f"--waive={waiver}" for waiver in waivers),
                                             "--confirm", plan["confirm"], "--reason", "INC-7")
 
 
@@ -106,8 +106,11 @@ def failover_waits_for_a_second_person(scenario: Scenario) -> None:
     scenario.mirrored("ORDERS")
     scenario.move_meta_leader("west")
     check("nothing waits before there is a bucket", scenario.json("approve")["result"] == "NONE")
+    saved = ("--stream-config", scenario.dir + "/orders.json")  # without a bucket, no observer has stored it
+    with open(saved[1], "w", encoding="utf-8") as file:
+        json.dump(scenario.client("east").info("ORDERS"), file)
     scenario.kill("east")
-    runner = start(scenario, "failover", scenario.plan_once_dead())
+    runner = start(scenario, "failover", scenario.plan_once_dead(*saved), *saved)
     run_id, phrase = await_request(runner, "db")
     check_others_see_it(scenario, run_id, phrase)
     check_refusals(scenario, run_id, phrase)
