@@ -11,6 +11,7 @@
 
 #include "commands.h"
 #include "drill/drill_list.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/text_file.h"
 #include "farshore/lab/lab.h"
 #include "output.h"
@@ -129,6 +130,7 @@ static int read_config(const struct options *options, struct drill_session *sess
 {
     char path[DRILL_PATH_BYTES];
     struct drill_settings *settings = &session->settings;
+    FS_ASSERT(session->kinds[0] != NULL);
     bool is_live = session->kinds[0]->is_live;
     if (!is_live && (!config_find(options->config, path, sizeof(path)) ||
                      (options->config == NULL && access(path, F_OK) != 0))) {
@@ -240,6 +242,10 @@ static int run_session(const struct options *options, struct drill_session *sess
     bool has_report = suite->is_all || suite->entries[0].skipped[0] == '\0';
     int printed = has_report ? print_report(args, suite, file) : 0;
     int closed = output_close(&output, file, has_report && printed == 0);
+    if (args->report != NULL && has_report && printed == 0 && closed == 0) {
+        fprintf(stderr, "farshore drill: %s; the report is in %s\n",
+                drill_result_heading(drill_suite_result(suite)), args->report);
+    }
     return code != 0 ? code : printed != 0 ? printed : closed;
 }
 

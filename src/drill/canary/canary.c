@@ -212,6 +212,7 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
     text_copy(report->folder, sizeof(report->folder), canary->folder);
     (void)snprintf(report->setup, sizeof(report->setup), "account %.200s, %s",
                    canary->account->name, canary->keeps_names ? "names kept" : "mirror promoted");
+    report->names = canary->keeps_names ? DRILL_NAMES_KEPT : DRILL_NAMES_UNUSED;
     report->rate_per_s = CANARY_RATE_PER_S;
     return ST_OK;
 }
@@ -244,7 +245,13 @@ static void finish(struct drill *drill)
             "The stream moved to %s and back without loss. Writes paused for at most %s.",
             canary->site.standby, drill_value_text(gap, DRILL_TIME, canary->write_gap_ns));
         store_result(drill);
-    } else if (canary->has_created && !canary->is_clean) {
+    } else if (drill_signal() != 0) {
+        drill_conclude(drill->report, "The rehearsal was interrupted. It cannot be resumed; start "
+                                      "a new one.");
+    } else {
+        drill_conclude(drill->report, "A rehearsal cannot be resumed; start a new one.");
+    }
+    if (canary->has_created && !canary->is_clean) {
         drill_conclude(drill->report, "The streams " CANARY_STREAM " and " CANARY_MIRROR
                                       " may still exist. The next rehearsal deletes them.");
     }

@@ -33,7 +33,10 @@ struct move {
 static void on_step(void *context, const struct run_news *news)
 {
     const struct move *move = context;
-    if (news->has_ended) {
+    /* A step that a signal stopped advises --resume, which a rehearsal does not have. */
+    if (news->has_ended && news->outcome == OUTCOME_REFUSED && drill_signal() != 0) {
+        drill_say(move->drill, "  %s: interrupted", news->plan->id);
+    } else if (news->has_ended) {
         drill_say(move->drill, "  %s %s: %s", names_outcome.words[news->outcome], news->plan->id,
                   news->text);
     }
@@ -48,7 +51,9 @@ static void on_waiting(void *context, const char *text)
 static void on_ended(void *context, const struct live_run_end *end)
 {
     struct move *move = context;
-    if (end->result != RESULT_DONE) {
+    if (end->result != RESULT_DONE && drill_signal() != 0) {
+        (void)err_set(&move->err, ST_REFUSED, "interrupted");
+    } else if (end->result != RESULT_DONE) {
         (void)err_set(&move->err, ST_REFUSED, "%s: %s", names_run_result.words[end->result],
                       end->text);
     }

@@ -179,7 +179,7 @@ static bool play(const struct drill_session *session, size_t index, struct drill
     } else if (!drill->kind->is_live && drill_start_lab(drill, &err) != ST_OK) {
         skip(entry, "cannot start the lab", err.text);
     } else if (drill->kind->prepare != NULL && drill->kind->prepare(drill, &err) != ST_OK) {
-        skip(entry, "cannot prepare", err.text);
+        skip(entry, drill->kind->is_live ? "not started" : "cannot prepare", err.text);
     } else {
         drill_play(drill);
     }

@@ -131,7 +131,7 @@ const char *drill_value_text(char out[DRILL_VALUE_BYTES], enum drill_unit unit, 
     }
     switch (unit) {
     case DRILL_TIME:
-        length = duration_print_lag(out, value);
+        length = value > 0 ? duration_print_rtt(out, value) : duration_print_lag(out, value);
         break;
     case DRILL_BYTES:
     case DRILL_BYTES_PER_S:

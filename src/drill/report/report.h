@@ -230,7 +230,7 @@ struct drill_cell drill_text_cell(const char *text);
 void drill_conclude(struct drill_report *report, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* "13.9s", "1,204", "500/s" or "1.2 MiB"; "?" for DRILL_UNKNOWN. Returns out. */
+/* "13.9s", "84ms", "1,204", "500/s" or "1.2 MiB"; "?" for DRILL_UNKNOWN. Returns out. */
 #define DRILL_VALUE_BYTES (NUMBER_TEXT_BYTES + 4)
 const char *drill_value_text(char out[DRILL_VALUE_BYTES], enum drill_unit unit, int64_t value);
 

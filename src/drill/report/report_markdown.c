@@ -154,12 +154,12 @@ static void put_outages(const struct drill_report *report, struct strbuf *out)
                     "|-----------|--------------|--------:|--------------:|----------------:|\n");
     for (size_t i = 0; i < report->outage_count; i++) {
         const struct drill_outage *outage = &report->outages[i];
-        char pause[DURATION_TEXT_BYTES] = "none", since[DURATION_TEXT_BYTES] = "";
+        char pause[DRILL_VALUE_BYTES] = "none", since[DURATION_TEXT_BYTES] = "";
         if (outage->down > 0) {
             (void)snprintf(pause, sizeof(pause), "?");
             (void)snprintf(since, sizeof(since), "%d still down", (int)outage->down);
         } else if (outage->pause_ns > 0) {
-            (void)time_text(pause, outage->pause_ns);
+            (void)drill_value_text(pause, DRILL_TIME, outage->pause_ns);
             (void)time_text(since, outage->since_ns);
         }
         strbuf_printf(out, "| %-9s | %-12s | %7lld | %13s | %15s |\n",
@@ -170,7 +170,7 @@ static void put_outages(const struct drill_report *report, struct strbuf *out)
 
 static void put_gaps(const struct drill_report *report, struct strbuf *out)
 {
-    char until[DURATION_TEXT_BYTES], since[DURATION_TEXT_BYTES], took[DURATION_TEXT_BYTES];
+    char until[DURATION_TEXT_BYTES], since[DURATION_TEXT_BYTES], took[DRILL_VALUE_BYTES];
     if (report->gap_count == 0) {
         return;
     }
@@ -183,7 +183,7 @@ static void put_gaps(const struct drill_report *report, struct strbuf *out)
         (void)duration_print_lag(until, gap->until_ns); /* a moment before the kill is 0.0s */
         strbuf_printf(out, "| %-10s | %-15s %7s | %-15s %7s | %6s |\n", gap->subject, gap->before,
                       until, gap->after, time_text(since, gap->since_ns),
-                      time_text(took, gap->since_ns - gap->until_ns));
+                      drill_value_text(took, DRILL_TIME, gap->since_ns - gap->until_ns));
     }
 }
 

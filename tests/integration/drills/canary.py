@@ -106,7 +106,13 @@ def passes_and_is_reported(site: Scenario) -> None:
     never = next(row for row in first["checks"] if row["id"] == "rehearsal")
     check("check says that it was never rehearsed, without a warning",
           never["result"] == "GO" and never["check"] == "NOT_CHECKED" and "never rehearsed" in never["evidence"], never)
-    counts = measured(check_passes(site, "on a healthy deployment"))
+    path = Path(site.dir, "report.json")
+    done = site.farshore(*CONFIRMED, "--report", str(path))
+    check("the rehearsal passes, and names its report", done.returncode == 0 and f"PASSED; the report is in {path}" in done.stdout,
+          done.stdout)
+    report = json.loads(path.read_text(encoding="utf-8"))
+    check("the report says that names were not kept", report["keep_names"] is False, report)
+    counts = measured(report)
     check("messages flowed, and none was lost", counts["acknowledged"] >= 75 and counts["lost"] == counts["never consumed"] == 0, counts)
     check("the fence shows as a write gap", counts["write gap"] >= 400 and counts["publish retries"] > 0, counts)
     check_unchanged(site, before, "after a rehearsal")
@@ -126,6 +132,7 @@ def keeps_names(site: Scenario) -> None:
     before = assets(site)
     report = check_passes(site, "with keep_names and three replicas")
     check("the stream kept its name", f"{STREAM} accepts the writes in west" in json.dumps(report), report)
+    check("the report says so", report["keep_names"] is True, report)
     check_unchanged(site, before, "after a rehearsal that kept names")
 
 
@@ -162,6 +169,7 @@ def refuses(site: Scenario) -> None:
         check(f"{what} is refused", done.returncode == 3 and text in done.stdout, done.stdout)
         check_unchanged(site, before, "after that")
     check_refused("a rehearsal without a confirmation", "Confirmation phrase: canary east west APP", "drill", "canary")
+    check_refused("the preview", "canary: not started: nothing was changed", "drill", "canary")
     check_refused("a wrong phrase", "not confirmed", "drill", "canary", "--confirm", "yes", "--reason", "a test")
     check_refused("a phrase without a reason", "--reason", *CONFIRMED[:4])
     check_refused("an account without a login", "choose one of: APP", *CONFIRMED, "--account", "OTHER")
@@ -190,6 +198,18 @@ def is_invisible_and_ends_on_a_signal(site: Scenario) -> None:
     check("the observer logged nothing about it", STREAM not in Path(observer.log).read_text(encoding="utf-8"))
     plan = site.json("plan", "switchover")
     check("it left neither the lock nor an unfinished run", state_of(plan, "G6") == state_of(plan, "G13") == "GO", plan["guards"])
+
+
+def cleans_up_when_its_parent_is_killed(site: Scenario) -> None:
+    deploy(site)
+    before = assets(site)
+    with held(site, outcome("fence." + STREAM)) as parent:
+        parent.kill()
+        parent.wait()
+    output = parent.communicate()[0]
+    check("the report says that it was interrupted", "The rehearsal was interrupted" in json.dumps(report_of(output)), output)
+    check("nothing advises --resume", "--resume" not in output, output)
+    check_unchanged(site, before, "after SIGKILL of the parent")
 
 
 def killed_at(*points: tuple[str, int]) -> Callable[[Scenario], None]:
@@ -265,5 +285,5 @@ run(passes_and_is_reported, keeps_names, fails_on_loss_and_on_a_missed_objective
     killed_at((outcome("promote." + STREAM), 0), (outcome("remove." + STREAM), 0)),
     killed_at((outcome("fence." + MIRROR), 0), (outcome("mirror." + MIRROR), 0),
               ('"kind":"end"', 1)),
-    without_the_system_account, leftovers_are_not_failed_over, gives_way_when_the_primary_dies,
+    cleans_up_when_its_parent_is_killed, without_the_system_account, leftovers_are_not_failed_over, gives_way_when_the_primary_dies,
     operator_mode_with_the_printed_permissions)

@@ -185,6 +185,16 @@ static void a_missed_objective_fails_a_drill(void **state)
     assert_string_equal(drill_trouble(&report)->name, "verdict");
 }
 
+static void a_time_below_a_second_is_in_milliseconds(void **state)
+{
+    char text[DRILL_VALUE_BYTES];
+    (void)state;
+    assert_string_equal(drill_value_text(text, DRILL_TIME, 84 * NS_PER_MS), "84ms");
+    assert_string_equal(drill_value_text(text, DRILL_TIME, 999 * NS_PER_MS), "999ms");
+    assert_string_equal(drill_value_text(text, DRILL_TIME, NS_PER_S), "1.0s");
+    assert_string_equal(drill_value_text(text, DRILL_TIME, 0), "0.0s");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +202,7 @@ int main(void)
         cmocka_unit_test(a_drill_that_failed_names_the_phase),
         cmocka_unit_test(a_drill_that_keeps_names_reports_each_kind_of_client),
         cmocka_unit_test(a_missed_objective_fails_a_drill),
+        cmocka_unit_test(a_time_below_a_second_is_in_milliseconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
