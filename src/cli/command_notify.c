@@ -39,27 +39,35 @@ static bool test_webhook(const struct config *config, const struct config_webhoo
     return result.outcome == POST_DELIVERED;
 }
 
+static int unknown_webhook(const char *name, const struct config_webhook *rows, size_t count)
+{
+    struct strbuf names;
+    strbuf_init(&names, alloc_heap());
+    for (size_t i = 0; i < count; i++) {
+        strbuf_printf(&names, "%s%s", i > 0 ? ", " : "", rows[i].name);
+    }
+    int code = usage_error("no webhook is named \"%s\"; the names are: %s", name, names.text);
+    strbuf_destroy(&names);
+    return code;
+}
+
 static int test_webhooks(const struct options *options, struct config *config)
 {
     const struct config_webhook *rows = config->notifications.webhooks.rows;
     size_t count = config->notifications.webhooks.count;
-    const char *names[CONFIG_MAX_WEBHOOKS];
     bool is_chosen[CONFIG_MAX_WEBHOOKS] = {false};
     if (count == 0) {
         return command_fail(EXIT_CONFIG,
                             "%s has no notifications.webhooks; see docs/NOTIFICATIONS.md",
                             config->path);
     }
-    for (size_t i = 0; i < count; i++) {
-        names[i] = rows[i].name;
-    }
     for (size_t k = 1; k < options->operand_count; k++) {
         size_t i = 0;
-        while (i < count && !text_equal(names[i], options->operands[k])) {
+        while (i < count && !text_equal(rows[i].name, options->operands[k])) {
             i++;
         }
         if (i == count) {
-            return unknown_word("notify test", options->operands[k], names, count);
+            return unknown_webhook(options->operands[k], rows, count);
         }
         is_chosen[i] = true;
     }

@@ -13,17 +13,12 @@
 
 #include "config/config_schema.h"
 #include "config/secret.h"
+#include "farshore/core/custom_placeholders.h"
 
 #define PATH_BYTES 4096
-#define PLACEHOLDERS 5
 
-static const struct {
-    const char *placeholder, *variable;
-} names[PLACEHOLDERS] = {{"{run}", "FARSHORE_RUN"},
-                         {"{verb}", "FARSHORE_VERB"},
-                         {"{from}", "FARSHORE_FROM"},
-                         {"{to}", "FARSHORE_TO"},
-                         {"{step}", "FARSHORE_STEP"}};
+static const char *const variables[PLACEHOLDERS] = {
+    "FARSHORE_RUN", "FARSHORE_VERB", "FARSHORE_FROM", "FARSHORE_TO", "FARSHORE_STEP"};
 
 /* Memory that is wiped when the call is closed. */
 struct block {
@@ -68,24 +63,11 @@ static const char *join(struct owned_call *own, const char *first, const char *s
     return text != NULL ? text : "";
 }
 
-/* Other words in braces stay as they are: they may be JSON, or a template of the program. */
 static const char *fill(struct owned_call *own, const char *template)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_wiped());
-    for (const char *at = template; *at != '\0';) {
-        size_t i = 0;
-        while (i < PLACEHOLDERS &&
-               strncmp(at, names[i].placeholder, strlen(names[i].placeholder)) != 0) {
-            i++;
-        }
-        if (i < PLACEHOLDERS) {
-            strbuf_put(&text, own->values[i]);
-            at += strlen(names[i].placeholder);
-        } else {
-            strbuf_put_char(&text, *at++);
-        }
-    }
+    placeholders_fill(template, own->values, &text);
     if (text.has_failed) {
         own->status = err_set(own->err, ST_NO_MEMORY, "out of memory");
     }
@@ -175,7 +157,7 @@ static const char *const *make_environment(struct owned_call *own, const struct 
         return NULL;
     }
     for (size_t i = 0; i < PLACEHOLDERS; i++) {
-        all[count++] = join(own, names[i].variable, "=", own->values[i]);
+        all[count++] = join(own, variables[i], "=", own->values[i]);
     }
     for (size_t i = 0; i < list->count; i++) {
         all[count++] = join(own, rows[i].name, "=", value_of(own, &rows[i], false));

@@ -14,8 +14,10 @@
 #include "config/secret.h"
 #include "custom_steps.h"
 #include "farshore/base/text.h"
+#include "farshore/net/nats_secret.h"
 
 #define PATH_BYTES 4096
+#define MORE_BYTES 24 /* "; and 12 more" */
 
 enum program_state {
     PROGRAM_MISSING,
@@ -71,14 +73,14 @@ static bool is_readable(const struct config *config, const char *written)
     return secret_path(written, config->path, path, sizeof(path)) && access(path, R_OK) == 0;
 }
 
-/* The source is not quoted, in case the secret itself was written in its place. */
+/* The secret itself may have been written in place of its source, so that is not quoted as it is. */
 static enum fs_status check_secret(const struct config *config, const struct config_secret *secret,
                                    const char *name, struct err *err)
 {
     const char *value = secret->source == SECRET_ENV ? getenv(secret->text) : "?";
     if (value == NULL || value[0] == '\0') {
-        return err_set(err, ST_NOT_FOUND, "the variable for %.64s (line %u) is not set", name,
-                       secret->place.line);
+        return err_set(err, ST_NOT_FOUND, "the variable $%.64s for %.64s (line %u) is not set",
+                       nats_secret_name(secret->text), name, secret->place.line);
     }
     return secret->source != SECRET_FILE || is_readable(config, secret->text)
                ? ST_OK
@@ -128,20 +130,37 @@ struct custom_steps custom_steps_check(const struct config *config, enum plan_ve
     return steps;
 }
 
+/* Append a step's problem. False if it does not fit, with room left for the number of the others. */
+static bool list_problem(struct ready_custom_steps *out, enum plan_verb verb, const char *name,
+                         const char *problem)
+{
+    size_t used = strlen(out->problem), room = sizeof(out->problem) - MORE_BYTES - used;
+    int length = snprintf(out->problem + used, room, "%s%s.steps: %s: %s", used > 0 ? "; " : "",
+                          name_of(&names_plan_verb, verb), name, problem);
+    bool fits = length >= 0 && (size_t)length < room;
+    if (!fits) {
+        out->problem[used] = '\0';
+    }
+    return fits;
+}
+
 void custom_steps_survey(const struct config *config, struct ready_custom_steps *out)
 {
+    int unlisted = 0;
     struct custom_problems problems;
     *out = (struct ready_custom_steps){0};
     for (enum plan_verb verb = 0; verb < VERBS; verb++) {
         const struct custom_steps steps = custom_steps_check(config, verb, &problems);
         out->configured += (int64_t)steps.count;
         for (size_t i = 0; i < steps.count; i++) {
-            if (steps.problems[i] != NULL && out->failing++ == 0) {
-                out->fails_failover = verb == VERB_FAILOVER; /* the first verb with steps */
-                (void)snprintf(out->problem, sizeof(out->problem), "%s.steps: %s: %s",
-                               name_of(&names_plan_verb, verb), steps.rows[i].name,
-                               steps.problems[i]);
+            if (steps.problems[i] != NULL) {
+                out->failing++;
+                out->fails_failover = out->fails_failover || verb == VERB_FAILOVER;
+                unlisted += list_problem(out, verb, steps.rows[i].name, steps.problems[i]) ? 0 : 1;
             }
         }
+    }
+    if (unlisted > 0) {
+        (void)snprintf(out->problem + strlen(out->problem), MORE_BYTES, "; and %d more", unlisted);
     }
 }

@@ -42,6 +42,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     const struct model *model = session_model(self->session);
     struct region_view *regions = self->regions;
     struct run_view run;
+    struct approval_view approval;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
     (void)loop;
@@ -51,6 +52,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .at_ns = clock_wall_ns(),
         .regions = regions,
         .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
+        .approval = view_approval(model, &approval) ? &approval.step : NULL,
         .has_bucket = store != NULL,
         .is_standing_by = role.is_standing_by,
         .confirmed_at_ns = role.confirmed_at_ns};

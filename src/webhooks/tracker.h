@@ -26,10 +26,11 @@ struct tracker_input {
     int64_t mono_ns, at_ns;
     const struct region_view *regions; /* the configured ones */
     size_t region_count;
-    const struct run_view *run; /* the newest; NULL none */
-    bool has_bucket;            /* without it, observers do not know of each other */
-    bool is_standing_by;        /* another observer is active, and was seen lately */
-    int64_t confirmed_at_ns;    /* when the bucket last accepted this observer's write; 0 never */
+    const struct run_view *run;           /* the newest; NULL none */
+    const struct run_step_view *approval; /* the one that this run waits for; NULL none */
+    bool has_bucket;                      /* without it, observers do not know of each other */
+    bool is_standing_by;                  /* another observer is active, and was seen lately */
+    int64_t confirmed_at_ns; /* when the bucket last accepted this observer's write; 0 never */
 };
 
 struct tracker;

@@ -48,6 +48,7 @@ struct tracker {
 
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
+    char approval[NOTICE_TEXT_BYTES]; /* the instruction of the approval that was reported last */
     bool is_run_silent;
     int64_t run_silent_mono_ns;
 

@@ -16,6 +16,7 @@
 
 enum phase {
     PHASE_RUNNING,
+    PHASE_WAITING,
     PHASE_DONE,
     PHASE_STOPPED,
     PHASE_REFUSED,
@@ -31,6 +32,7 @@ static const struct {
     bool closes_incident; /* also that of an earlier run */
 } phases[] = {
     [PHASE_RUNNING] = {"RUNNING", "has started", "", NOTICE_WARNING, false, false},
+    [PHASE_WAITING] = {"WAITING", "is WAITING for approval", "", NOTICE_WARNING, false, false},
     [PHASE_DONE] = {"DONE", "is DONE", "", NOTICE_INFO, true, true},
     [PHASE_STOPPED] = {"STOPPED", "has STOPPED", "", NOTICE_CRITICAL, false, false},
     [PHASE_REFUSED] = {"REFUSED", "was REFUSED", "", NOTICE_WARNING, true, false},
@@ -62,7 +64,9 @@ static enum phase phase_of(struct tracker *tracker, const struct tracker_input *
     case ACT_RUNNING:
         break;
     }
-    return input->run->is_lost ? PHASE_LOST : PHASE_RUNNING;
+    return input->run->is_lost       ? PHASE_LOST
+           : input->approval != NULL ? PHASE_WAITING
+                                     : PHASE_RUNNING;
 }
 
 /* An id begins with the run's start, "20261123T031244Z". Returns 0 if it does not. */
@@ -100,6 +104,21 @@ static void print_summary(struct notice *notice, const char *words)
     text_copy(notice->summary, sizeof(notice->summary), text);
 }
 
+/* What to type comes first, because a long text is cut. */
+static void describe_approval(struct tracker *tracker, const struct run_step_view *step)
+{
+    char text[2 * NOTICE_TEXT_BYTES];
+    text_copy(tracker->approval, sizeof(tracker->approval), step->text);
+    (void)snprintf(text, sizeof(text), "%s (%s)", tracker->approval,
+                   step->title != NULL ? step->title : step->id);
+    text_copy(tracker->run.detail, sizeof(tracker->run.detail), text);
+}
+
+static bool is_in(const struct tracker *tracker, enum phase phase)
+{
+    return text_equal(tracker->run.state, phases[phase].state);
+}
+
 /* Move tracker->run to a phase. With is_known, the change only closes an incident that may be open. */
 static void enter(struct tracker *tracker, const struct tracker_input *input, enum phase phase,
                   int64_t at_ns, bool is_known)
@@ -115,6 +134,9 @@ static void enter(struct tracker *tracker, const struct tracker_input *input, en
     notice->at_ns = at_ns > 0 ? at_ns : input->at_ns;
     text_copy(notice->detail, sizeof(notice->detail),
               has_result ? input->run->text : phases[phase].advice);
+    if (phase == PHASE_WAITING) {
+        describe_approval(tracker, input->approval);
+    }
     print_summary(notice, phase == PHASE_RUNNING && notice->previous[0] != '\0'
                               ? "is running again"
                               : phases[phase].words);
@@ -141,13 +163,14 @@ static void begin_run(struct tracker *tracker, const struct tracker_input *input
 {
     bool is_first = !tracker->runs.is_tracked;
     int64_t start_at_ns = started_at(input->run->run);
-    if (!is_first && text_equal(tracker->run.state, phases[PHASE_RUNNING].state)) {
+    if (!is_first && (is_in(tracker, PHASE_RUNNING) || is_in(tracker, PHASE_WAITING))) {
         enter(tracker, input, PHASE_REPLACED, input->at_ns, false);
     }
     tracker->run = (struct notice){.kind = NOTICE_RUN};
     text_copy(tracker->run.subject, sizeof(tracker->run.subject), input->run->run);
     describe(&tracker->run.run, input->run);
-    bool is_known = is_first && at_ns <= news_since(tracker);
+    /* It is unknown whether the previous observer saw a waiting approval, so that is always reported. */
+    bool is_known = is_first && phase != PHASE_WAITING && at_ns <= news_since(tracker);
     /* The id has whole seconds. */
     bool is_start_known = is_known || (is_first && start_at_ns + NS_PER_S <= news_since(tracker));
     tracker->runs.peak = is_start_known ? phases[PHASE_RUNNING].severity : NOTICE_INFO;
@@ -166,6 +189,10 @@ void tracker_update_run(struct tracker *tracker, const struct tracker_input *inp
     enum phase phase = phase_of(tracker, input);
     int64_t at_ns =
         phase == PHASE_LOST ? input->at_ns - run->heard_ns + RUN_LOST_NS : run->since_at_ns;
+    if (phase == PHASE_WAITING || (phase == PHASE_RUNNING && is_in(tracker, PHASE_WAITING) &&
+                                   text_equal(tracker->run.subject, run->run))) {
+        at_ns = input->at_ns; /* the run's own state has not changed */
+    }
     if (phase == PHASE_LOST && input->mono_ns - tracker->run_silent_mono_ns < TRACKER_LOST_NS) {
         return;
     }
@@ -173,8 +200,13 @@ void tracker_update_run(struct tracker *tracker, const struct tracker_input *inp
     text_copy(id, sizeof(id), run->run);
     if (!tracker->runs.is_tracked || !text_equal(tracker->run.subject, id)) {
         begin_run(tracker, input, phase, at_ns);
-    } else if (!text_equal(tracker->run.state, phases[phase].state)) {
+    } else if (!is_in(tracker, phase)) {
         describe(&tracker->run.run, run); /* another operator may have resumed it */
+        enter(tracker, input, phase, at_ns, false);
+    } else if (phase == PHASE_WAITING &&
+               strncmp(tracker->approval, input->approval->text, strlen(tracker->approval)) != 0) {
+        /* Another request. A receiver would drop a second WAITING in a row as a duplicate. */
+        enter(tracker, input, PHASE_RUNNING, at_ns, false);
         enter(tracker, input, phase, at_ns, false);
     }
 }

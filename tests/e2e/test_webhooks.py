@@ -80,7 +80,7 @@ class Webhooks(Nowhere):
         self.assertIn("prod &lt;!channel&gt; &amp; *all*: ", self.receiver.accepted("/slack")[0]["text"])
         self.assertEqual((self.receiver.pages, self.receiver.open_alerts), ([f"farshore/{NAME}/test"], set()))
         self.assertEqual(self.farshore(0, "notify", "test", "chat"), "chat (slack): delivered: HTTP 200\n")
-        self.assertIn("chat", self.farshore(64, "notify", "test", "chet"))
+        self.assertIn('no webhook is named "slack"; the names are: bus, chat, pager', self.farshore(64, "notify", "test", "slack"))
         self.assertIn("min_severity: critical", self.farshore(0, "config", "show"))
         self.farshore(0, "config", "check")
 

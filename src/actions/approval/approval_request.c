@@ -12,24 +12,24 @@
 
 #include "approval_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/custom_placeholders.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/plan_custom.h"
+#include "farshore/core/plan_phase.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/view_run.h"
 
 #define ELLIPSIS "..."
 
-/* Steps by kind, in the order of their first appearance. */
-struct tally {
-    enum plan_kind order[PLAN_KINDS];
-    size_t kinds;
-    size_t counts[PLAN_KINDS];
-};
-
-static void tally_add(struct tally *tally, enum plan_kind kind)
+/* Count a step in `part`. Its phase depends on the steps before it, so `all` counts every step. */
+static void count_step(struct phases *all, struct phases *part, const char *step_id)
 {
-    if (tally->counts[kind]++ == 0) {
-        tally->order[tally->kinds++] = kind;
+    const struct phases before = *all;
+    enum phase phase = phases_add(all, step_id);
+    if (part->steps[phase]++ == 0) {
+        part->order[part->count++] = phase;
     }
+    part->objects[phase] += all->objects[phase] - before.objects[phase];
 }
 
 /* A text that is too long ends in an ellipsis. */
@@ -42,13 +42,13 @@ static void copy_shortened(char *out, size_t out_bytes, const char *text)
     }
 }
 
-static void tally_print(const struct tally *tally, char out[APPROVAL_TEXT_BYTES])
+static void print_phases(const struct phases *phases, char out[APPROVAL_TEXT_BYTES])
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    for (size_t i = 0; i < tally->kinds; i++) {
-        strbuf_printf(&text, "%s%zu %s", i > 0 ? ", " : "", tally->counts[tally->order[i]],
-                      name_of(&names_plan_kind, tally->order[i]));
+    for (uint32_t i = 0; i < phases->count; i++) {
+        strbuf_put(&text, i > 0 ? ", " : "");
+        phase_put_label(phases, phases->order[i], &text);
     }
     copy_shortened(out, APPROVAL_TEXT_BYTES, text.text);
     strbuf_destroy(&text);
@@ -57,14 +57,14 @@ static void tally_print(const struct tally *tally, char out[APPROVAL_TEXT_BYTES]
 static void describe_steps(const struct journal_story *story, size_t own,
                            struct approval_value *out)
 {
-    struct tally done = {0}, remaining = {0};
+    struct phases all = {0}, done = {0}, remaining = {0};
     for (size_t i = 0; i < story->step_count; i++) {
         const struct plan_step *step = &story->steps[i].plan;
         if (story->steps[i].state == STEP_DONE) {
-            tally_add(&done, step->kind);
+            count_step(&all, &done, step->id);
             out->done_count++;
         } else if (i != own) {
-            tally_add(&remaining, step->kind);
+            count_step(&all, &remaining, step->id);
             out->remaining_count++;
             out->irreversible_count += step_kind_has(step->kind, STEP_IRREVERSIBLE) ? 1 : 0;
             if (i > own && out->next_count < APPROVAL_NEXT_MOST) {
@@ -72,8 +72,8 @@ static void describe_steps(const struct journal_story *story, size_t own,
             }
         }
     }
-    tally_print(&done, out->done);
-    tally_print(&remaining, out->remaining);
+    print_phases(&done, out->done);
+    print_phases(&remaining, out->remaining);
 }
 
 static void describe_run(const struct journal_head *head, struct approval_value *out)
@@ -89,6 +89,20 @@ static void describe_run(const struct journal_head *head, struct approval_value 
     copy_shortened(out->reason, sizeof(out->reason), head->reason);
     copy_shortened(out->confirmed, sizeof(out->confirmed), head->sentence);
     copy_shortened(out->death, sizeof(out->death), head->death);
+}
+
+/* Call it after describe_run(). */
+static void describe_prompt(const struct plan_step *step, struct approval_value *out)
+{
+    const char *const values[] = {out->run, out->verb, out->from, out->to, custom_step_name(step)};
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    (void)json_get_text(json_span_text(step->body), "prompt", out->prompt, sizeof(out->prompt));
+    placeholders_fill(out->prompt, values, &text);
+    if (!text.has_failed) {
+        copy_shortened(out->prompt, sizeof(out->prompt), text.text);
+    }
+    strbuf_destroy(&text);
 }
 
 enum fs_status approval_request_make(const struct run_options *options,
@@ -110,8 +124,8 @@ enum fs_status approval_request_make(const struct run_options *options,
     if (status == ST_OK) {
         (void)snprintf(out->id, sizeof(out->id), "%016" PRIx64, id);
         text_copy(out->step, sizeof(out->step), step->id);
-        (void)json_get_text(json_span_text(step->body), "prompt", out->prompt, sizeof(out->prompt));
         describe_run(&story->head, out);
+        describe_prompt(step, out);
         describe_steps(story, index, out);
         approval_list_operators(options, &story->steps[index], &out->operators);
     }

@@ -20,4 +20,8 @@ const struct config_step *config_find_step(const struct config *config, enum pla
 struct config_problems;
 void config_check_steps(const struct config *config, struct config_problems *problems);
 
+/* Warn about each text of the step that has an unknown placeholder. */
+void config_check_placeholders(const struct config *config, const struct config_step *step,
+                               struct config_problems *problems);
+
 #endif

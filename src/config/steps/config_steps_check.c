@@ -95,6 +95,17 @@ static void check_command(const struct config_list *command, struct config_place
     }
 }
 
+static bool is_boolean(const char *text)
+{
+    static const char *const words[] = {"true", "false", "yes", "no", "on", "off"};
+    for (size_t i = 0; text != NULL && i < sizeof(words) / sizeof(words[0]); i++) {
+        if (strcasecmp(text, words[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_step(const struct config *config, const struct config_step *step,
                        struct config_problems *problems)
 {
@@ -115,12 +126,18 @@ static void check_step(const struct config *config, const struct config_step *st
         ERROR(step->place, "step %.64s has \"env\", but no command or verify that could read it",
               step->name);
     }
+    if (is_boolean(step->approval)) {
+        ERROR(step->approval_place,
+              "\"approval\" is a text, not a switch: write what the second person should check, "
+              "such as \"Is the database promoted?\"");
+    }
     if (is_http) {
         check_http(config, &step->http, problems);
     }
     check_command(&step->command, step->command_place, "command", problems);
     check_command(&step->verify, step->verify_place, "verify", problems);
     check_values(config, &step->env, true, problems);
+    config_check_placeholders(config, step, problems);
 }
 
 void config_check_steps(const struct config *config, struct config_problems *problems)

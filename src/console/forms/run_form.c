@@ -15,9 +15,9 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_phase.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_gap.h"
-#include "report/plan/phase.h"
 
 #define BEFORE_SHOWN 60    /* steps before the present one that are listed */
 #define OPEN_STEPS_SHOWN 4 /* under one phase */

@@ -22,7 +22,8 @@ static void check_steps(struct ready_ctx *ctx)
     ready_raise(ctx, steps->fails_failover ? READY_STOP : READY_WARN);
     EVIDENCE(ctx, ready_print(&failing, steps->failing), " of ",
              ready_print(&configured, steps->configured), " cannot start: ", steps->problem);
-    REMEDY(ctx, "Install or correct it on every machine from which a run may be started.");
+    REMEDY(ctx, "Install the program, provide the file or set the variable on every machine from "
+                "which a run may be started.");
 }
 
 const struct ready_check_def ready_check_custom_steps = {

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "core/plan/plan_impl.h"
+#include "farshore/core/custom_placeholders.h"
+#include "farshore/core/view_run.h"
 
 #define DEFINE_CUSTOM_KIND(id, undo, prefix)                                                       \
     DEFINE_STEP_KIND(id, STEP_SENDS, STEP_KEEPS_META, undo, .traits = STEP_CUSTOM,                 \
@@ -65,6 +67,17 @@ static void take_custom(struct plan_ctx *ctx)
     }
 }
 
+/* A text for people. The run's id is not known yet, so {run} stays. */
+static const char *keep_filled(struct plan *plan, const struct custom_step *row, const char *text)
+{
+    const char *verb = name_of(&names_plan_verb, plan->verb), *from = plan->from, *to = plan->to;
+    struct strbuf filled;
+    run_turn_way(verb, &from, &to);
+    strbuf_init(&filled, plan->alloc);
+    placeholders_fill(text, (const char *const[]){NULL, verb, from, to, row->name}, &filled);
+    return plan_keep_end(plan, &filled);
+}
+
 static void add_custom(struct plan_ctx *ctx, enum custom_phase phase)
 {
     struct plan *plan = ctx->plan;
@@ -76,12 +89,12 @@ static void add_custom(struct plan_ctx *ctx, enum custom_phase phase)
         }
         struct plan_step *step = plan_add_step(
             ctx, row->kind, JOIN(plan, step_kind_of(row->kind)->non_stream_prefix, row->name),
-            plan_keep(plan, row->title));
+            keep_filled(plan, row, row->title));
         step->subject = row->kind == DO_APPROVAL ? "$KV.FARSHORE_LOCK.approval" : NULL;
         step->region = plan_led_to(plan);
         step->body = plan_keep(plan, row->body);
-        step->request = plan_keep(plan, row->request);
-        step->undo = row->undo != NULL ? plan_keep(plan, row->undo) : NULL;
+        step->request = keep_filled(plan, row, row->request);
+        step->undo = row->undo != NULL ? keep_filled(plan, row, row->undo) : NULL;
         step->values[step->value_count++] =
             (struct plan_value){CUSTOM_STEP_PHASE, plan_quote(plan, phase_words[phase])};
     }

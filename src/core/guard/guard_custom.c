@@ -32,7 +32,8 @@ const struct guard guard_custom_programs = {
     .judge = check_programs,
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_STOP,
-    .remedy = "Install or correct it on this machine. --without-steps leaves all custom steps out; "
+    .remedy = "Install the program, provide the file or set the variable on this machine. "
+              "--without-steps leaves all custom steps out; "
               "with --waive G46 the run stops when it reaches that step.",
     .go = "This machine has each program, CA file, secret file and variable of the verb's `steps`.",
     .stop = "One of them is missing, or a program is not executable.",

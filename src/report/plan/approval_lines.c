@@ -6,7 +6,7 @@
 #include "approval_lines.h"
 
 #include "farshore/base/duration.h"
-#include "phase.h"
+#include "farshore/core/plan_phase.h"
 
 struct lines_ctx {
     const struct approval_line_sink *sink;

@@ -12,8 +12,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_kube_facts.h"
+#include "farshore/core/plan_phase.h"
 #include "guard_groups.h"
-#include "phase.h"
 #include "plan_out.h"
 
 struct summary {

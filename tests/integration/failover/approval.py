@@ -5,15 +5,20 @@ Usage: approval.py FARSHORE
 import glob
 import json
 import os
+import pathlib
 import pty
 import re
 import signal
 import subprocess
+import sys
 from typing import Any
 
 from operator_mode import retry
 from scenario import ACCOUNTS, Scenario, run
 from servers import check
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
+from webhooks import Receiver
 
 KEY = "$KV.FARSHORE_LOCK.approval"
 PROMPT = "Is the database replica promoted?"
@@ -74,7 +79,7 @@ def check_others_see_it(scenario: Scenario, run_id: str, phrase: str) -> None:
           listed)
     shown = scenario.farshore("approve", run_id)
     check("without a terminal, the request is only shown",
-          shown.returncode == 1 and all(part in shown.stdout for part in (PROMPT, "failover east -> west by ana", "FENCE", phrase)),
+          shown.returncode == 1 and all(part in shown.stdout for part in (PROMPT, "failover east -> west by ana", "fence 1 origin", phrase)),
           shown.stdout)
     status = retry("the approval in status", lambda: scenario.json("status").get("approval"))
     check("status --json has the run and the phrase", status["run"] == run_id and phrase in status["text"], status)
@@ -152,6 +157,17 @@ def use_printed_permissions(scenario: Scenario) -> dict[str, list[str]]:
     return allowed
 
 
+def check_it_is_posted(scenario: Scenario, steps: dict[str, Any], run_id: str, phrase: str) -> None:
+    with Receiver() as receiver:
+        scenario.env["HOOK_URL"] = f"{receiver.url}/json/bus"
+        scenario.configure(switchover=steps, notifications={"webhooks": [{"name": "bus", "type": "json", "url_env": "HOOK_URL"}]})
+        observer = scenario.spawn("observe")
+        posted = retry("the webhook", lambda: [body for body in receiver.accepted("/json") if body["state"] == "WAITING"], 120)
+        observer.kill()
+        observer.wait()
+    check("an observer posts what to type", f'`farshore approve {run_id}` and type "{phrase}"' in posted[0]["detail"], posted)
+
+
 def only_the_operator_login_decides_and_a_killed_run_asks_again(scenario: Scenario) -> None:
     scenario.standard()
     scenario.mirrored("ORDERS")
@@ -164,6 +180,7 @@ def only_the_operator_login_decides_and_a_killed_run_asks_again(scenario: Scenar
     plan = retry("a plan", lambda: (plan := scenario.json("plan", "switchover"))["exit_code"] <= 1 and plan)
     runner = start(scenario, "switchover", plan)
     run_id, old_phrase = await_request(runner, "db")
+    check_it_is_posted(scenario, steps, run_id, old_phrase)
 
     observe = {"user": "observe", "password_env": "PASSWORD_OBSERVE"}
     scenario.configure(switchover=steps, nats={"operator": {"app": observe}})

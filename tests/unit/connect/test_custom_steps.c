@@ -305,6 +305,22 @@ static void what_is_missing_is_named(void **state)
     custom_steps_survey(&world.config, &survey);
     assert_int_equal(survey.failing, 3);
     assert_true(survey.fails_failover);
+    for (size_t i = 1; i < 4; i++) {
+        assert_non_null(strstr(survey.problem, steps.problems[i]));
+    }
+}
+
+static void a_missing_variable_is_named_unless_it_looks_like_a_secret(void **state)
+{
+    struct custom_problems problems;
+    (void)state;
+    configure("{name: a, command: sh, env: [{name: A, value_env: TEST_UNSET_TOKEN}]},"
+              "{name: b, command: sh, env: [{name: B, value_env: "
+              "SUAKYA2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3A2B3}]}");
+    const struct custom_steps steps = custom_steps_check(&world.config, VERB_FAILOVER, &problems);
+    assert_string_equal(steps.problems[0],
+                        "the variable $TEST_UNSET_TOKEN for A (line 5) is not set");
+    assert_null(strstr(steps.problems[1], "SUAKY"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -321,6 +337,7 @@ int main(void)
         TEST(output_is_clean_bounded_and_without_secrets),
         TEST(a_command_dies_with_farshore),
         TEST(what_is_missing_is_named),
+        TEST(a_missing_variable_is_named_unless_it_looks_like_a_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

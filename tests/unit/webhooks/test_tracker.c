@@ -19,6 +19,7 @@ struct scene {
     struct region_view regions[2];
     struct run_view run;
     bool is_bucket_away;
+    struct notice last;
     struct strbuf chat;  /* "rg1=DOWN " */
     struct strbuf pager; /* "+rg1 " for a trigger, "-rg1 " for a resolve */
 };
@@ -33,6 +34,7 @@ static void on_notice(void *context, const struct notice *notice)
     const char *name = notice->kind == NOTICE_RUN     ? "run"
                        : notice->kind == NOTICE_BLIND ? "blind"
                                                       : notice->subject;
+    scene->last = *notice;
     if (payload_is_wanted(&chat, notice)) {
         strbuf_printf(&scene->chat, "%s=%s ", name, notice->state);
     }
@@ -239,6 +241,20 @@ static void a_dead_run_pages_until_it_is_done(void **state)
     EXPECT(scene, 2, "run=DONE ", "-run ");
 }
 
+static void each_approval_request_is_posted_once(void **state)
+{
+    struct scene *scene = settled(state);
+    struct run_step_view step = {.id = "approval.db", .title = "check it", .text = "type a"};
+    set_run(scene, "20010909T014650Z-failover-0001", ACT_RUNNING);
+    scene->input.approval = &step;
+    EXPECT(scene, 100, "run=RUNNING run=WAITING ", "");
+    assert_string_equal(scene->last.detail, "type a (check it)");
+    step.text = "type b";
+    EXPECT(scene, 100, "run=RUNNING run=WAITING ", "");
+    scene->input.approval = NULL;
+    EXPECT(scene, 5, "run=RUNNING ", "");
+}
+
 static void a_run_that_the_previous_observer_saw_is_not_repeated(void **state)
 {
     struct scene *scene = *state;
@@ -274,6 +290,7 @@ int main(void)
         TEST(regions_that_all_stay_suspect_page_too),
         TEST(short_runs_have_a_start_and_an_end),
         TEST(a_dead_run_pages_until_it_is_done),
+        TEST(each_approval_request_is_posted_once),
         TEST(a_run_that_the_previous_observer_saw_is_not_repeated),
         TEST(a_run_that_ended_between_two_observers_is_reported),
     };

@@ -18,7 +18,7 @@
 #include "farshore/base/text.h"
 
 #define RUN "20261123T031244Z-failover-9f3a"
-#define BODY "{\"prompt\":\"Is the replica promoted?\",\"timeout_ms\":90000}"
+#define BODY "{\"prompt\":\"Is the replica in {to} promoted for {step}?\",\"timeout_ms\":90000}"
 #define SUBJECT "$KV.FARSHORE_LOCK.approval"
 
 static const struct plan_step steps[] = {
@@ -278,7 +278,7 @@ static void an_approval_is_journaled_and_acknowledged(void **state)
     struct approval_value value = stored();
     assert_true(value.is_acknowledged);
     assert_string_equal(value.hash, "abc123");
-    assert_string_equal(value.prompt, "Is the replica promoted?");
+    assert_string_equal(value.prompt, "Is the replica in rg2 promoted for db?");
     approval_phrase(&value, APPROVAL_APPROVED, phrase);
     assert_non_null(strstr(world.progress, phrase));
     assert_non_null(strstr(world.progress, "farshore approve " RUN));
@@ -294,6 +294,7 @@ static void a_timeout_stops_the_run_and_resuming_asks_again(void **state)
     assert_int_equal(first.decision.state, APPROVAL_CLOSED);
     assert_int_equal(first.next_count, 1);
     assert_string_equal(first.next[0], "second");
+    assert_string_equal(first.remaining, "wait for 1 approval");
     world.on_pause = bob_rejects;
     assert_int_equal(run_as("ana", 2), RESULT_STOPPED);
     assert_journal(STEP_NOT_STARTED, "rejected by bob on laptop: checked");

@@ -88,6 +88,8 @@ static void mistakes_are_named(void **state)
         {"{name: a, command: p}, {name: a, command: q}", "failback.steps has two steps named a"},
         {"{name: a, command: p, phase: later}", "before-fence"},
         {"{name: a, approval: x, verify: v}", "takes no verify"},
+        {"{name: a, approval: true}", "what the second person should check"},
+        {"{name: a, approval: No}", "what the second person should check"},
         {"{name: a, http: {}}", "exactly one of url"},
         {"{name: a, http: {url: 'http://h', url_env: U}}", "exactly one of url"},
         {"{name: a, http: {url: 'http://h', method: GET, body: x}}", "has no body"},
@@ -107,10 +109,46 @@ static void mistakes_are_named(void **state)
     }
 }
 
+static void unknown_placeholders_get_a_warning(void **state)
+{
+    static const struct {
+        const char *step;
+        bool warns;
+    } rows[] = {
+        {"command: [p, 'db.{region}']", true},
+        {"command: [p, '{region}']", true},
+        {"command: [sh, -c, 'psql -h db.{region}']", true},
+        {"command: p, verify: [v, '{region}']", true},
+        {"command: p, env: [{name: A, value: '{region}'}]", true},
+        {"command: p, undo: 'demote {region}'", true},
+        {"approval: 'Is {region} up?'", true},
+        {"http: {url: 'http://h/{region}'}", true},
+        {"http: {url: 'http://h', body: '{\"a\": \"to {region}\"}'}", true},
+        {"http: {url: 'http://h', headers: [{name: A, value: '{region}'}]}", true},
+        {"command: [p, '{run}{verb}{from}{to}{step}']", false},
+        {"http: {url: 'http://h', body: '{\"a\": {\"b\": {}}, \"q\": \"{user{name}}\"}'}", false},
+        {"command: [sh, -c, \"awk 'NR==1{print}' f | jq '{name}'; echo {a,b} x{2}\"]", false},
+        {"command: [curl, -w, '%{http_code}', '{{name}}']", false},
+        {"command: [/usr/bin/jq, '{name}']", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct config config;
+        char step[256];
+        (void)snprintf(step, sizeof(step), "{name: a, %s}", rows[i].step);
+        if (parse(step, &config) != ST_OK || problems.count != (rows[i].warns ? 1U : 0U) ||
+            (rows[i].warns && !strstr(problems.rows[0].text, "{region} is not a placeholder"))) {
+            fail_msg("%s: %s", step, problems.rows[0].text);
+        }
+        config_destroy(&config);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bodies_have_no_secrets_and_survive_config_show),
+        cmocka_unit_test(unknown_placeholders_get_a_warning),
         cmocka_unit_test(mistakes_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,7 +8,7 @@
 #include "farshore/actions/plan_hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guard.h"
-#include "report/plan/phase.h"
+#include "farshore/core/plan_phase.h"
 #include "support/core/dns_world.h"
 
 #define ROW(step_kind, step_phase, step_name)                                                      \
@@ -123,6 +123,23 @@ static void the_hash_covers_them_unless_they_are_left_out(void **state)
     expect_finding("G46", "NOT CHECKED", "only some streams move");
 }
 
+static void the_plan_shows_the_known_placeholders(void **state)
+{
+    const char *text = "{verb} {step} {from} db.{to} {run} {other}";
+    const char *filled = "switchover db rg1 db.rg2 {run} {other}";
+    struct custom_step row = ROW(DO_COMMAND, CUSTOM_BEFORE_DNS, "db");
+    (void)state;
+    row.title = row.request = row.undo = row.body = text;
+    dns_world_begin_mirrored();
+    request = (struct plan_request){.verb = VERB_SWITCHOVER, .custom = {&row, 1, problems}};
+    make();
+    const struct plan_step *step = &plan->steps[plan_find_step(plan, "custom.db")];
+    assert_string_equal(step->title, filled);
+    assert_string_equal(step->request, filled);
+    assert_string_equal(step->undo, filled);
+    assert_string_equal(step->body, text); /* a run compares it with the configuration */
+}
+
 static void a_repetition_needs_a_waiver(void **state)
 {
     (void)state;
@@ -144,6 +161,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(steps_are_placed_by_their_phase, end),
         cmocka_unit_test_teardown(the_hash_covers_them_unless_they_are_left_out, end),
+        cmocka_unit_test_teardown(the_plan_shows_the_known_placeholders, end),
         cmocka_unit_test_teardown(a_repetition_needs_a_waiver, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "report/plan/phase.h"
+#include "farshore/core/plan_phase.h"
 #include "report/plan/plan_summary.h"
 #include "support/core/plan_world.h"
 

@@ -1,9 +1,9 @@
 /*
- * phase.c - which phase a step belongs to, and what each phase is called.
+ * plan_phase.c - which phase a step belongs to, and what each phase is called.
  *
  * See: tests/unit/report/plan/test_plan_summary.c
  */
-#include "phase.h"
+#include "farshore/core/plan_phase.h"
 
 #include <string.h>
 
@@ -140,7 +140,10 @@ void phase_put_count(int64_t count, const char *noun, struct strbuf *out)
 {
     char number[NUMBER_TEXT_BYTES];
     (void)number_print_grouped(number, count);
-    strbuf_printf(out, "%s %s%s", number, noun, count == 1 ? "" : "s");
+    strbuf_put(out, number);
+    strbuf_put_char(out, ' ');
+    strbuf_put(out, noun);
+    strbuf_put(out, count == 1 ? "" : "s");
 }
 
 void phase_put_label(const struct phases *phases, enum phase phase, struct strbuf *out)
@@ -150,6 +153,8 @@ void phase_put_label(const struct phases *phases, enum phase phase, struct strbu
         strbuf_put_char(out, ' ');
         phase_put_count(phases->objects[phase], labels[phase].noun, out);
     } else if (labels[phase].noun != NULL) {
-        strbuf_printf(out, " %ss", labels[phase].noun);
+        strbuf_put_char(out, ' ');
+        strbuf_put(out, labels[phase].noun);
+        strbuf_put_char(out, 's');
     }
 }

@@ -1,10 +1,10 @@
 /*
- * phase.h - the steps of a plan or run, grouped into the few phases that people think in.
+ * plan_phase.h - the steps of a plan or run, grouped into the few phases that people think in.
  *
  * Steps are classified by their ids, which are all that a recording or a colleague's console has of them.
  */
-#ifndef FARSHORE_REPORT_PHASE_H
-#define FARSHORE_REPORT_PHASE_H
+#ifndef FARSHORE_CORE_PLAN_PHASE_H
+#define FARSHORE_CORE_PLAN_PHASE_H
 
 #include <stdbool.h>
 #include <stdint.h>
