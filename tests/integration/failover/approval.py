@@ -79,7 +79,8 @@ def check_others_see_it(scenario: Scenario, run_id: str, phrase: str) -> None:
           listed)
     shown = scenario.farshore("approve", run_id)
     check("without a terminal, the request is only shown",
-          shown.returncode == 1 and all(part in shown.stdout for part in (PROMPT, "failover east -> west by ana", "fence 1 origin", phrase)),
+          shown.returncode == 1
+          and all(part in shown.stdout for part in (PROMPT, "failover east -> west by ana", "fence 1 origin", phrase)),
           shown.stdout)
     status = retry("the approval in status", lambda: scenario.json("status").get("approval"))
     check("status --json has the run and the phrase", status["run"] == run_id and phrase in status["text"], status)
