@@ -184,7 +184,7 @@ def is_invisible_and_ends_on_a_signal(site: Scenario) -> None:
     deploy(site)
     observer = site.observe()
     before, healthy = assets(site), site.json("check")["exit_code"]
-    with held(site, outcome("promote." + STREAM)) as child:
+    with held(site, outcome("verify." + STREAM)) as child:
         for words in (("status",), ("check",), ("plan", "switchover"), ("plan", "failover")):
             output = site.farshore(*words, "--json").stdout
             check(f"`{' '.join(words)}` does not show its streams", "ORDERS" in output and STREAM not in output, output)
@@ -282,7 +282,7 @@ def operator_mode_with_the_printed_permissions(site: Scenario) -> None:
 
 run(passes_and_is_reported, keeps_names, fails_on_loss_and_on_a_missed_objective, refuses, is_invisible_and_ends_on_a_signal,
     killed_at(('"kind":"answer"', 0), (outcome("create"), 0), (outcome("fence." + STREAM), 0)),
-    killed_at((outcome("promote." + STREAM), 0), (outcome("remove." + STREAM), 0)),
+    killed_at((outcome("verify." + STREAM), 0), (outcome("remove." + STREAM), 0)),
     killed_at((outcome("fence." + MIRROR), 0), (outcome("mirror." + MIRROR), 0),
               ('"kind":"end"', 1)),
     cleans_up_when_its_parent_is_killed, without_the_system_account, leftovers_are_not_failed_over, gives_way_when_the_primary_dies,
