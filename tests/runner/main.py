@@ -1,7 +1,7 @@
 """Build everything and run the tests of one tier.
 
   default     all unit, golden and lint tests, in the release build and under ASan; the fuzz seeds; the linters;
-              and a selection of the tests with real servers. CI runs this tier: at most 15 minutes on 2 cores.
+              and a selection of the tests with real servers. CI runs this tier: at most 20 minutes on 2 cores.
   --extended  also: every test with servers once, the unit tests under TSan, the clang build, cppcheck, clang-tidy's
               analyzer, and 4 s of fuzzing for each target.
   --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
