@@ -99,7 +99,7 @@ def stranger(farshore):
 
 
 def comes_back(farshore, step):
-    """The run is held before the step, until the region is back."""
+    """The run is held before the step, until the region is back. With parallel steps the hold could leave the bucket without its subjects."""
     with Deployment(farshore, servers=3) as site:
         strand(site, 50)
         fifo = os.path.join(site.dir, "hold")
@@ -107,7 +107,7 @@ def comes_back(farshore, step):
         plan = site.plan("failover")
         before = plan["steps"][[one["id"] for one in plan["steps"]].index(step) - 1]["id"]
         env = {**site.env, **stopping(site, before, "outcome"), "FS_STOP_HOLD": fifo}
-        with subprocess.Popen([farshore, "--config", site.config, *site.run_words("failover", plan), "--json"], env=env,
+        with subprocess.Popen([farshore, "--config", site.config, *site.run_words("failover", plan), "--parallel", "1", "--json"], env=env,
                               stdout=subprocess.PIPE, text=True) as run:
             site.children.append(run)
             def hold():

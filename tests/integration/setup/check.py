@@ -454,7 +454,7 @@ def without_arbiter(server, say):
         found = items(by["quorum"])
         is_new = version_of(lab) >= (2, 15)
         say.check(found["rg1"][0] == found["rg2"][0] == "WARN" and
-                  ("`rescue`" in found["rg1"][1]) == is_new, "either region: " + found["rg1"][1])
+                  ("`rescue` can restore" in found["rg1"][1]) == is_new, "either region: " + found["rg1"][1])
         say.check("arbiter" in by["quorum"]["remedy"], "an arbiter is advised")
 
 
