@@ -386,9 +386,9 @@ const struct guard guard_detached = {
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,
-    .remedy = "Accept it for each stream with --waive G37:STREAM, or upgrade to nats-server 2.15. "
+    .remedy = "Accept it for each stream with --waive G37:STREAM. "
               "Save the mirror first (`nats stream backup`) if you need its consumed messages.",
     .go = "No mirror is deleted for a move. Nothing is reported then.",
-    .warn = "Before nats-server 2.15, a work queue or interest stream drops messages if it moves "
+    .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards.",
 };

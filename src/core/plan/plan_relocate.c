@@ -230,8 +230,8 @@ static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct p
 }
 
 /*
- * Before 2.15 a stream's consumers move ahead of it. On its old leader the mirror's consumer is then the only
- * one, so a work queue or interest stream drops whatever the mirror has copied (measured on 2.12.15).
+ * A stream's consumers do not move at the same moment as the stream. A replica on which the mirror's consumer is
+ * the only one drops whatever the mirror has copied from a work queue or interest stream (2.12.15 and 2.15.3).
  */
 static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -241,11 +241,10 @@ static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *st
     const char *primary = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
     return verb_has(plan->verb, VERB_MOVES_LIVE) && !is_settled_in(pair.origin, primary) &&
            (json_is_text(config, "retention", "workqueue") ||
-            json_is_text(config, "retention", "interest")) &&
-           versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES;
+            json_is_text(config, "retention", "interest"));
 }
 
-#define DETACH_REASON "before nats-server 2.15 it drops messages if it moves while it is mirrored"
+#define DETACH_REASON "the servers can drop its messages if it moves while it is mirrored"
 
 static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {

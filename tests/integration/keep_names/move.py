@@ -97,7 +97,7 @@ def there_and_back(farshore):
 
 
 def work_queues(farshore):
-    """Before 2.15, about one in four moves of a mirrored work queue dropped jobs."""
+    """The servers can drop jobs if a work queue moves while it is mirrored."""
     queues = {f"Q{n}": {"subjects": [f"q{n}"], "retention": "workqueue"} for n in range(4)}
     with Deployment(farshore, servers=3, origins=queues, consumers={(name, "w"): {} for name in queues}) as site:
         apps = site.start_apps("a", [client for name in queues for client in (f"publish:{name.lower()}", f"consume:{name}:w")])

@@ -16,8 +16,8 @@
     "\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\",\\\"tags\\\":[\\\"ssd\\\"]}"   \
     "\"}"
 #define HOME_RG2 "\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg2\\\"}\"}"
-#define JOBS(more)                                                                                 \
-    "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"],\"retention\":\"workqueue\"," more "}"
+#define JOBS(more) "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"]," more "}"
+#define QUEUE JOBS("\"retention\":\"workqueue\"," IN_RG1)
 #define COPY(more) "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," more "}"
 #define FOLLOWING "{\"max_bytes\":1000,\"sources\":[{\"name\":\"JOBS\"}]}"
 #define HELD "{\"max_bytes\":-1,\"subjects\":[\"_HELD.FARSHORE_TAIL_JOBS.7\"]}"
@@ -131,14 +131,14 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
 {
     (void)state;
     struct guard_report report;
-    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_stream("KV_COPY", RG2, "KV_A", "{\"mirror\":{\"name\":\"KV_A\"}}");
     put_stream("KV_A", RG1, NULL, "{\"subjects\":[\"$KV.A.>\"]}");
     make(VERB_SWITCHOVER, true, NULL);
     guard_judge(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
-        if (row->state != GUARD_GO &&
+        if (row->state != GUARD_GO && strcmp(row->id, "G37:JOBS") != 0 &&
             strstr("G6 G9 G11 G15", row->id) == NULL) { /* the operator's */
             fail_msg("%s: %s", row->id, row->text);
         }
@@ -146,13 +146,13 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
     guard_report_end(&report);
 }
 
-static void before_2_15_a_work_queue_moves_without_its_mirrors(void **state)
+static void a_work_queue_moves_without_its_mirrors(void **state)
 {
     (void)state;
     struct guard_report report;
-    world.version = "2.12.15";
+    world.version = "2.15.3";
     world_round(&world);
-    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
     assert_string_equal(
@@ -344,7 +344,7 @@ int main(void)
         TEST(a_held_tail_mirror_is_reconciled_first_and_renewed_last),
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
-        TEST(before_2_15_a_work_queue_moves_without_its_mirrors),
+        TEST(a_work_queue_moves_without_its_mirrors),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
