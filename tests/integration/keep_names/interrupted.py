@@ -99,7 +99,7 @@ def stranger(farshore):
 
 
 def comes_back(farshore, step):
-    """The run is held before the step, until the region is back. With parallel steps the hold could leave the bucket without its subjects."""
+    """The run is held before the step, until the region is back. Parallel steps could leave the bucket parked meanwhile."""
     with Deployment(farshore, servers=3) as site:
         strand(site, 50)
         fifo = os.path.join(site.dir, "hold")
