@@ -28,6 +28,7 @@
 #include "lab/kube/launch.h"
 #include "lab/wan/fault.h"
 #include "lab/workload/provision.h"
+#include "lab/workload/saved_state.h"
 #include "lab/workload/worker.h"
 #include "status_text.h"
 #include "supervisor.h"
@@ -465,7 +466,7 @@ static const char overview[] =
 
 /* ---- internal subcommands ---- */
 
-/* `worker run DIR ACCOUNT` and `worker provision DIR`. */
+/* `worker run DIR ACCOUNT`, `worker provision DIR` and `worker saved DIR`. */
 static int run_worker(int argc, char **argv)
 {
     struct lab_layout layout = {.dir = ""};
@@ -474,8 +475,9 @@ static int run_worker(int argc, char **argv)
     uint64_t account = 0;
     bool is_run = argc == 3 && strcmp(argv[0], "run") == 0 &&
                   number_parse_u64(argv[2], strlen(argv[2]), &account);
+    bool is_saved = argc == 2 && strcmp(argv[0], "saved") == 0;
 
-    if (!is_run && (argc != 2 || strcmp(argv[0], "provision") != 0)) {
+    if (!is_run && !is_saved && (argc != 2 || strcmp(argv[0], "provision") != 0)) {
         return EXIT_USAGE;
     }
     /* nats.c parses the system's CA bundle at every connection attempt. The lab has its own CA. */
@@ -488,7 +490,9 @@ static int run_worker(int argc, char **argv)
         lab_worker_of_account(&layout, (int)account, &worker);
         return lab_worker_run(&worker);
     }
-    status = status == ST_OK ? lab_provision_accounts(&layout, &err) : status;
+    if (status == ST_OK) {
+        status = (is_saved ? lab_wait_saved_state : lab_provision_accounts)(&layout, &err);
+    }
     if (status != ST_OK) {
         (void)printf("%s\n", err.text);
         (void)fflush(stdout);

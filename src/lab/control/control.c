@@ -3,8 +3,12 @@
  *
  * Why:   `lab status`, `lab fault`, `lab down` and the console's `:lab` are other processes.
  * How:   a UNIX stream socket, 0600 in a 0700 directory. A request is one line, its answer is one
- * line: status            ok JSON fault WORDS…      ok TEXT provision         ok, once streams,
- * mirrors and consumers are made work              ok; the worker is started (at rate 0: nothing)
+ *        line:
+ *          status            ok JSON
+ *          fault WORDS…      ok TEXT
+ *          provision         ok, once streams, mirrors and consumers are made
+ *          work              ok; the worker is started (at rate 0: nothing)
+ *          saved             ok, once the observer has saved the origins' configs
  *          commit            ok; from the starter only: the lab now outlives it
  *          down              ok, once every process of the lab is gone; the supervisor then ends
  *        or: error STATUS TEXT, with enum fs_status as a number.
@@ -155,9 +159,9 @@ static void handle_words(struct control_client *client, int count, const char *c
         answer(client, ST_REFUSED, "the lab is shutting down");
     } else if (strcmp(words[0], "fault") == 0) {
         handle_fault(client, count - 1, words + 1);
-    } else if (strcmp(words[0], "provision") == 0) {
+    } else if (strcmp(words[0], "provision") == 0 || strcmp(words[0], "saved") == 0) {
         client->wait = WAIT_PROVISION;
-        if (provision_start(supervisor, &err) != ST_OK) {
+        if (provision_start(supervisor, words[0], &err) != ST_OK) {
             answer(client, err.status, err.text);
         }
     } else if (strcmp(words[0], "work") == 0) {

@@ -129,7 +129,8 @@ const char *node_state_text(const struct supervised_node *node);
 /* workload.c: the workers and the provisioner. */
 void workload_start(struct supervisor *supervisor);
 void workload_set_rate(struct supervisor *supervisor, int rate_per_s);
-enum fs_status provision_start(struct supervisor *supervisor, struct err *err);
+/* job is "provision" or "saved": a word of `lab worker`. */
+enum fs_status provision_start(struct supervisor *supervisor, const char *job, struct err *err);
 void helpers_kill(struct supervisor *supervisor);
 bool helpers_are_gone(const struct supervisor *supervisor);
 

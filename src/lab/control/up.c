@@ -37,6 +37,7 @@
 #include "lab/env/server_find.h"
 #include "lab/kube/clusters.h"
 #include "lab/wan/fault.h"
+#include "lab/workload/saved_state.h"
 #include "monitor.h"
 
 #define DEFAULT_RATE 100
@@ -496,6 +497,16 @@ static enum fs_status wait_kubernetes(struct up *up, bool is_first_pass, struct 
     return status;
 }
 
+/* A lab whose observer is late still works, so that is reported and is no failure. */
+static void wait_observer(struct up *up)
+{
+    struct err late = {.status = ST_OK};
+    enum fs_status status =
+        client_request(up->fd, "saved", SAVED_STATE_WAIT_MS + META_MS, &up->answer, &late);
+
+    say(up, status == ST_OK ? "the observer has saved the origins' configs" : late.text);
+}
+
 static enum fs_status make_usable(struct up *up, struct err *err)
 {
     char text[160];
@@ -528,6 +539,9 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     }
     if (status == ST_OK) {
         status = wait_kubernetes(up, false, err);
+    }
+    if (status == ST_OK && !up->layout.has_no_observer) {
+        wait_observer(up);
     }
     if (status == ST_OK) {
         status = client_request(up->fd, "commit", START_MS, &up->answer, err);

@@ -1,5 +1,5 @@
 /*
- * workload.c - the two helpers of a lab that speak NATS: the provisioner, once, and the
+ * workload.c - the two helpers of a lab that speak NATS: the provisioner, at the start, and the
  * worker of each account.
  *
  * Why:   nats.c brings threads and blocks; the supervisor has neither. So both run as processes of
@@ -282,9 +282,9 @@ void workload_start(struct supervisor *supervisor)
     supervisor->is_work_wanted = true;
 }
 
-enum fs_status provision_start(struct supervisor *supervisor, struct err *err)
+enum fs_status provision_start(struct supervisor *supervisor, const char *job, struct err *err)
 {
-    const char *argv[] = {"farshore", "lab", "worker", "provision", supervisor->layout.dir, NULL};
+    const char *argv[] = {"farshore", "lab", "worker", job, supervisor->layout.dir, NULL};
 
     if (supervisor->provision.process.pid > 0) {
         return err_set(err, ST_REFUSED, "the streams are already being created");

@@ -10,6 +10,7 @@ newest server.
 PROGRAM... is what runs `lab` words: `farshore lab`. Every wait is
 for a condition with a deadline; every lab is taken down again, whatever happens.
 """
+import base64
 import json
 import os
 import re
@@ -638,9 +639,18 @@ def count_files(folder):
     return len(os.listdir(folder)) if os.path.isdir(folder) else 0
 
 
+def saved_configs(lab, key, member):
+    """The streams or consumers whose configs are under this key of the observer's bucket."""
+    reply = client_of(lab, "app-rg2").request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+    records = map(json.loads, base64.b64decode(reply.get("message", {}).get("data", "")).splitlines())
+    return {record[member] for record in records if record.get("raw")}
+
+
 def test_observer():
     lab = Lab("--topology", "3+3", rate=0, has_observer=True)
     try:
+        streams, consumers = saved_configs(lab, "streams", "stream"), saved_configs(lab, "consumers", "consumer")
+        check(set(MIRRORS) <= streams and "agents" in consumers, f"lab up returns once the observer has saved: {streams}, {consumers}")
         first = lab.status()["observer"]
         check(first["state"] == "running" and alive(first["pid"]), "an observer runs as part of the lab")
         wait("it records", lambda: count_files(first["recordings"]) == 1, 10)
