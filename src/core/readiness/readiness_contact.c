@@ -27,8 +27,8 @@ static const char *remedy_of(enum mirror_state state)
         return "the mirror or its origin no longer responds: see `farshore status`; the lag is "
                "unknown until both respond";
     case MIRROR_UNKNOWN:
-        return "the mirror and its origin were never both seen: observe longer, e.g. --for 15s, or "
-               "restore the origin's region";
+        return "the mirror's lag is not known yet: observe longer, e.g. --for 15s, or restore the "
+               "origin's region if it is down";
     case MIRROR_BEHIND:
     case MIRROR_CAUGHT_UP:
         break;
