@@ -237,6 +237,13 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
         put_way(&view, out);
     }
+    if (view.deleted > 0) {
+        PUT(out,
+            "\nAfter the return, check that the applications still consume. An old consumer in ",
+            view.region, " can\n",
+            "deliver messages again, and stop a client with \"409 Consumer Deleted\": restart that "
+            "client.\n");
+    }
     if (return_has_commands(&view) && view.servers == 0) {
         PUT(out, "\nThe servers of ", view.region,
             " were never seen from here: in the commands below, put their\nhosts into "

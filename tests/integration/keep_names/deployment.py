@@ -9,6 +9,7 @@
         site.audit(apps)
 """
 import base64
+import glob
 import json
 import os
 import re
@@ -246,6 +247,12 @@ class Deployment(SuperCluster):
         self.kill(region)
         self.wait_for_meta_leader()
 
+    def forget_meta_state(self, region):
+        """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""
+        for name in self.regions[region]:
+            (folder,) = glob.glob(os.path.join(self.dir, name, "jetstream", "*", "_js_", "_meta_"))
+            shutil.rmtree(folder)
+
     # ---- farshore ----
 
     def farshore(self, *words, env=None):
@@ -282,19 +289,34 @@ class Deployment(SuperCluster):
             return result
         return retry(verb, attempt, 240)
 
+    @staticmethod
+    def has_ended_done(result):
+        """Of a resume. A process that was killed after its journal's last line leaves nothing to resume."""
+        journal = result.get("text", "").partition("the run has ended: journal ")[2]
+        if journal:
+            with open(journal, encoding="utf-8") as file:
+                result = json.loads(file.readlines()[-1])
+        return result.get("result") == "DONE"
+
     def finish(self, verb, *options):
         result = self.act(verb, *options)
         check(f"{verb} is DONE", result.get("result") == "DONE", result)
         return result
 
-    def audit(self, *all_apps, lost=()):
+    def audit(self, *all_apps):
         """Every acknowledged publish is in ORDERS, and was delivered; every acknowledged job was delivered."""
         def ids(client):
             return {name for apps in all_apps for name in apps.ids(client)}
 
+        def are_delivered(wanted, consumer):
+            if missing := wanted - ids(consumer):
+                lines = [line for apps in all_apps for line in apps.results(consumer)]
+                raise ApiError(f"{len(missing)} were not delivered; the consumer's last results: {lines[-3:]}")
+            return True
+
         for name in set(self.origins) & {"ORDERS", "JOBS"}:
             publisher, consumer = CLIENTS[name]
-            acknowledged = ids(publisher) - set(lost)
-            retry(f"the delivery of all of {name}", lambda wanted=acknowledged, consumer=consumer: wanted <= ids(consumer))
+            acknowledged = ids(publisher)
+            retry(f"the delivery of all of {name}", lambda wanted=acknowledged, consumer=consumer: are_delivered(wanted, consumer))
             missing = acknowledged - set(self.payloads(name)) if name == "ORDERS" else set()
             check(f"all {len(acknowledged)} acknowledged messages of {name} are accounted for", acknowledged and not missing, missing)

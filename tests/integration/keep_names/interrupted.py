@@ -60,6 +60,7 @@ def kills(farshore):
               "description" not in (config := site.ask("CONSUMER.INFO.ORDERS.worker")["config"])
               and config["deliver_policy"] == "all", config)
         check_working(apps, "afterwards")
+        site.forget_meta_state("east")
         wait_for_return(site)
         site.finish("reconcile")
         site.audit(apps)
@@ -74,9 +75,10 @@ def parallel_kills(farshore):
         result, count = site.act("failover", env=env), 0
         while result["returncode"] == -9 and count < 60:
             result, count = resume(site, env=env), count + 1
-        check(f"it is done after {count} kills", count > 8 and result.get("result") == "DONE", result)
+        check(f"it is done after {count} kills", count > 8 and site.has_ended_done(result), result)
         check_names(site, configs, "west")
         check_working(apps, "afterwards")
+        site.forget_meta_state("east")
         wait_for_return(site)
         site.finish("reconcile")
         site.audit(apps)

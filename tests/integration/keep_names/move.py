@@ -130,7 +130,7 @@ def killed(farshore):
             wait_for_lock(site)
             process = start(site, "run", "--resume", run, "--reason", "a test")
         output = process.communicate()[0]
-        check("the resumed run is DONE", process.returncode == 0, output)
+        check("the resumed run is DONE", site.has_ended_done(json.loads(output.splitlines()[-1])), output)
         check_end(site, "west", configs)
 
         process = start_verb(site, "switchover")

@@ -68,7 +68,8 @@ func (c client) consume(ctx context.Context, stream, durable string) error {
 	if err != nil {
 		return err
 	}
-	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) })
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) },
+		jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { c.report("consume", err) }))
 	return err
 }
 

@@ -147,6 +147,9 @@ static void the_return_waits_for_deleted_streams_to_be_erased(void **state)
     assert_int_equal(view.deleted, 1);
     assert_string_equal(view.heir_region, "rg2");
     strbuf_init(&text, alloc_heap());
+    return_text(world.model, 0, &text);
+    assert_non_null(strstr(text.text, "Consumer Deleted"));
+    strbuf_reset(&text);
     return_commands(world.model, 0, RETURN_SYSTEMD, &text);
     assert_null(strstr(text.text, "_FENCED"));
     assert_non_null(
