@@ -287,6 +287,7 @@ int supervisor_main(const char *dir)
     (void)snprintf(log, sizeof(log), "%s/logs/supervisor.log", dir);
     (void)log_open(log, LOG_LEVEL_INFO, NULL);
     enum fs_status status = supervisor_open(&supervisor, dir, &err);
+    err.status = status; /* ST_REFUSED for any taken port, so that the next block is tried */
     tell_starter(&err);
     if (status == ST_OK) {
         (void)fcntl(STARTER_FD, F_SETFL, O_NONBLOCK);

@@ -291,6 +291,10 @@ static void abandon(struct up *up)
     int count = process_load(up->layout.dir, ids, PROCESS_MAX);
 
     if (up->fd >= 0) {
+        /* A supervisor that could not start may have removed the list of processes already. It
+         * goes on removing files, also those of the next attempt, until its socket closes. */
+        (void)shutdown(up->fd, SHUT_WR);
+        (void)client_answer(up->fd, START_MS, &up->answer, NULL);
         close(up->fd);
         up->fd = -1;
     }

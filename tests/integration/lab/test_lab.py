@@ -616,6 +616,23 @@ def test_killed_up():
     shutil.rmtree(directory)
 
 
+def test_racing_for_ports():
+    """Labs that start at once choose the same block. The losers go on to the next, so none may end with an error."""
+    errors = []
+    for _ in range(10):
+        with tempfile.TemporaryDirectory(prefix="farshore-lab-test-") as parent:
+            folders = [os.path.join(parent, str(number)) for number in range(8)]
+            ups = [subprocess.Popen([*PROGRAM, "up", "--dir", folder, "--no-dns", *(["--nats-server", SERVER] if SERVER else [])],
+                                    stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) for folder in folders]
+            time.sleep(0.6)
+            for up in ups:
+                up.kill()
+                errors += [line for line in up.communicate()[1].splitlines() if line.startswith("farshore lab:")]
+            for folder in folders:
+                run("down", "--dir", folder, code=None)
+    check(not errors, f"80 racing starts had no error: {errors[:3]}")
+
+
 def test_side_by_side():
     first, second = Lab(rate=50), Lab("--topology", "3+3", rate=50)
     try:
@@ -746,7 +763,8 @@ def finish(lab):
 SHARED = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_cut,
           test_stall, test_delay, test_bandwidth, test_kill_and_start, test_term_stop_cont,
           test_crash, test_rate, test_disk]
-ALONE = [test_lost_supervisor, test_killed_up, test_side_by_side, test_observer, test_production, test_each_option_alone]
+ALONE = [test_lost_supervisor, test_killed_up, test_racing_for_ports, test_side_by_side, test_observer, test_production,
+         test_each_option_alone]
 
 # What the matrix of faults does not see from outside; the rest is for FARSHORE_TEST_CUT=full.
 FAST = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_crash,
