@@ -285,7 +285,9 @@ def replies_fit_max_pending(lab):
 
 
 if __name__ == "__main__":
-    scenario.run(misfits_are_adapted_or_left_out, filters_that_mean_something_else_are_named, a_refused_consumer_stops_nothing,
-                 named_consumers_move_with_their_stream, named_consumers_are_failed_over, a_changed_deliver_policy_is_announced,
-                 kept_names_keep_the_deliver_policy, a_long_list_has_every_consumer_once, the_reader_fits_the_limits,
-                 a_switchover_counts_under_consumer_limits, a_consumer_on_a_dead_server_is_remembered, replies_fit_max_pending)
+    scenario.run(a_refused_consumer_stops_nothing, named_consumers_move_with_their_stream, named_consumers_are_failed_over,
+                 a_changed_deliver_policy_is_announced, a_long_list_has_every_consumer_once, the_reader_fits_the_limits,
+                 a_switchover_counts_under_consumer_limits, a_consumer_on_a_dead_server_is_remembered, replies_fit_max_pending,
+                 since_2_10=(misfits_are_adapted_or_left_out,  # consumer_limits
+                             filters_that_mean_something_else_are_named,  # subject_transforms
+                             kept_names_keep_the_deliver_policy))

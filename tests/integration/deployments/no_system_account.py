@@ -4,7 +4,6 @@
 usage: no_system_account.py FARSHORE
 """
 import json
-import os
 import signal
 import time
 
@@ -209,7 +208,6 @@ def a_switchover_keeps_names(scenario):
     switch_over(scenario, "ORDERS", failover={"keep_names": True})
 
 
-os.environ["FARSHORE_NATS_SERVERS"] = " ".join(  # this mode needs $SYS.REQ.USER.INFO, which came with 2.10
-    server for server in os.environ.get("FARSHORE_NATS_SERVERS", "").split() if "nats-server-2.9." not in server)
-run(a_killed_region_is_failed_over, fence_and_promote_run_by_themselves, a_failover_keeps_names, a_region_that_was_never_seen,
-    a_refused_fence_names_its_cause, a_switchover_promotes, a_switchover_keeps_names, from_init_to_check, the_printed_users_are_enough)
+run(since_2_10=(  # this mode needs $SYS.REQ.USER.INFO
+    a_killed_region_is_failed_over, fence_and_promote_run_by_themselves, a_failover_keeps_names, a_region_that_was_never_seen,
+    a_refused_fence_names_its_cause, a_switchover_promotes, a_switchover_keeps_names, from_init_to_check, the_printed_users_are_enough))

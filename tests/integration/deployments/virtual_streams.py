@@ -176,4 +176,5 @@ def kill_with_backlog(site, east, west):
 
 
 if __name__ == "__main__":
-    scenario.run(healthy_then_killed, write_and_read_streams, check_agrees_with_the_plan, a_stuck_source_is_reported)
+    scenario.run(write_and_read_streams,  # 2.9 refuses streams that source each other
+                 since_2_10=(healthy_then_killed, check_agrees_with_the_plan, a_stuck_source_is_reported))

@@ -273,7 +273,7 @@ def refused(lab, say):
         def notes(since, part):
             return {event["source"] for event in writes.found(since, kind="note") if part in event["text"]}
         start = time.monotonic()
-        writes.wait("the refused login is noted a region", 10, lambda since: len(notes(since, "refused")) == 3,
+        writes.wait("the refused login is noted a region", 10, lambda since: len(notes(since, "login rejected")) == 3,
                     start)
         done = subprocess.run([FARSHORE, "--config", config, "status", "--json", "--for", "3s"], text=True,
                               capture_output=True, check=False, timeout=120)

@@ -228,9 +228,14 @@ def state_of(plan, guard):
     return max((one["state"] for one in findings(plan, guard)), key=("GO", "WARN", "STOP").index, default=None)
 
 
-def run(*tests):
-    """The main function of a script whose argument is the farshore program. Tests report through servers.check()."""
-    for test, server in parts.select([(test, server) for test in tests for server in nats_servers()]):
+def run(*tests, since_2_10=()):
+    """The main function of a script whose argument is the farshore program. Tests report through servers.check().
+
+    The tests in since_2_10 use features that nats-server 2.9 lacks, and run with the later servers only.
+    """
+    jobs = [(test, server) for test in (*tests, *since_2_10) for server in nats_servers()
+            if test not in since_2_10 or "nats-server-2.9." not in server]
+    for test, server in parts.select(jobs):
         print(f"---- {test.__name__}, {os.path.basename(server)}", flush=True)
         with Scenario(os.path.abspath(sys.argv[1]), server) as scenario:
             test(scenario)
