@@ -16,7 +16,7 @@ from collections.abc import Callable
 PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
 CPU, LAB = "cpu", "lab"  # the pools: jobs that compute, and jobs that mostly wait for servers
 WHOLE_POOL = 1000
-EXIT_GRACE_S = 5  # how long after a job its processes may take to exit
+EXIT_GRACE_S = 20  # how long after a job its processes may take to exit; a fence watchdog may first await a reply
 SECOND_LOOK_S = 0.02
 
 SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
