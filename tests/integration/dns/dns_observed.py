@@ -107,8 +107,9 @@ def name_what_is_wrong(watch, main, second, resolver):
 
 
 def test_observed(program):
+    forgets = "cache-max-negative-ttl: 5"  # a resolver that asks while the zone is empty would keep NXDOMAIN for an hour
     with dns_servers.PowerDNS() as main, dns_servers.Bind(primary=main) as second, \
-            dns_servers.Unbound(main, second) as resolver, Watch(program, (main, second), (resolver,)) as watch:
+            dns_servers.Unbound(main, second, options=forgets) as resolver, Watch(program, (main, second), (resolver,)) as watch:
         follow_a_change(watch, main, second, resolver)
         name_what_is_wrong(watch, main, second, resolver)
 
