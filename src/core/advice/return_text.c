@@ -241,8 +241,8 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
         PUT(out,
             "\nAfter the return, check that the applications still consume. An old consumer in ",
             view.region, " can\n",
-            "deliver messages again, and stop a client with \"409 Consumer Deleted\": restart that "
-            "client.\n");
+            "deliver messages again, and stop a client with \"409 Consumer Deleted\".\n",
+            "Restart such a client.\n");
     }
     if (return_has_commands(&view) && view.servers == 0) {
         PUT(out, "\nThe servers of ", view.region,
