@@ -1,0 +1,294 @@
+#!/usr/bin/env python3
+"""Generated streams and consumers go through a failover that keeps names, the region's return, and a failback.
+
+After each run, every stream has its name, config, messages and consumers, and accepts writes as before. Any other outcome fails the
+test, unless `farshore check` named the stream beforehand with a matching reason (EXCUSES in matrix_compare.py).
+
+Usage: matrix.py FARSHORE [SEED...]
+
+Without seeds, the parts are `quick` and `seed-1` to `seed-10`. A SEED is a number or `quick`.
+
+    FARSHORE_MATRIX_STREAMS   only the streams with these numbers, such as 7,12-15 for S007, KV_S012 and so on; each is as in the whole seed
+    FARSHORE_MATRIX_KEEP      a folder for the output of check, the plans and the runs, and for the servers' logs
+"""
+import collections
+import dataclasses
+import glob
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+import parts
+from deployment import server_version
+from matrix_compare import Announcements, Difference, State, compare, compare_messages, compare_waiting
+from matrix_generate import generate
+from matrix_lab import Lab
+from operator_mode import ApiError
+
+QUICK_SEED, QUICK_STREAMS, STREAMS = 0, 30, 100
+PLAN_SECONDS = 60  # for the verdict, and for the elections after a loss or a return
+RUN_OPTIONS = {"failover": (), "failback": ("--parallel-moves", "32")}
+
+
+def log(*words):
+    print(time.strftime("%T"), *words, flush=True)
+
+
+def restrict(cases):
+    wanted = set()
+    for word in os.environ.get("FARSHORE_MATRIX_STREAMS", "").replace(",", " ").split():
+        numbers = [int(number) for number in re.findall(r"\d+", word)]
+        wanted |= set(range(numbers[0], numbers[-1] + 1))
+    return [case for case in cases if not wanted or int(re.search(r"\d+", case.name)[0]) in wanted]
+
+
+class Trial:
+    """One seed in one lab."""
+
+    def __init__(self, lab, label, cases):
+        self.lab, self.label, self.cases = lab, label, cases
+        self.failures = []  # of the whole lab
+        self.findings = collections.defaultdict(list)  # by stream
+        self.excused = collections.defaultdict(set)  # streams, by kind of difference and reason
+        self.announced = None
+
+    def keep(self, name, report):
+        if folder := os.environ.get("FARSHORE_MATRIX_KEEP"):
+            os.makedirs(folder := os.path.join(folder, self.label), exist_ok=True)
+            with open(os.path.join(folder, name + ".json"), "w", encoding="utf-8") as file:
+                json.dump(report, file, indent=1)
+            for path in glob.glob(os.path.join(self.lab.dir, "*.log")):
+                shutil.copy(path, folder)
+
+    def fail(self, text):
+        log("FAIL", text)
+        self.failures.append(text)
+
+    def judge(self, verb, name, differences):
+        for difference in differences:
+            if excuse := self.announced.excuse(name, difference):
+                self.excused[f"{difference.kind}, by `{excuse[0]}`: {excuse[1]}"].add(name)
+            else:
+                consumer = f" ({difference.consumer})" if difference.consumer else ""
+                self.findings[name].append((verb, difference.kind, f"{verb}: {difference.kind}{consumer}: {difference.text}"))
+
+    # ---- farshore ----
+
+    def plan(self, verb):
+        """Returns a plan that can run and its options, or None. What should not have been in its way is a failure."""
+        options, until = [], time.monotonic() + PLAN_SECONDS
+        names, left_out = {case.name for case in self.cases}, set()
+        while True:
+            chosen = ["--streams", ",".join(sorted(names - left_out | set(self.lab.origins)))] if left_out else []
+            plan = self.lab.json("plan", verb, *options, *chosen)
+            self.keep("plan-" + verb, plan)
+            if plan["returncode"] in (0, 1) and plan.get("steps"):
+                return plan, options + chosen
+            stops = [(guard, ((guard.get("reason") or {}).get("subject") or "").removesuffix("_MIRROR"))
+                     for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
+            is_late = time.monotonic() > until
+            if stops and all(guard["waivable"] and ":" in guard["id"] for guard, _ in stops) and not is_late:
+                for guard, stream in stops:
+                    options += ["--waive", guard["id"]]  # such as G23:JOBS
+                    if not self.announced.warnings(stream):
+                        self.judge(verb, stream, [Difference("plan-stop", f"{guard['id']}: {guard['text']}")])
+            elif is_late:
+                self.fail(f"no plan for the {verb}: {plan.get('lack') or plan['stderr']}"
+                          + "".join(f"\n    {guard['id']}: {guard['text']}" for guard, _ in stops))
+                if not (blocking := {stream for _, stream in stops} & names - left_out):
+                    return None
+                left_out |= blocking  # to see what happens to the others
+                until = time.monotonic() + 10
+            else:
+                time.sleep(1)
+
+    def run(self, verb):
+        """Returns whether anything was sent."""
+        for _ in range(3):  # a run is refused if a guard has changed since the plan
+            if not (planned := self.plan(verb)):
+                return False
+            plan, options = planned
+            log(f"{verb}: {plan['confirm']}")
+            waivers = [word for guard in plan["confirm"].partition(" waive ")[2].replace(",", " ").split() if guard not in options
+                       for word in ("--waive", guard)]
+            try:
+                result = self.lab.json("run", verb, *options, *waivers, *RUN_OPTIONS[verb], "--confirm", plan["confirm"],
+                                       "--reason", "a test")
+            except subprocess.TimeoutExpired as error:
+                result = {"result": "KILLED", "text": f"after {error.timeout:.0f} s; its output ends with {(error.stdout or b'')[-500:]}"}
+            self.keep("run-" + verb, result)
+            if result.get("result") != "REFUSED":
+                break
+        if result.get("result") == "DONE":
+            log(f"ok   the {verb} is DONE")
+        else:
+            self.fail(f"the {verb} is {result.get('result')}: {result.get('text') or result['stderr']}")
+        for stream in result.get("unfinished", ()):
+            self.judge(verb, stream["stream"].rpartition("/")[2].removesuffix("_MIRROR"), [Difference("unfinished", stream["text"])])
+        return result.get("result") in ("DONE", "STOPPED", "KILLED")
+
+    def return_east(self):
+        self.lab.forget_meta_state("east")
+        self.lab.start("east")
+        self.lab.wait_for_meta_leader()
+        until = time.monotonic() + 90
+        while (plan := self.lab.json("plan", "return", "--region", "east")).get("moment") != "SHOWN":
+            if time.monotonic() > until:
+                self.fail(f"the return is {plan.get('moment')}: {plan.get('advice') or plan['stderr']}")
+                break
+            time.sleep(1)
+        self.keep("plan-return", plan)
+
+    # ---- comparisons ----
+
+    def compare_all(self, verb, cases, expected, region):
+        """Returns the states of the streams that have their names."""
+        states = self.lab.read(cases, region)
+        without_name = [case for case in cases if not isinstance(states[case.name], State) or (
+            expected[case.name].config.get("subjects") and "mirror" in states[case.name].config)]
+        successors = self.lab.read(without_name, region, "_MIRROR", seconds=5)
+        for name in (case.name for case in cases):
+            if name in successors:
+                text = "it is a mirror" if isinstance(states[name], State) else states[name]
+                self.judge(verb, name, [Difference("name", text)])
+                if isinstance(successors[name], State):  # it may have more, since it need not have the origin's limits
+                    self.judge(verb, name, [each for each in compare_messages(expected[name], successors[name])
+                                            if each.kind != "messages-extra"])
+                else:
+                    self.judge(verb, name, [Difference("no-copy", f"{name}_MIRROR: {successors[name]}")])
+            else:
+                self.judge(verb, name, compare(expected[name], states[name], region))
+        return {name: state for name, state in states.items() if name not in successors}
+
+    def write_all(self, verb, cases, expected, named, region):
+        def write(connection, case):
+            is_stored = verb == "failback" or (case.is_written_in_standby and case.name in named)
+            if case.name not in named and expected[case.name].config.get("no_ack") and not is_stored:
+                return None  # nothing shows a write to it but storing one, which the failback would then be blamed for
+            try:
+                stream = case.name if case.name in named else case.name + "_MIRROR"
+                return self.lab.write(connection, case, expected[case.name], stream, verb, is_stored)
+            except ApiError as error:
+                return str(error)
+
+        for name, error in self.lab.each(region, write, [case for case in cases if expected[case.name].accepts_writes()]).items():
+            self.judge(verb, name, [Difference("write-refused", error)] if error else [])
+
+    def drain_all(self, cases, expected, named):
+        """What the consumers really deliver, which cannot be tried earlier."""
+        def drain(connection, case):
+            before, after = expected[case.name], named[case.name]
+            try:
+                delivered = self.lab.drain(connection, case, after)
+            except ApiError as error:
+                return [Difference("consumer-fails", str(error))]
+            return [difference._replace(text="drained: " + difference.text) for name, sequences in delivered.items()
+                    if sequences != after.consumers[name].waiting and name in before.consumers and before.consumers[name].config
+                    for difference in compare_waiting(name, before, after, sequences)]
+
+        for name, differences in self.lab.each("east", drain, [case for case in cases if case.name in named]).items():
+            self.judge("failback", name, differences)
+
+    def play(self):
+        lab, cases = self.lab, self.cases
+        lab.build(cases)
+        for text in lab.refusals:
+            log("the servers refused", text)
+        if len(lab.refusals) > max(len(cases) // 10, 1):
+            self.fail(f"the servers refused {len(lab.refusals)} generated requests")
+        before, copies = lab.read(cases, "east"), lab.copies(cases)
+        if unsettled := {name: state for name, state in before.items() if not isinstance(state, State) or state.is_expiring()}:
+            sys.exit(f"the lab is not ready: {unsettled}")
+        report = lab.json("check")
+        self.keep("check", report)
+        self.announced = Announcements(report)
+        log(f"check is {report['result']}; not GO:", *(each["id"] for each in report["checks"] if each["result"] != "GO"))
+
+        lab.lose("east")
+        if not self.run("failover"):
+            return
+        named = self.compare_all("failover", cases, before, "west")
+        self.write_all("failover", cases, before, named, "west")
+        # The failback answers for what it changes itself. A stream that was left without its name must get its old state back.
+        cases = [case for case in cases if case.name in named or not self.findings.get(case.name)]
+        written = lab.read([case for case in cases if case.name in named], "west")
+        before |= {name: state for name, state in written.items() if isinstance(state, State)}
+
+        self.return_east()
+        if not self.run("failback"):
+            return
+        named = self.compare_all("failback", cases, before, "east")
+        for name, now in lab.copies(cases).items():
+            self.judge("failback", name, [Difference(kind, f"it was in {region}, and is {'in ' + now[kind] if kind in now else 'missing'}")
+                                          for kind, region in copies[name].items() if now.get(kind) != region])
+        self.drain_all(cases, before, named)
+        self.write_all("failback", cases, before, named, "east")
+
+    def report(self):
+        """Returns whether the seed has passed."""
+        cases = {case.name: case for case in self.cases}
+        for name, findings in sorted(self.findings.items()):
+            print(f"\nFAIL {name}")
+            for _, _, text in findings:
+                print("   ", text)
+            for item in self.announced.warnings(name):
+                print(f"    check said: {item['id']} {item['result']} {item['name']}: {item['evidence']}")
+            if name in cases:
+                case = dataclasses.asdict(cases[name])
+                for key in ("writes", "removals"):
+                    case[key] = [" ".join(str(part)[:70] for part in step if part and part != "publish") for step in case[key]]
+                print("    case:", json.dumps({key: value for key, value in case.items() if isinstance(value, str | bool)}))
+                for key in ("config", "update", "writes", "removals"):
+                    if case[key]:
+                        print(f"    {key}:", json.dumps(case[key], ensure_ascii=False))
+                for consumer in case["consumers"]:
+                    print("    consumer:", json.dumps(consumer, ensure_ascii=False))
+        print(f"\n{self.label}: {len(cases)} streams, {sum(len(case.consumers) for case in self.cases)} consumers; "
+              f"{len(set().union(*self.excused.values()))} streams differ as check had said, {len(self.findings)} failed")
+        for reason, names in sorted(self.excused.items()):
+            print(f"    named beforehand: {len(names):3} {reason}")
+        kinds = collections.defaultdict(set)
+        for name, findings in self.findings.items():
+            for verb, kind, _ in findings:
+                kinds[f"{verb}: {kind}"].add(name)
+        for kind, names in sorted(kinds.items()):
+            print(f"    FAIL {kind}: {' '.join(sorted(names))}")
+        for text in self.failures:
+            print("    FAIL", text)
+        return not self.findings and not self.failures
+
+
+def play(farshore, label):
+    seed, count = (QUICK_SEED, QUICK_STREAMS) if label == "quick" else (int(label.removeprefix("seed-")), STREAMS)
+    cases = restrict(generate(seed, count, server_version()))
+    if not cases:
+        sys.exit(f"FARSHORE_MATRIX_STREAMS matches none of the {count} streams of {label}")
+    log(f"{label}: {len(cases)} streams on nats-server {'.'.join(map(str, server_version()))}")
+    with Lab(farshore) as lab:
+        trial = Trial(lab, label, cases)
+        try:
+            trial.play()
+        finally:
+            has_passed = trial.report()
+    log("ok  " if has_passed else "FAIL", label)
+    return has_passed
+
+
+def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # reports what it has, and ends the run and its keeper
+    given = [word if word == "quick" else f"seed-{int(word)}" for word in sys.argv[2:]]
+    labels = parts.select(given or ["quick", *(f"seed-{seed}" for seed in range(1, 11))])
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    results = [play(sys.argv[1], label) for label in labels]
+    sys.exit(0 if all(results) else 1)
+
+
+if __name__ == "__main__":
+    main()

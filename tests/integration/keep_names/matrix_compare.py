@@ -1,0 +1,181 @@
+"""Reads a stream's state for matrix.py, lists how two states differ, and finds where `farshore check` announced a difference."""
+import base64
+import collections
+import dataclasses
+import re
+
+from matrix_generate import SHORT_AGE, SHORT_TTL
+from operator_mode import ApiError
+
+NO_MESSAGE, NO_CONSUMER = 10037, 10014
+START = {"deliver_policy", "opt_start_seq", "opt_start_time"}
+
+Difference = collections.namedtuple("Difference", "kind text consumer", defaults=[None])
+Position = collections.namedtuple("Position", "config waiting")  # waiting: the sequences that are not acknowledged yet
+
+RENAMED = ("names", r"^becomes \S+, because")
+LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"))
+INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
+NEW_POLICY = ("names", r"cannot keep its deliver policy")
+# Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
+# An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
+EXCUSES = {
+    "name": (RENAMED, *LEFT_OUT),
+    "region": (RENAMED, *LEFT_OUT),
+    "mirror": (RENAMED, *LEFT_OUT),
+    "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
+    "messages-missing": INCOMPLETE,
+    "last-seq": INCOMPLETE,
+    "messages-extra": (("complete", r"still has"), ("coverage", r"still has")),
+    "consumer-missing": (("fit", r"left out"),),
+    "consumer-policy": (NEW_POLICY, RENAMED),
+    "consumer-gets-replaced-values": (NEW_POLICY,),
+}
+
+
+@dataclasses.dataclass
+class State:
+    region: str
+    config: dict
+    last_seq: int
+    size: int
+    messages: dict  # sequence: (subject, headers, payload)
+    consumers: dict  # name: Position
+
+    def is_expiring(self):
+        """Does it have a message that will be gone in a few seconds?"""
+        brief = re.compile(rf"^Nats-TTL: {SHORT_TTL}\r$", re.M)
+        return any(self.config["max_age"] == SHORT_AGE or brief.search(headers) for _, headers, _ in self.messages.values())
+
+    def accepts_writes(self):
+        """Of a small message on a new subject. Derived, because a trial would change the history."""
+        config = self.config
+        is_full = 0 < config["max_msgs"] <= len(self.messages) or 0 < config["max_bytes"] <= self.size + 100
+        return bool(config.get("subjects")) and not config["sealed"] and not (config["discard"] == "new" and is_full)
+
+
+def own_config(config):
+    """Without the placement, and what the answering server adds."""
+    metadata = {key: value for key, value in config.get("metadata", {}).items() if not key.startswith("_nats")}
+    return {**config, "placement": None, "metadata": metadata}
+
+
+def matches(config, subject):
+    """The generated filters end with ">", and have no other wildcard."""
+    filters = config.get("filter_subjects") or [config.get("filter_subject") or ">"]
+    return any(subject.startswith(each[:-1]) for each in filters)
+
+
+def waiting(info, messages):
+    """The sequences that a consumer has yet to deliver, or to deliver again. The lab acknowledges in order."""
+    config, delivered = info["config"], info["delivered"]["stream_seq"]
+    own = [seq for seq, (subject, _, _) in messages.items() if matches(config, subject)]
+    if config["deliver_policy"] == "last_per_subject" and info["num_pending"] < sum(seq > delivered for seq in own):
+        own = sorted({messages[seq][0]: seq for seq in own}.values())
+    unacked = [seq for seq in own if info["ack_floor"]["stream_seq"] < seq <= delivered]
+    return unacked[max(len(unacked) - info["num_ack_pending"], 0):] + [seq for seq in own if seq > delivered]
+
+
+def read_state(connection, name, consumers, seconds):
+    """Raises ApiError if the stream does not exist or does not answer. Creates no consumer, and changes nothing."""
+    info, messages, positions, seq = connection.api("STREAM.INFO." + name, seconds=seconds), {}, {}, 1
+    if not info["cluster"].get("leader"):
+        raise ApiError({"description": "no leader"})
+    while True:
+        try:
+            message = connection.api("STREAM.MSG.GET." + name, {"seq": seq, "next_by_subj": ">"}, seconds)["message"]
+        except ApiError as error:
+            if error.args[0].get("err_code") != NO_MESSAGE:
+                raise
+            break
+        messages[message["seq"]] = (message["subject"], *(base64.b64decode(message.get(key, "")).decode() for key in ("hdrs", "data")))
+        seq = message["seq"] + 1
+    for consumer in consumers:
+        try:
+            found = connection.api(f"CONSUMER.INFO.{name}.{consumer}", seconds=seconds)
+            positions[consumer] = Position(own_config(found["config"]), waiting(found, messages))
+        except ApiError as error:
+            if error.args[0].get("err_code") != NO_CONSUMER:
+                positions[consumer] = Position(None, error.args[0]["description"])
+    state = info["state"]
+    return State(info["cluster"]["name"], own_config(info["config"]), state["last_seq"], state["bytes"], messages, positions)
+
+
+def changed_fields(before, after):
+    return {field: (before.get(field), after.get(field)) for field in sorted({*before, *after}) if before.get(field) != after.get(field)}
+
+
+def describe(fields):
+    return "; ".join(f"{field} was {old!r}, is {new!r}" for field, (old, new) in fields.items())
+
+
+def compare_messages(before, after):
+    wanted = set(before.messages)
+    if before.config["retention"] == "interest":  # the servers may remove at any time what no consumer waits for
+        wanted = {seq for position in before.consumers.values() if position.config for seq in position.waiting}
+    if missing := sorted(wanted - set(after.messages)):
+        yield Difference("messages-missing", f"{missing} of {list(before.messages)}")
+    if extra := sorted(set(after.messages) - set(before.messages)):
+        yield Difference("messages-extra", f"{extra} beside {list(before.messages)}; the first is {after.messages[extra[0]]!r:.200}")
+    if changed := [seq for seq, message in before.messages.items() if after.messages.get(seq, message) != message]:
+        yield Difference("messages-changed", f"{changed}; the first was {before.messages[changed[0]]}, is {after.messages[changed[0]]}")
+
+
+def compare_waiting(name, before, after, now):
+    """now is what the consumer has yet to deliver. A message that only one of the states has is the stream's difference."""
+    old, common = before.consumers[name], set(before.messages) & set(after.messages)
+    text = f"had yet to deliver {old.waiting}, now {now}"
+    if (set(old.waiting) - set(now)) & common:
+        yield Difference("consumer-skips", text, name)
+    if again := (set(now) - set(old.waiting)) & common:
+        newest = {subject: seq for seq, (subject, _, _) in before.messages.items()}.values()
+        is_replaced = old.config["deliver_policy"] == "last_per_subject" and again.isdisjoint(newest)
+        yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name)
+
+
+def compare(before, after, region):
+    if after.region != region:
+        yield Difference("region", f"it is in {after.region}")
+    if fields := changed_fields(before.config, after.config):
+        yield Difference("config", describe(fields))
+    yield from compare_messages(before, after)
+    if after.last_seq < before.last_seq:
+        yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}")
+    for name, old in before.consumers.items():
+        new = after.consumers.get(name)
+        if old.config is None:
+            continue
+        if new is None or new.config is None:
+            yield Difference("consumer-missing", new.waiting if new else "it does not exist", name)
+            continue
+        fields = changed_fields(old.config, new.config)
+        if start := {field: fields.pop(field) for field in sorted(START & set(fields))}:
+            yield Difference("consumer-policy", describe(start), name)
+        if fields:
+            yield Difference("consumer-config", describe(fields), name)
+        yield from compare_waiting(name, before, after, new.waiting)
+
+
+class Announcements:
+    """The items of `farshore check --json`, by stream."""
+
+    def __init__(self, report):
+        self.items = collections.defaultdict(list)
+        for check in report["checks"]:
+            for item in check.get("items") or ():
+                _, stream, consumer = (*item["name"].split("/", 2), None, None)[:3]
+                if stream:
+                    self.items[stream.removesuffix("_MIRROR")].append({**item, "id": check["id"], "consumer": consumer})
+
+    def warnings(self, stream):
+        return [item for item in self.items[stream] if item["result"] != "GO"]
+
+    def excuse(self, stream, difference):
+        """The check and the pattern by which this difference was announced, or None."""
+        for excuse in EXCUSES.get(difference.kind, ()):
+            for item in self.items[stream]:
+                is_about_it = (difference.consumer is None or excuse == RENAMED or item["consumer"] == difference.consumer
+                               or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
+                if item["id"] == excuse[0] and item["result"] != "GO" and re.search(excuse[1], item["evidence"]) and is_about_it:
+                    return excuse
+        return None
