@@ -105,7 +105,7 @@ def roll(rng, options):
 
 
 def conflicts(config):
-    """The fields that a server would refuse, or change, beside the others."""
+    """The fields that a server would refuse, change or mishandle beside the others."""
     get, is_new = config.get, config.get("discard") == "new"
     rules = {
         "deny_purge": get("allow_rollup_hdrs"),
@@ -115,6 +115,7 @@ def conflicts(config):
         "subject_delete_marker_ttl": not (get("allow_msg_ttl") and get("allow_rollup_hdrs")),
         "allow_msg_schedules": is_new or get("allow_msg_counter") or get("sources") or not get("allow_rollup_hdrs"),
         "discard": is_new and get("allow_msg_counter"),
+        "subject_transform": get("subject_delete_marker_ttl"),  # accepted, but an expiry then writes transformed markers without end
         "persist_mode": get("storage") == "memory" or get("num_replicas") > 1 or get("allow_atomic"),
     }
     return [field for field, is_refused in rules.items() if is_refused and get(field)]
