@@ -102,6 +102,11 @@ static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard 
 {
     const struct model *model = session_model(cmd->live.session);
     const struct plan_request *request = &cmd->asked->request;
+    if (cmd->link != NULL) { /* they add streams, of which more is to be queried */
+        ready_facts_begin(&heard->texts, alloc_heap());
+        plan_hear_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, heard);
+        facts->moves = heard->moves;
+    }
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
         hear(cmd, plan, heard, facts);

@@ -114,15 +114,27 @@ static void on_told(void *context, const struct run_news *news)
     print(cmd, &line);
 }
 
+static void put_resume(const struct options *options, const char *run, struct strbuf *out)
+{
+    strbuf_put(out, "farshore run --resume ");
+    strbuf_put_shell(out, run);
+    strbuf_put(out, " --reason TEXT");
+    if (options->config != NULL) {
+        strbuf_put(out, " --config ");
+        strbuf_put_shell(out, options->config);
+    }
+}
+
 /* gap: NULL where the run fenced no live stream. */
 static void put_end_json(const struct live_run_end *end, const struct gap_view *gap,
-                         struct strbuf *line)
+                         const char *resume, struct strbuf *line)
 {
     struct json_out out = json_out_object(line);
     json_text(&out, "result", names_run_result.words[end->result]);
     json_text(&out, "run", end->run);
     json_text(&out, "text", end->text);
     json_text_if_any(&out, "remedy", end->remedy);
+    json_text_if_any(&out, "command", resume);
     if (end->keeper > 0) {
         json_int(&out, "keeper", end->keeper);
     }
@@ -181,16 +193,11 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
     if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && verb->when_done != NULL) {
         strbuf_printf(line, "\nIn any case: %s", verb->when_done);
     }
-    if (end->result == RESULT_STOPPED) {
-        strbuf_put(line, "\nTo resume: farshore run --resume ");
-        strbuf_put_shell(line, end->run);
-        strbuf_put(line, " --reason TEXT");
-    }
 }
 
 static void print_end(struct run_command *cmd, const struct live_run_end *end)
 {
-    struct strbuf line;
+    struct strbuf line, resume;
     struct gap_view view;
     const struct gap_view *gap =
         view_gap(session_model(cmd->session), RUN_HERE, &view) ? &view : NULL;
@@ -199,11 +206,17 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
     cmd->code = end->result == RESULT_DONE      ? 0
                 : end->result == RESULT_STOPPED ? EXIT_STOPPED
                                                 : EXIT_REFUSED;
+    strbuf_init(&resume, alloc_heap());
+    if (end->result == RESULT_STOPPED) {
+        put_resume(cmd->options, end->run, &resume);
+    }
     if (cmd->options->json) {
-        put_end_json(end, gap, &line);
+        put_end_json(end, gap, resume.length > 0 ? resume.text : NULL, &line);
     } else {
         put_end_text(end, gap, verb_of(cmd->asked->request.verb), &line);
+        strbuf_printf(&line, "%s%s", resume.length > 0 ? "\nTo resume: " : "", resume.text);
     }
+    strbuf_destroy(&resume);
     print(cmd, &line);
 }
 
@@ -339,7 +352,8 @@ static int start(const struct options *options, const struct config *config,
     struct run_command cmd = {
         .options = options, .config = config, .asked = asked, .code = EXIT_REFUSED};
     if (options->resume != NULL &&
-        live_run_find(options->resume, asked, &cmd.story, &err) != ST_OK) {
+        (nats_lib_open(&err) != ST_OK || live_run_fetch(config, options->resume, &err) != ST_OK ||
+         live_run_find(options->resume, asked, &cmd.story, &err) != ST_OK)) {
         return usage_error("%s", err.text);
     }
     for (size_t i = 0; i < options->skip.count; i++) {
@@ -448,10 +462,14 @@ static const struct option_spec run_table[] = {
     {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
     {"--parallel", "N", "work on up to N streams at a time (default 64); 1 runs the steps in order",
      SHARED(parallel), .range = &parallel_range},
+    {"--parallel-moves", "N",
+     "switchover, failback: let the servers move up to N streams at a time (default 1)",
+     SHARED(parallel_moves), .range = &parallel_range},
     {"--export", "FILE",
      "reconcile: write the missing messages to a new FILE as JSON lines, and send nothing",
      SHARED(export_file)},
-    {"--resume", "RUN", "continue an interrupted run; it needs no verb and no --confirm",
+    {"--resume", "RUN",
+     "continue an interrupted run, on any machine; it needs no verb and no --confirm",
      SHARED(resume)},
     {"--skip", "STREAM",
      "with --resume: skip the steps of this STREAM or ACCOUNT/STREAM; may be repeated",

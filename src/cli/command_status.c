@@ -89,7 +89,7 @@ static void print_now(struct look *look)
     strbuf_init(&out, alloc_heap());
     if (look->options->json) {
         struct json_out json = json_out_object(&out);
-        status_json(model, look->lag_warn_ns, &json);
+        status_json(model, look->lag_warn_ns, look->options->config, &json);
         put_watchdogs_json(&json);
         json_close(&json, '}');
         strbuf_put_char(&out, '\n');
@@ -97,7 +97,7 @@ static void print_now(struct look *look)
         status_prometheus(model, look->lag_warn_ns, &out);
     } else {
         strbuf_put(&out, look->has_printed ? "\n" : "");
-        status_text(model, look->lag_warn_ns, &out);
+        status_text(model, look->lag_warn_ns, look->options->config, &out);
         put_watchdogs_text(&out);
     }
     bool is_written = !out.has_failed && fwrite(out.text, 1, out.length, stdout) == out.length &&

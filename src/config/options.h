@@ -50,7 +50,7 @@ struct options {
     /* run and keep */
     const char *confirm, *reason, *hash, *resume, *export_file;
     struct option_list skip, run_again, take_as_done;
-    struct option_number parallel;
+    struct option_number parallel, parallel_moves;
     bool reread, abort, detach;
 };
 

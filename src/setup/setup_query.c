@@ -146,6 +146,28 @@ static enum fs_status query_system(struct api *api, struct setup_facts *facts, s
     return status;
 }
 
+/* After a switchover the standby has the origins, and the lock belongs in the other region. */
+static void keep_lock_from_origins(struct setup_facts *facts)
+{
+    size_t in_standby = 0, in_primary = 0;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        for (size_t k = 0; k < account->stream_count; k++) {
+            const struct setup_stream *mirror = &account->streams[k];
+            const struct setup_stream *origin = setup_find_stream(account, mirror->origin);
+            if (origin != NULL && !text_equal(origin->region, mirror->region)) {
+                in_standby += text_equal(origin->region, facts->standby) ? 1 : 0;
+                in_primary += text_equal(origin->region, facts->primary) ? 1 : 0;
+            }
+        }
+    }
+    if (in_standby > in_primary && facts->primary != NULL &&
+        text_equal(facts->lock_region, facts->standby)) {
+        facts->lock_region = facts->primary;
+        facts->lock_servers = facts->primary_servers;
+    }
+}
+
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
 {
     take_logins(api, facts);
@@ -160,5 +182,6 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
         }
     }
     status = facts->has_no_system_account ? setup_estimate_servers(api, facts, err) : ST_OK;
+    keep_lock_from_origins(facts);
     return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
 }

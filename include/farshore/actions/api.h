@@ -26,6 +26,7 @@
 
 #define API_WAIT_NS (5 * INT64_C(1000000000)) /* for an answer, where a request names no time */
 #define API_LEADERLESS 10008 /* code of a server that knows no meta leader; there may be one */
+#define API_NO_PEERS 10005   /* code: the servers cannot place a stream */
 #define API_NO_STREAM 10059  /* code: there is no such stream */
 
 struct lock;
@@ -112,6 +113,9 @@ struct api_right {
     const char *step; /* of the plan */
     /* For tests that end the process there: "intent", "sent". NULL: nobody cares. */
     void (*reached)(void *context, const char *point);
+    /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
+    enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
+    bool needs_copy;
     void *context;
 };
 

@@ -42,7 +42,11 @@ struct journal_head {
     const char *operator_, /* who the servers say we are, else the system's user */
         *host;
     const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL unknown */
+    const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
 };
+
+/* No custom step of the run starts before the journal's copy has its intent. */
+#define JOURNAL_COPY_AWAITED "awaited"
 
 struct journal_request {
     const char *step;    /* its id */

@@ -54,6 +54,8 @@ struct run_hooks {
     int64_t (*bytes)(void *context, size_t step);
     /* At the end, for each stream that failed or was rolled back: where it stopped, and why. May be NULL. */
     void (*unfinished)(void *context, const struct plan_step *step, const char *text);
+    /* As run_copy_await(), before a step that another machine must not repeat. NULL: no wait. */
+    enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
     /* Leave a keeper behind (keeper.h) and say so in text. NULL: none is left. */
     void (*keep)(void *context, char *text, size_t text_bytes);
 };
@@ -82,6 +84,19 @@ struct run_kubernetes {
     bool is_left_out;   /* no further Kubernetes step runs, and DNS does not wait for them */
 };
 
+/* The record of a stream's move (core/move.h). */
+struct run_move {
+    const char *account_key, *stream, *record;
+};
+
+/* All zero: the run neither stores nor drops any record. */
+struct run_moves {
+    const char *run;    /* its id */
+    const char *region; /* that has the lock; NULL any */
+    const struct run_move *rows;
+    size_t count;
+};
+
 struct run_custom;
 
 struct run_options {
@@ -92,6 +107,8 @@ struct run_options {
     const struct plan_step *steps;
     size_t step_count;
     size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
+    size_t parallel_moves; /* of those, streams that the servers move at a time; 0 is 1 */
+    struct run_moves moves;
     const struct journal_story
         *story;                     /* an interrupted run's, of the same steps; NULL: a new one */
     const atomic_bool *is_stopping; /* set: stop after the steps in progress; NULL never */

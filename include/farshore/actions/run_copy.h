@@ -3,7 +3,7 @@
  *
  * A thread beside the run sends both to the lock's region: the journal's bytes, piece by piece, into the
  * stream FARSHORE_JOURNAL, and the newest state over the one before it in the key `run` of the
- * bucket FARSHORE_STATE. No step waits for it. What is not taken is tried again, and the run goes on.
+ * bucket FARSHORE_STATE. Only the steps that must not run twice wait for it. What is not taken is tried again, and the run goes on.
  *
  * Thread  any may call run_copy_state() and run_copy_trouble(); begin and end are the run's.
  * Source  docs/FORMATS.md "The copy"
@@ -34,6 +34,13 @@ enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_optio
 
 /* The run's present state, a text; one that did not leave yet is replaced. NULL copy is fine. */
 void run_copy_state(struct run_copy *copy, const char *text);
+
+/*
+ * Wait until the servers have all that the journal has now: for 2 s, or not at all while the copy is failing.
+ *
+ * is_required  wait for 20 s, and return ST_TIMEOUT then; unless the servers have nothing of the run.
+ */
+enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err);
 
 /* Why the journal is not copied now; false while it is. NULL copy: false. */
 bool run_copy_trouble(struct run_copy *copy, char *out, size_t out_bytes);

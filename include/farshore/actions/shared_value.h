@@ -17,6 +17,7 @@ enum told_key {
     TOLD_ENDS, /* "ends": where returned streams ended */
     TOLD_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
     TOLD_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
+    TOLD_MOVES,    /* "moves": the streams whose moves are unfinished */
 };
 
 const char *told_subject(enum told_key key);

@@ -34,6 +34,7 @@ enum step_kind {
     STEP_FLIP,        /* DNS, to where the streams are */
     STEP_RECLAIM,     /* the original names of promoted streams */
     STEP_FAILBACK, /* or demote: streams that kept their names have no copy in the returned region */
+    STEP_FINISH,   /* a switchover, failback or demote that left streams half moved */
 };
 
 extern const struct name_table names_step_kind;
@@ -41,8 +42,10 @@ extern const struct name_table names_step_kind;
 struct step_view {
     enum step_kind kind;
     enum severity severity;
-    const char *region; /* that it is about; NULL none */
-    const char *verb;   /* of `farshore run` that does it; NULL none, or the text has the command */
+    const char *region;      /* that it is about; NULL none */
+    const char *verb;        /* whose form does it; NULL none */
+    const char *run;         /* that is to be resumed; NULL none */
+    const char *plan;        /* the verb to plan where no form does the step; NULL none */
     char text[ADVICE_BYTES]; /* what to do, in words */
     char cost[ADVICE_BYTES]; /* what it costs or risks; "" nothing */
     int64_t left_ns;         /* a countdown that it names; -1 none */
@@ -86,6 +89,9 @@ struct quorum_advice {
     char text[ADVICE_BYTES]; /* "" nothing to say */
     enum tri has_rescue;     /* would META.RESCUE exist on all servers that answer? */
 };
+
+/* The arguments of the farshore command that begins the step, quoted for a shell; "" none. */
+void step_command(const struct step_view *step, char out[ADVICE_BYTES]);
 
 /* What to do now; text "" and SEV_UNKNOWN while no region is known. */
 void view_step(const struct model *model, struct step_view *out);

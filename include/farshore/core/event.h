@@ -103,6 +103,7 @@
     EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \
+    EVENT(EVT_MOVE, move, runs)                        /* a move that is unfinished */          \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \

@@ -54,6 +54,13 @@ struct evt_lock {
     const char *text; /* why nothing is known; NULL: something is */
 };
 
+/* One stream whose move (move.h) is unfinished. Index 0 begins the list anew; without a stream it is empty. */
+struct evt_move {
+    int64_t index;
+    const char *verb, *from, *to;
+    const char *account, *account_key, *stream;
+};
+
 /*
  * A stream whose region was away took writes when it was back: the two messages that lie around the
  * silence. Found by a keeper, who may read messages. Others that lay between them may be gone.

@@ -76,6 +76,13 @@ struct plan_request {
     bool is_without_steps;
 };
 
+/* What an earlier run left of a stream's move. All zero for a stream that is planned from the model. */
+struct plan_earlier {
+    enum move_stage stage;
+    struct move_side stream, mirror;    /* as they are now */
+    const char *config, *mirror_config; /* that the steps are made from */
+};
+
 /* An origin and what takes its place. */
 struct plan_stream {
     const char *account, *account_key, *origin;
@@ -103,6 +110,8 @@ struct plan_stream {
     uint32_t rank;    /* the first entry of failover.priority that matches it; else their number */
     struct plan_unseen unseen;
     struct plan_naming naming;
+    const char *record; /* that a run stores before it moves the stream (move.h); NULL none */
+    struct plan_earlier earlier;
 };
 
 struct plan {
@@ -147,6 +156,13 @@ bool plan_is_only_dns(const struct plan *plan);
 
 /* Has the plan the steps that give the stream its name back? */
 bool plan_reclaims(const struct plan_stream *stream);
+
+/* Is the stream planned from the record of an earlier run? */
+bool plan_continues(const struct plan_stream *stream);
+/* Has an earlier run deleted its origin? The old region then plays no part in what remains. */
+bool plan_is_past_origin(const struct plan_stream *stream);
+/* The same for all streams of a plan that has some. */
+bool plan_is_past_origins(const struct plan *plan);
 
 /* NULL: the plan has no such origin. */
 const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,

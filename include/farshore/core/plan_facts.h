@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/move.h"
 #include "farshore/core/names_run.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_record.h"
@@ -88,6 +89,20 @@ struct plan_room {
     size_t usage_count;
 };
 
+/* A move that an earlier run has stored and not finished, and its two streams as they are now. */
+struct plan_move {
+    struct move_head head;
+    const char *record; /* JSON */
+    struct move_side stream, mirror;
+};
+
+struct plan_moves {
+    const struct plan_move *rows;
+    size_t count;
+    const char
+        *error; /* why they cannot be read, nor new ones be stored; NULL none, or not queried */
+};
+
 struct plan_waiver {
     const char *id; /* "G4", or "G18:JOBS" of one stream */
 };
@@ -122,6 +137,7 @@ struct plan_facts {
     size_t record_count;
     struct plan_logins logins;
     struct plan_room room;
+    struct plan_moves moves;
     const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */
     const struct ready_facts *survey;     /* settled; NULL: no survey was made */
     const struct ready_report *readiness; /* NULL: not judged */

@@ -81,7 +81,10 @@
     STEP_KIND(DO_KUBE_READY, kube_ready, "KUBE_READY")                                             \
     STEP_KIND(DO_COMMAND, command, "COMMAND")                                                      \
     STEP_KIND(DO_HTTP, http, "HTTP")                                                               \
-    STEP_KIND(DO_APPROVAL, approval, "APPROVAL")
+    STEP_KIND(DO_APPROVAL, approval, "APPROVAL")                                                   \
+    STEP_KIND(DO_TRIAL, trial, "TRIAL")                                                            \
+    STEP_KIND(DO_PRUNE, prune, "PRUNE")                                                            \
+    STEP_KIND(DO_ALIGN, align, "ALIGN")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -21,6 +21,7 @@ enum plan_tail_state {
     PLAN_TAIL_LAGGING,
     PLAN_TAIL_SMALL, /* it has dropped messages that the mirror may lack */
     PLAN_TAIL_FOLLOWING,
+    PLAN_TAIL_GAPS, /* the mirror lacks messages before its last one, which no tail mirror restores */
 };
 extern const struct name_table names_plan_tail_state;
 
@@ -38,6 +39,7 @@ struct plan_naming {
     /* Of the messages that only the origin has, at most; -1 unknown. */
     int64_t recoverable, unrecoverable;
     const char *ahead; /* another copy that may have more than the promoted one; NULL none */
+    int64_t older;     /* messages of the mirror that the origin had already dropped, at most */
     bool is_in_memory;
     int64_t replicas;
     int64_t bytes, max_bytes; /* of one replica of the new stream; max_bytes 0: no limit */

@@ -29,12 +29,15 @@
  *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region that `body` names
  *   SETUP     the lock bucket exists, and the run holds the lock
  *   HOLD      STREAM.NAMES: the tail mirror `stream` owns the subject of `body`
+ *   TRIAL     the servers accepted each config that the new `stream` will have, on a stream of another name
  *   ERASE     STREAM.NAMES: there is no `stream`. Only sent while it has its fence, and either its region
  *             is dead or `expect` has all of its messages
  *   CLONE     STREAM.INFO: `stream` mirrors `expect`, on all replicas; with PLAN_CATCH_UP it has caught up
+ *   PRUNE     the chunks of replaced and deleted objects were purged from `stream`
+ *   ALIGN     `expect` has the last sequence of `stream`, although the message there has expired
  *   ADOPT     CONSUMER.INFO: it exists with the config of `body`. Without a `consumer`: each of the
  *             interim stream's does
- *   CONFIGURE STREAM.INFO: `stream` has the retention, seal and first_seq of `body`
+ *   CONFIGURE STREAM.INFO: `stream` has the limits, retention, seal and first_seq of `body`
  *   FLIP      the provider `expect` has the records' `after`, and so have all of its servers
  *
  * Named values. In a body {name} stands, outside of JSON texts, for one JSON value that is read at
@@ -69,6 +72,7 @@ struct plan_value {
 #define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */
 #define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
 
+#define PLAN_NO_ACK "no_ack" /* of a VERIFY that reads the config, as its stream never replies */
 #define PLAN_ALWAYS "always" /* of a WAKE: also if the mirror still seems to be connected */
 #define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
 
@@ -85,7 +89,8 @@ struct plan_value {
 #define PLAN_CATCH_UP "catch_up" /* of a CLONE that waits for all messages: "true" */
 #define PLAN_FIRST_SEQ "first_seq"         /* of a CLONE: earlier messages were consumed */
 #define PLAN_SOLE_CONSUMER "sole_consumer" /* and so were those that this one acknowledged */
-#define PLAN_CAN_RESET "can_reset"         /* of ADOPT: the servers have CONSUMER.RESET */
+#define PLAN_COMPARES "compares"   /* of a REMOVE whose plan has no drain: it compares by itself */
+#define PLAN_CAN_RESET "can_reset" /* of ADOPT: the servers have CONSUMER.RESET */
 
 struct plan_step {
     enum plan_kind kind;

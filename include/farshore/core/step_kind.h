@@ -39,6 +39,8 @@ enum step_trait {
     STEP_COPIES_DATA = 1 << 20,    /* a stream's messages are in flight while it runs */
     STEP_BEFORE_STREAMS = 1 << 21, /* the later steps of all streams wait for it */
     STEP_AFTER_STREAMS = 1 << 22,  /* it waits for all streams, and is left out if one failed */
+    STEP_NEEDS_RECORD =
+        1 << 23, /* it destroys what only its move's record (move.h) has afterwards */
     STEP_IN_KUBERNETES = 1 << 25,  /* it is about an object of a cluster: plan_kube.h */
     STEP_BESIDE_STREAMS = 1 << 26, /* it does not wait for the streams, and DNS waits for it */
     STEP_CUSTOM =

@@ -62,6 +62,7 @@ struct subject_names {
     const char *stream, *expect, *consumer; /* as in struct plan_step */
     const char *account;                    /* its key */
     const char *origin, *interim, *tail;    /* the step's values of these names */
+    const char *trial;                      /* move_trial_name() of `stream` */
 };
 
 /* Fill in a pattern; with names NULL, each placeholder becomes `*`. False: a value is NULL. */

@@ -46,6 +46,10 @@ enum verb_trait {
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
 };
 
+/* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */
+#define VERB_CHANGES_ROLES                                                                         \
+    (VERB_PROMOTES | VERB_MOVES_LIVE | VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_ONLY_UNFENCES)
+
 struct plan_ctx;
 
 struct verb {

@@ -18,6 +18,7 @@
 
 /* The most urgent first. */
 enum alarm_kind {
+    ALARM_UNFINISHED,  /* a run began to move the stream, and no run is at work now */
     ALARM_MISPLACED,   /* the stream has no leader, and its placement names a silent region */
     ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
     ALARM_MOVED,       /* the stream changed region, and no run of farshore moved it */
@@ -30,7 +31,8 @@ struct alarm_view {
     enum alarm_kind kind;
     const char *account, *stream, *region;
     const char *consumer; /* ALARM_WAITING; else NULL */
-    const char *from;     /* ALARM_MOVED, ALARM_MISPLACED: the region that it left; else NULL */
+    const char *from;     /* the region that it left; NULL of ALARM_WAITING and ALARM_UNPROTECTED */
+    const char *verb;     /* ALARM_UNFINISHED: of the run; else NULL */
 };
 
 /* Walk all alarms in the order of their kinds: *at begins with 0; false at the end. */

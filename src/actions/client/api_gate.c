@@ -52,7 +52,9 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         return status;
     }
     api_reach(right, "intent");
-    status = api_check_request(right, nats_subject, passing->body, err);
+    bool is_copied = right->await_copy == NULL ||
+                     (status = right->await_copy(right->context, right->needs_copy, err)) == ST_OK;
+    status = is_copied ? api_check_request(right, nats_subject, passing->body, err) : status;
     if (status == ST_OK) {
         status = passing->send(passing->context, reply, err);
         api_reach(right, "sent");
@@ -64,7 +66,10 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
     if (status == ST_REFUSED || status == ST_TIMEOUT) { /* by api_check_request() */
         answer = (struct journal_answer){
             .outcome = OUTCOME_REFUSED,
-            .text = "nothing was sent: the lock was lost, or the confirmation is no longer valid"};
+            .text =
+                is_copied
+                    ? "nothing was sent: the lock was lost, or the confirmation is no longer valid"
+                    : "nothing was sent: the journal's copy did not get the intent"};
     }
     (void)journal_answer(right->journal, number, &answer, NULL);
     return status;

@@ -27,6 +27,7 @@ static const struct {
 } keys[] = {
     [TOLD_RUN] = {SUBJECT "run", ASKED "run"},
     [TOLD_ENDS] = {SUBJECT "ends", ASKED "ends"},
+    [TOLD_MOVES] = {SUBJECT "moves", ASKED "moves"},
     [TOLD_DNS] = {TOLD_JOURNAL "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." TOLD_JOURNAL "dns"},
     [TOLD_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
                        "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval"}};

@@ -10,6 +10,7 @@
 
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"
+#include "farshore/base/file.h"
 #include "run_graph.h"
 #include "run_kube.h"
 
@@ -34,6 +35,7 @@ enum run_rollback {
 struct run_lane {
     struct step_value *values; /* read at earlier steps */
     size_t stopped;            /* the step at which it was left; RUN_NONE: it goes on */
+    bool has_sent;             /* in this process */
     bool has_failed;           /* at that step; else it was skipped, or the run stopped */
     enum run_rollback rollback;
     char *reason, *note; /* of the failure and of the rollback; NULL none */
@@ -60,6 +62,9 @@ struct executor {
     pthread_mutex_t announce_mutex;
     bool is_announced;    /* dead servers are said to be there, for the fences: to be taken back */
     int64_t announced_ns; /* when that was said last; 0 not by this process */
+
+    pthread_mutex_t moves_mutex;
+    bool has_records; /* the servers have those of this run's moves */
 
     pthread_mutex_t rescue_mutex;
     int64_t rescued_ns; /* when the meta group's quorum was rescued; 0 unknown */
@@ -127,6 +132,18 @@ bool run_is_done(const struct run_options *options, size_t index);
 
 /* Is the step of the stream that is left out? The way home of a failback bears its successor's name. */
 bool run_is_skipped(const struct run_options *options, size_t index);
+
+/* ---- run_moves.c ---- */
+
+/* Make sure that the servers have the records of the run's moves. ST_TIMEOUT: trying again may help. */
+enum fs_status run_store_moves(void *executor, struct err *err);
+/* After the last step: drop the records of the streams that need nothing more. */
+void run_close_moves(const struct executor *exec);
+
+/* ---- run_fetch.c ---- */
+
+/* The file whose existence says that this journal was fetched, and not settled yet. */
+void run_fetched_marker(const char *path, char out[FILE_PATH_BYTES]);
 
 /* ---- run_postponed.c: under exec->mutex ---- */
 

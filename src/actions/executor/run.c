@@ -31,7 +31,8 @@ static void run_take_story(struct executor *exec, const struct journal_story *st
     size_t said = 0, taken_back = 0;
     for (size_t i = 0; i < story->step_count; i++) {
         const struct journal_step *step = &story->steps[i];
-        if (step->sent > step->refused) {
+        if (step->sent > step->refused ||
+            (step->state == STEP_DONE && step_kind_has(step->plan.kind, STEP_IRREVERSIBLE))) {
             exec->has_sent = true;
         }
         said += step->plan.kind == DO_ANNOUNCE ? step->sent - step->refused : 0;
@@ -52,6 +53,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
         .options = options, .report = report, .rescue = RUN_NONE, .halted = RUN_NONE};
     pthread_mutex_init(&exec->mutex, NULL);
     pthread_mutex_init(&exec->announce_mutex, NULL);
+    pthread_mutex_init(&exec->moves_mutex, NULL);
     pthread_mutex_init(&exec->rescue_mutex, NULL);
     if (run_graph_make(&exec->graph, options->steps, options->step_count)) {
         exec->lanes = calloc(exec->graph.lane_count, sizeof(*exec->lanes));
@@ -86,6 +88,7 @@ void executor_end(struct executor *exec)
     run_graph_end(&exec->graph);
     pthread_mutex_destroy(&exec->mutex);
     pthread_mutex_destroy(&exec->announce_mutex);
+    pthread_mutex_destroy(&exec->moves_mutex);
     pthread_mutex_destroy(&exec->rescue_mutex);
 }
 
@@ -112,6 +115,7 @@ static void end(struct executor *exec)
     struct run_report *report = exec->report;
     struct journal *journal = exec->options->journal;
     run_withdraw(exec);
+    run_close_moves(exec);
     if (!run_report_unfinished(exec)) {
         report->result = RESULT_DONE;
         run_report_done(exec);
@@ -137,6 +141,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         run_withdraw(&exec); /* what an interrupted process left */
         approval_journal_operators(options);
         check_permissions(&exec);
+        (void)run_store_moves(&exec, NULL); /* the steps that need them try again */
         run_stages(&exec);
         end(&exec);
     } else if (options->story != NULL) {

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@
 #define LOOK_NS (200 * NS_PER_MS) /* for lines that no state came with */
 #define AGAIN_NS (3 * NS_PER_S)   /* after what was not taken */
 #define LAST_NS (5 * NS_PER_S)    /* for the last state: a leader may be elected just now */
+#define REQUIRED_NS (20 * NS_PER_S)
 #define SUBJECT_BYTES (sizeof(TOLD_JOURNAL) + JOURNAL_RUN_BYTES)
 
 struct run_copy {
@@ -43,6 +45,7 @@ struct run_copy {
     int64_t end_ns;               /* give up then; 0: nobody waits for the end */
     char *state;                  /* that did not leave yet; NULL none */
     char trouble[ERR_TEXT_BYTES]; /* "" all is well */
+    off_t copied, wanted; /* bytes of the file that the servers have; that a step waits for */
 
     /* the thread's */
     bool was_ending, was_taken;
@@ -55,6 +58,7 @@ struct run_copy {
     off_t at;           /* of the piece in the file */
     uint64_t line;      /* the number of the first line in the piece */
     size_t cut;         /* how much of that line left before */
+    int64_t begun_ns;   /* UTC */
     int64_t again_ns;   /* no piece is sent before */
 };
 
@@ -108,13 +112,15 @@ static void set_trouble(struct run_copy *copy, const char *text)
 {
     pthread_mutex_lock(&copy->mutex);
     text_copy(copy->trouble, sizeof(copy->trouble), text);
+    copy->copied = copy->at;
+    pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->mutex);
 }
 
 /* False: there is nothing to copy now, or it is not taken. */
 static bool copy_piece(struct run_copy *copy)
 {
-    char id[JOURNAL_RUN_BYTES + 48];
+    char id[JOURNAL_RUN_BYTES + 96];
     struct err err = {0};
     if (clock_mono_ns() < copy->again_ns) {
         return false;
@@ -127,7 +133,11 @@ static bool copy_piece(struct run_copy *copy)
     }
     int length = snprintf(id, sizeof(id), "%s:%" PRIu64, copy->options.run, copy->line);
     if (copy->cut > 0) {
-        (void)snprintf(id + length, sizeof(id) - (size_t)length, "+%zu", copy->cut);
+        length += snprintf(id + length, sizeof(id) - (size_t)length, "+%zu", copy->cut);
+    }
+    if (copy->options
+            .is_resumed) { /* the process before may still send other lines of these numbers */
+        (void)snprintf(id + length, sizeof(id) - (size_t)length, "@%" PRId64, copy->begun_ns);
     }
     if (!tell(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id}, &err)) {
         copy->again_ns = clock_mono_ns() + AGAIN_NS;
@@ -140,14 +150,24 @@ static bool copy_piece(struct run_copy *copy)
 }
 
 /* The number of the last line in a piece; 0 when it does not end with one. */
-static uint64_t last_line_of(const char *text, size_t length)
+static uint64_t last_line_of(const char *text, size_t length, struct json_span *line)
 {
     if (length == 0 || text[length - 1] != '\n') {
         return 0;
     }
     const char *feed = memrchr(text, '\n', length - 1);
     const char *begin = feed != NULL ? feed + 1 : text;
-    return json_u64(json_span(begin, (size_t)(text + length - begin)), "n");
+    *line = json_span(begin, (size_t)(text + length - begin));
+    return json_u64(*line, "n");
+}
+
+/* Does the file have this line right before the place that was reached? */
+static bool follows_line(struct run_copy *copy, struct json_span line)
+{
+    return line.length <= PIECE_BYTES && (off_t)line.length <= copy->at &&
+           pread(copy->fd, copy->piece, line.length, copy->at - (off_t)line.length) ==
+               (ssize_t)line.length &&
+           memcmp(copy->piece, line.text, line.length) == 0;
 }
 
 /* Behind what was copied before the interruption. Where nothing tells, all of it is sent again. */
@@ -155,6 +175,7 @@ static void find_place(struct run_copy *copy)
 {
     char subject[SUBJECT_BYTES + 64];
     struct api_reply reply = {0};
+    struct json_span last = {0};
     uint64_t copied = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.%s",
                    copy->subject);
@@ -162,9 +183,8 @@ static void find_place(struct run_copy *copy)
     const struct api_request request = {.region = region, .subject = subject, .wait_ns = ANSWER_NS};
     if (api_read(copy->options.api, &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
-        copied = last_line_of(reply.body.text, reply.body.length);
+        copied = last_line_of(reply.body.text, reply.body.length, &last);
     }
-    api_reply_end(&reply);
     while (copy->line <= copied) {
         read_piece(copy);
         const char *feed = memchr(copy->piece, '\n', copy->piece_bytes);
@@ -174,6 +194,12 @@ static void find_place(struct run_copy *copy)
         }
         go_on(copy);
     }
+    if (copied > 0 && !follows_line(copy, last)) { /* a process that had lost the lock sent it */
+        copy->at = 0;
+        copy->line = 1;
+        copy->cut = 0;
+    }
+    api_reply_end(&reply);
 }
 
 /* ---- the thread ---- */
@@ -184,7 +210,8 @@ static bool wait_for_news(struct run_copy *copy, bool is_idle)
     const struct timespec until = clock_after_ns(LOOK_NS);
     pthread_mutex_lock(&copy->mutex);
     int done = 0;
-    while (is_idle && copy->state == NULL && copy->end_ns == 0 && done != ETIMEDOUT) {
+    while (is_idle && copy->state == NULL && copy->end_ns == 0 && done != ETIMEDOUT &&
+           (copy->wanted <= copy->copied || copy->trouble[0] != '\0')) {
         done = pthread_cond_timedwait(&copy->changed, &copy->mutex, &until);
     }
     bool is_ending = copy->end_ns != 0;
@@ -228,10 +255,14 @@ static void *work(void *context)
     bool is_idle = true;
     if (copy->options.is_resumed) {
         find_place(copy);
+        set_trouble(copy, "");
+    }
+    /* Whoever sees the run's state must be able to resume it, so its first line goes first. */
+    while (copy->line == 1 && copy_piece(copy)) {
     }
     while (wait_for_news(copy, is_idle)) {
-        tell_state(copy);
         is_idle = !copy_piece(copy);
+        tell_state(copy);
         if (copy->was_ending && copy->unsent != NULL) {
             (void)nanosleep(&pause, NULL);
         }
@@ -266,6 +297,7 @@ enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_optio
     pthread_condattr_destroy(&clock);
     copy->options = *options;
     copy->line = 1;
+    copy->begun_ns = clock_wall_ns();
     (void)snprintf(copy->subject, sizeof(copy->subject), TOLD_JOURNAL "%s", options->run);
     copy->fd = open(options->path, O_RDONLY | O_CLOEXEC);
     enum fs_status status = copy->fd < 0
@@ -289,6 +321,33 @@ void run_copy_state(struct run_copy *copy, const char *text)
         pthread_cond_broadcast(&copy->changed);
         pthread_mutex_unlock(&copy->mutex);
     }
+}
+
+enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err)
+{
+    struct stat file;
+    if (copy == NULL || fstat(copy->fd, &file) != 0) {
+        return ST_OK;
+    }
+    const struct timespec until = clock_after_ns(is_required ? REQUIRED_NS : 2 * ANSWER_NS);
+    pthread_mutex_lock(&copy->mutex);
+    copy->wanted = file.st_size > copy->wanted ? file.st_size : copy->wanted;
+    pthread_cond_broadcast(&copy->changed);
+    /* No other machine can resume a run whose first line is not on the servers. */
+    bool is_late = false;
+    while (!is_late && copy->copied < file.st_size &&
+           (copy->trouble[0] == '\0' || (is_required && copy->copied > 0))) {
+        is_late = pthread_cond_timedwait(&copy->changed, &copy->mutex, &until) == ETIMEDOUT;
+    }
+    enum fs_status status =
+        is_required && is_late && copy->copied < file.st_size
+            ? err_set(err, ST_TIMEOUT,
+                      "the step was not started, because another machine could not know that it "
+                      "has run: cannot copy the journal to FARSHORE_JOURNAL: %.200s",
+                      copy->trouble[0] != '\0' ? copy->trouble : "timed out")
+            : ST_OK;
+    pthread_mutex_unlock(&copy->mutex);
+    return status;
 }
 
 bool run_copy_trouble(struct run_copy *copy, char *out, size_t out_bytes)

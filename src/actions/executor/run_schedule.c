@@ -20,7 +20,7 @@
 #define IN_FLIGHT_BYTES (256 * MIB)
 /* What a larger stream counts as: two of them leave room for small ones, which would else wait for hours. */
 #define LARGE_BYTES (96 * MIB)
-/* What a move counts as: a stream that moves has no quorum if either region fails, so only one may move. */
+/* What a move counts as: a stream that moves has no quorum if either region fails, so by default only one may move. */
 #define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
 #define TIMEOUTS_LEAST 3 /* before the run halts; as many as it has workers, if those are more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
@@ -145,6 +145,7 @@ static void run_batch(struct executor *exec, const struct run_batch *batch, bool
         } else {
             struct run_step_result result;
             run_step(exec, i, &result);
+            lane_of(exec, i)->has_sent = lane_of(exec, i)->has_sent || result.was_sent;
             if (result.end == STEP_END_INTERRUPTED) {
                 leave_lane(exec, i, result.was_sent);
             } else if (result.end != STEP_END_OK) {
@@ -155,6 +156,12 @@ static void run_batch(struct executor *exec, const struct run_batch *batch, bool
 }
 
 /* ---- one stage ---- */
+
+static int64_t move_bytes(const struct run_options *options)
+{
+    return options->parallel_moves > 1 ? IN_FLIGHT_BYTES / (int64_t)options->parallel_moves
+                                       : MOVE_BYTES;
+}
 
 /* The share of IN_FLIGHT_BYTES that the batch holds from its first step to its last. */
 static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
@@ -173,7 +180,7 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
             most = bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
             is_asked = true;
         }
-        most = step_kind_has(kind, STEP_MOVES_STREAM) ? MOVE_BYTES : most;
+        most = step_kind_has(kind, STEP_MOVES_STREAM) ? move_bytes(options) : most;
     }
     return most;
 }

@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/step_subjects.h"
 
 #define LOOK_NS (50 * NS_PER_MS)   /* between two looks; the first ones come sooner */
 #define ASK_NS (500 * NS_PER_MS)   /* the first look's questions; servers of 2.11 do not answer */
@@ -118,7 +119,10 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
 {
     struct api_reply reply = {0};
     struct err err = {0};
-    enum fs_status status = (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err);
+    enum fs_status status =
+        step_kind_has(ctx->step->kind, STEP_NEEDS_RECORD) ? step_await_record(ctx, &err) : ST_OK;
+    status = status == ST_OK ? (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err)
+                             : status;
     outcome->code = reply.code;
     outcome->outcome = reply.outcome;
     if (status != ST_OK) {
@@ -194,13 +198,19 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
     const struct run_options *options = exec->options;
     const struct plan_step *step = &options->steps[index];
     struct api *api = api_in_account(options->api, plan_step_key(step));
+    bool is_call = step->kind == DO_COMMAND || step->kind == DO_HTTP;
+    bool is_awaited = is_call || step_subjects_of(step->kind)->deletes_stream;
     return (struct step_ctx){.api = api_for_step(api, step->kind),
                              .right = {.permit = options->permit,
                                        .lock = options->lock,
                                        .journal = options->journal,
                                        .step = step->id,
                                        .reached = options->hooks.reached,
+                                       .await_copy = is_awaited ? options->hooks.await_copy : NULL,
+                                       .needs_copy = is_call,
                                        .context = options->hooks.context},
+                             .await_record = run_store_moves,
+                             .executor = exec,
                              .step = step,
                              .proof = find_proof(exec, index),
                              .values = executor_values_of(exec, index),

@@ -466,6 +466,21 @@ enum fs_status journal_outcome(struct journal *journal, const char *step,
     return line_end(journal, LINE_WRITTEN, err);
 }
 
+enum fs_status journal_settle(struct journal *journal, size_t index, enum step_state state,
+                              const char *text, struct err *err)
+{
+    struct journal_step *step = &journal->story->steps[index];
+    if (state == STEP_NOT_STARTED) {
+        *step = (struct journal_step){.plan = step->plan};
+        return journal_value(journal, step->plan.id, JOURNAL_UNDONE, "true", err);
+    }
+    const struct journal_answer outcome = {
+        .outcome = state == STEP_DONE ? OUTCOME_OK : OUTCOME_UNKNOWN, .text = text};
+    step->state = state;
+    step->text = text;
+    return journal_outcome(journal, step->plan.id, &outcome, err);
+}
+
 enum fs_status journal_end(struct journal *journal, bool is_done, const char *text, struct err *err)
 {
     line_begin(journal, "end");

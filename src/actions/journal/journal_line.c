@@ -35,6 +35,7 @@ const struct journal_member journal_head_members[] = {
     HEAD("operator", operator_),
     HEAD("host", host),
     HEAD("cluster", cluster),
+    HEAD("copy", copy),
     {"accepted", offsetof(struct journal_head, accepted), true},
 };
 const size_t journal_head_member_count =
@@ -66,4 +67,21 @@ bool journal_hash(const char *before, const char *line, size_t length, char out[
     }
     out[is_good ? JOURNAL_HASH_BYTES - 1 : 0] = '\0';
     return is_good;
+}
+
+bool journal_check_seal(char chain[JOURNAL_HASH_BYTES], const char *line, size_t length)
+{
+    char hash[JOURNAL_HASH_BYTES];
+    if (length < JOURNAL_SEAL_BYTES) {
+        return false;
+    }
+    const char *seal = line + length - JOURNAL_SEAL_BYTES;
+    const char *digits = seal + sizeof(JOURNAL_SEAL) - 1;
+    if (memcmp(seal, JOURNAL_SEAL, sizeof(JOURNAL_SEAL) - 1) != 0 ||
+        !journal_hash(chain, line, length - JOURNAL_SEAL_BYTES, hash) ||
+        memcmp(digits, hash, JOURNAL_HASH_BYTES - 1) != 0 || line[length - 1] != '}') {
+        return false;
+    }
+    memcpy(chain, hash, sizeof(hash));
+    return true;
 }

@@ -20,6 +20,9 @@
 bool journal_hash(const char *before, const char *line, size_t length,
                   char out[JOURNAL_HASH_BYTES]);
 
+/* Does the line end in the chain's next hash? Then chain becomes that hash. */
+bool journal_check_seal(char chain[JOURNAL_HASH_BYTES], const char *line, size_t length);
+
 /* A text member of a struct: its name in the file and where it lies. */
 struct journal_member {
     const char *name;

@@ -272,28 +272,10 @@ static void take_line(struct journal_story *story, struct reading *reading, cons
     }
 }
 
-/* Does the line end in the chain's next hash? */
-static bool check_seal(struct journal_story *story, const char *text, size_t length)
-{
-    char hash[JOURNAL_HASH_BYTES];
-    if (length < JOURNAL_SEAL_BYTES) {
-        return false;
-    }
-    const char *seal = text + length - JOURNAL_SEAL_BYTES;
-    const char *digits = seal + sizeof(JOURNAL_SEAL) - 1;
-    if (memcmp(seal, JOURNAL_SEAL, sizeof(JOURNAL_SEAL) - 1) != 0 ||
-        !journal_hash(story->chain, text, length - JOURNAL_SEAL_BYTES, hash) ||
-        memcmp(digits, hash, JOURNAL_HASH_BYTES - 1) != 0 || text[length - 1] != '}') {
-        return false;
-    }
-    memcpy(story->chain, hash, sizeof(hash));
-    return true;
-}
-
 static bool read_line(struct journal_story *story, struct reading *reading, const char *text,
                       size_t length)
 {
-    if (!check_seal(story, text, length)) {
+    if (!journal_check_seal(story->chain, text, length)) {
         return false;
     }
     if (story->lines == 0) {

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "actions/stream/stored_message.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -118,6 +119,30 @@ enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject)
         strbuf_destroy(&body);
     }
     return truth;
+}
+
+enum fs_status step_await_record(struct step_ctx *ctx, struct err *err)
+{
+    return ctx->await_record != NULL ? ctx->await_record(ctx->executor, err) : ST_OK;
+}
+
+enum step_truth step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
+                                uint64_t goal)
+{
+    struct stored_message next;
+    struct api_reply reply = {0};
+    struct err err = {0};
+    if (copied >= goal) {
+        return TRUTH_YES;
+    }
+    enum fs_status status =
+        stored_message_ask(ctx->api, ctx->step->region, source, copied + 1, &reply, &next, &err);
+    api_reply_end(&reply);
+    if (status != ST_OK && status != ST_END) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return TRUTH_UNTOLD;
+    }
+    return status == ST_END || next.seq > goal ? TRUTH_YES : TRUTH_NO;
 }
 
 /* Servers write ">" as an escape, others do not: what is meant is compared. */

@@ -69,12 +69,12 @@ struct step_ctx {
     const char *body;          /* its request's, filled in; "" none */
     atomic_bool *asks_origins; /* the run's: a fence goes by the config that its origin has now */
     bool was_sent;             /* a request of it left, now or before an interruption */
-    bool is_answered;          /* a nudge: the leader has stepped down */
-    struct api_reply seen;     /* a promotion: STREAM.INFO of the look before its request */
-    bool was_looked_at;        /* a fence: once at least */
-    bool has_leader;           /* and the stream's own leader answered then */
-    int64_t ask_ns;            /* how long a question of step_ask() waits; 0 as long as any */
-    struct step_drain drain;   /* of DO_DRAIN */
+    bool is_answered;      /* a nudge: the leader has stepped down; a config: a limit was raised */
+    struct api_reply seen; /* a promotion: STREAM.INFO of the look before its request */
+    bool was_looked_at;    /* a fence: once at least */
+    bool has_leader;       /* and the stream's own leader answered then */
+    int64_t ask_ns;        /* how long a question of step_ask() waits; 0 as long as any */
+    struct step_drain drain; /* of DO_DRAIN */
     struct step_clone clone;
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
     bool is_late;              /* nobody could say or take it: time may mend that */
@@ -88,6 +88,8 @@ struct step_ctx {
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */
     void (*tell)(void *listener, const char *text); /* how far it is, where that takes long */
     void *listener;
+    enum fs_status (*await_record)(void *executor, struct err *err); /* NULL: there is none */
+    void *executor;
 };
 
 struct step_ops {
@@ -155,8 +157,39 @@ enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct 
 /* STREAM.INFO of a stream. */
 enum step_truth step_ask_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
 
+/* Wait until the servers have the record of the stream's move (core/move.h). */
+enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
+
+/*
+ * Has a copy that ends at `copied` each message that the source still holds up to `goal`? It cannot reach
+ * the source's last sequence if the message there is gone.
+ */
+enum step_truth step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
+                                uint64_t goal);
+
 /* Does the JSON array contain this string? */
 bool step_lists(struct json_span array, const char *wanted);
+
+/* ---- step_limits.c ---- */
+
+struct account_tier;
+
+/* Was a create or update refused for the limits of the account? */
+bool step_is_over_limit(const struct api_reply *reply);
+/* Does the account's usage leave space for so many more replicas of that size? tier is always filled in. */
+enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, int64_t bytes,
+                                        bool is_in_memory, struct account_tier *tier,
+                                        struct err *err);
+/* Send the step's config, with max_msgs and max_bytes raised where they would delete messages that the stream
+ * must not drop. info: its STREAM.INFO. */
+enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
+                                struct api_reply *reply, struct err *err);
+
+/* ---- step_adopt.c ---- */
+
+/* Create the consumers of a reclaim's record on the stream, each at its ack floor. Tries all of them. */
+enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct json_span consumers,
+                              struct err *err);
 
 /* ---- step_promote.c ---- */
 

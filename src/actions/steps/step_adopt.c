@@ -17,6 +17,7 @@
 #include <time.h>
 
 #include "actions/stream/consumer_skip.h"
+#include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -41,6 +42,7 @@ struct adoption {
     uint64_t floor;            /* it is done with the messages up to this one */
     struct stream_state state; /* of its new stream */
     bool is_queue;
+    bool may_reuse; /* the newest messages can have expired before they were copied */
     struct api_reply *reply;
     struct err *err;
 };
@@ -257,6 +259,29 @@ static bool is_reader(const struct plan_step *step, const char *name)
     return step_lists(json_span_text(plan_step_value(step, PLAN_READERS_OF)), name);
 }
 
+/*
+ * The new stream may reuse the sequences after the interim stream's last message, and those messages must
+ * be delivered. So the floor is lowered to a message that the interim stream holds.
+ */
+static enum fs_status lower_floor(struct adoption *adoption)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct stored_message next = {0};
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    uint64_t held = 0, high = adoption->floor;
+    for (uint64_t from = high; held < high && (status == ST_OK || status == ST_END);
+         from = held + (high - held + 1) / 2) {
+        status = stored_message_ask(ctx->api, ctx->step->region, adoption->interim, from, &reply,
+                                    &next, adoption->err);
+        high = status == ST_END ? from - 1 : high;
+        held = status != ST_OK ? held : next.seq < high ? next.seq : high;
+    }
+    api_reply_end(&reply);
+    adoption->floor = held;
+    return status == ST_END ? ST_OK : status;
+}
+
 /* One of the same name on the interim stream has gone on from there. */
 static enum fs_status read_facts(struct adoption *adoption)
 {
@@ -275,6 +300,7 @@ static enum fs_status read_facts(struct adoption *adoption)
     bool is_known =
         truth == TRUTH_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
+    adoption->may_reuse = json_is_true(info, "config.allow_msg_ttl");
     api_reply_end(&reply);
     return is_known ? ST_OK
                     : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
@@ -316,6 +342,7 @@ static enum fs_status adopt(struct adoption *adoption)
                                             adoption->name, adoption->ctx->text);
     }
     enum fs_status status = read_facts(adoption);
+    status = status == ST_OK && adoption->may_reuse ? lower_floor(adoption) : status;
     return status == ST_OK ? create(adoption, is_begun) : status;
 }
 
@@ -408,6 +435,33 @@ static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *repl
     read_interim(step, adoption.interim);
     enum fs_status status = step->consumer != NULL ? adopt(&adoption) : adopt_rest(&adoption);
     reply->outcome = status == ST_OK ? OUTCOME_OK : reply->outcome;
+    return status;
+}
+
+enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct json_span consumers,
+                              struct err *err)
+{
+    struct plan_step step = *ctx->step;
+    struct step_ctx own = *ctx;
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    step.stream = stream;
+    own.step = &step;
+    own.api = api_for_step(ctx->api, DO_ADOPT);
+    for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows);) {
+        char name[STREAM_NAME_BYTES] = "";
+        struct adoption adoption = {.ctx = &own,
+                                    .name = name,
+                                    .config = json_get(rows.item, "config"),
+                                    .floor = json_u64(rows.item, "ack_seq"),
+                                    .reply = &reply,
+                                    .err = status == ST_OK ? err : NULL};
+        (void)json_get_text(rows.item, "name", name, sizeof(name));
+        text_copy(adoption.interim, sizeof(adoption.interim), stream);
+        enum fs_status adopted = adopt(&adoption);
+        status = status == ST_OK ? adopted : status;
+    }
+    api_reply_end(&reply);
     return status;
 }
 

@@ -1,10 +1,10 @@
 /*
- * step_clone.c - CLONE and CONFIGURE: the streams that a reclaim creates.
+ * step_clone.c - CLONE: the streams that a reclaim creates.
  *
  * How:   a clone is a mirror with limits and a retention of its own, so it may hold less than its
- *        origin. It has caught up when it has the message that its origin had last one look earlier.
+ *        origin. It has caught up when its origin holds no further message from before the last look.
  * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3 its
- *        replicas may stall for good. It therefore starts with one replica.
+ *        replicas may stall for good. It therefore starts with one replica, if the account's limits allow that.
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -20,10 +20,13 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/move.h"
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
 #define BEGIN_NS (30 * NS_PER_S) /* until it has its first message */
+#define SKIP_NS (10 * NS_PER_S)
+#define LIMIT_NS (15 * NS_PER_S) /* the trials of other streams hold reservations for a moment */
 #define AGAIN_NS (20 * NS_PER_MS)
 
 /* ---- where it begins ---- */
@@ -156,7 +159,14 @@ static enum step_truth judge_catch_up(struct step_ctx *ctx, struct json_span inf
     ctx->clone.goal = origin.last_seq;
     ctx->progress = clone->last_seq < goal ? clone->last_seq : ctx->progress;
     report_progress(ctx, &origin, clone);
-    return clone->last_seq >= goal ? compare(ctx, json_get(info, "config"), clone) : TRUTH_NO;
+    /* A new mirror skips to its first sequence once it is connected. */
+    uint64_t start = json_u64(info, "config.mirror.opt_start_seq");
+    start = origin.first_seq > start ? origin.first_seq : start;
+    if (clone->last_seq + 1 < start && clock_mono_ns() - ctx->clone.begun_ns < SKIP_NS) {
+        return TRUTH_NO;
+    }
+    enum step_truth truth = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
+    return truth == TRUTH_YES ? compare(ctx, json_get(info, "config"), clone) : truth;
 }
 
 /* A majority of its replicas, the leader included, has what the leader has. */
@@ -211,7 +221,9 @@ static void wait_begun(struct step_ctx *ctx)
         struct stream_state origin = {0}, clone = {0};
         if (step_ask_state(ctx, ctx->step->expect, &origin) == TRUTH_YES &&
             step_ask_state(ctx, ctx->step->stream, &clone) == TRUTH_YES &&
-            (clone.messages > 0 || clone.last_seq >= origin.last_seq)) {
+            (clone.messages > 0 || clone.last_seq >= origin.last_seq ||
+             (clone.last_seq > 0 && step_has_copied(ctx, ctx->step->expect, clone.last_seq,
+                                                    origin.last_seq) == TRUTH_YES))) {
             return;
         }
         (void)nanosleep(&pause, NULL);
@@ -239,6 +251,55 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }
 
+/* It is a copy, or what an interrupted restore has left. */
+static enum fs_status delete_copy(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", ctx->step->stream);
+    const struct api_request request = {.region = ctx->step->region, .subject = subject};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool is_single,
+                                  struct api_reply *reply, struct err *err)
+{
+    const char *planned = ctx->body;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = put_config(ctx, first_seq, is_single, &body, err);
+    ctx->body = body.text;
+    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
+    ctx->body = planned;
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
+                                   struct api_reply *reply, struct err *err)
+{
+    const struct timespec pause = {0, 10 * AGAIN_NS};
+    int64_t until_ns = clock_mono_ns() + LIMIT_NS;
+    enum fs_status status = send_create(ctx, first_seq, false, reply, err);
+    while (status == ST_OK && step_is_over_limit(reply) && clock_mono_ns() < until_ns) {
+        (void)nanosleep(&pause, NULL);
+        status = send_create(ctx, first_seq, false, reply, err);
+    }
+    return status;
+}
+
+/* Only the stream with all its replicas is proven: the way through one replica is given up at any refusal. */
+static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_reply *reply,
+                           struct err *err)
+{
+    enum fs_status status = add_replicas(ctx, first_seq, reply, err);
+    if (status != ST_OK || reply->outcome != OUTCOME_REFUSED || reply->is_unsent ||
+        reply->code == API_LEADERLESS) {
+        return status;
+    }
+    status = delete_copy(ctx, reply, err);
+    return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
+}
+
 static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct stream_state origin = {0};
@@ -248,19 +309,14 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
-    bool is_single = (first_seq > 1 || origin.first_seq > 1) &&
-                     json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
-    const char *planned = ctx->body;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = put_config(ctx, first_seq, is_single, &body, err);
-    ctx->body = body.text;
-    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
-    ctx->body = planned;
-    strbuf_destroy(&body);
-    return status == ST_OK && is_single && reply->outcome != OUTCOME_REFUSED
-               ? add_replicas(ctx, first_seq, reply, err)
-               : status;
+    if ((first_seq > 1 || origin.first_seq > 1) &&
+        json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
+        enum fs_status status = send_create(ctx, first_seq, true, reply, err);
+        if (status != ST_OK || reply->outcome != OUTCOME_REFUSED) {
+            return status == ST_OK ? grow(ctx, first_seq, reply, err) : status;
+        }
+    }
+    return create_whole(ctx, first_seq, reply, err);
 }
 
 /* An interrupted run may have created it, perhaps with one replica. */
@@ -273,13 +329,16 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
     enum fs_status status = ST_OK;
     if (truth != TRUTH_YES) {
         status = create(ctx, reply, err);
+    } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL && move_is_half_restored(config)) {
+        status = delete_copy(ctx, reply, err);
+        status = status == ST_OK ? create(ctx, reply, err) : status;
     } else if (!json_is_text(config, "mirror.name", step->expect)) {
         status = err_set(err, ST_REFUSED,
                          "another client has created a stream %.200s: delete it, and resume",
                          step->stream);
     } else if (json_u64(config, "num_replicas") <
                json_u64(json_span_text(step->body), "num_replicas")) {
-        status = add_replicas(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
+        status = grow(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
     } else {
         reply->outcome = OUTCOME_OK;
         status = json_u64(config, "num_replicas") > 1 ? restore_link(ctx, err) : ST_OK;
@@ -295,28 +354,3 @@ const struct step_ops step_ops_clone = {
     .timeout_ns = 60 * NS_PER_S,
     .is_interruptible = true,
 };
-
-/* ---- CONFIGURE ---- */
-
-static enum step_truth look_configured(struct step_ctx *ctx)
-{
-    struct api_reply reply = {0};
-    char retention[32] = "limits";
-    struct json_span wanted = json_span_text(ctx->body);
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    struct json_span config = json_get(json_span_buf(&reply.body), "config");
-    (void)json_get_text(wanted, "retention", retention, sizeof(retention));
-    if (truth == TRUTH_YES) {
-        bool is_so = json_is_text(config, "retention", retention) &&
-                     json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
-                     json_u64(config, "first_seq") == json_u64(wanted, "first_seq");
-        text_copy(ctx->text, sizeof(ctx->text),
-                  is_so ? "the stream has its origin's config"
-                        : "the stream's config still differs from its origin's");
-        truth = is_so ? TRUTH_YES : TRUTH_NO;
-    }
-    api_reply_end(&reply);
-    return truth;
-}
-
-const struct step_ops step_ops_configure = {.check = look_configured, .timeout_ns = 20 * NS_PER_S};

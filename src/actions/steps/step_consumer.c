@@ -100,6 +100,10 @@ static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, stru
     char text[NUMBER_TEXT_BYTES];
     uint64_t from = json_u64(json_member(starts, step->consumer), "");
     const struct plan_value start = {"start_seq", text};
+    const char *recorded = plan_step_value(step, "ack_seq");
+    if (from == 0 && recorded != NULL) { /* another process has deleted its stream */
+        from = json_u64(json_span_text(recorded), "") + 1;
+    }
     if (from == 0) { /* before its stream was deleted, or it was gone by then */
         return err_set(err, ST_NOT_FOUND, "the position of consumer %s is unknown", step->consumer);
     }

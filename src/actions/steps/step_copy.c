@@ -13,8 +13,10 @@
 #include <string.h>
 
 #include "actions/reconcile/copying.h"
+#include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
 #include "step.h"
 
 /* ---- what is so ---- */
@@ -83,11 +85,27 @@ static bool reads_tail_mirror(const struct step_ctx *ctx)
     return ctx->step->kind == DO_COPY && plan_step_value(ctx->step, PLAN_TAIL) != NULL;
 }
 
+/* A later run has reconciled and replaced it. The new one has only messages that were copied from `expect`. */
+static bool is_tail_renewed(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct json_span config = {0};
+    bool is_so = reads_tail_mirror(ctx) && ctx->copying == NULL &&
+                 step_ask_config(ctx, &reply, &config, NULL) == ST_OK &&
+                 json_has(config, "sources") && !tail_mirror_is_held(config, NULL);
+    api_reply_end(&reply);
+    return is_so;
+}
+
 static enum step_truth look_tail(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
     struct stream_state heir = {0};
     struct err err = {0};
+    if (ctx->options != NULL && ctx->options->story != NULL && is_tail_renewed(ctx)) {
+        text_copy(ctx->text, sizeof(ctx->text), "the tail mirror was already replaced");
+        return TRUTH_YES;
+    }
     enum fs_status status = begin_copying(ctx, &err);
     status = status == ST_OK ? copying_compare(ctx->copying, &err) : status;
     if (ctx->copying != NULL) {

@@ -275,12 +275,14 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
 {
     const struct plan_step *step = ctx->step;
     struct held again = {0};
-    if (origin->state.last_seq != mirror->state.last_seq) {
+    if (mirror->state.last_seq > origin->state.last_seq ||
+        step_has_copied(ctx, step->stream, mirror->state.last_seq, origin->state.last_seq) !=
+            TRUTH_YES) {
         return false;
     }
     /* A clone was compared when it caught up. Clients purge old chunks by the stream's name. */
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
-        return step_is_copied(ctx, origin->state.last_seq) == TRUTH_YES;
+        return step_is_copied(ctx, mirror->state.last_seq) == TRUTH_YES;
     }
     if (origin->state.first_seq == mirror->state.first_seq || !origin->keeps_all ||
         !mirror->keeps_all) {

@@ -18,6 +18,7 @@
 #include <time.h>
 
 #include "actions/client/api_impl.h"
+#include "actions/flip/flip_changes.h"
 #include "farshore/actions/flip.h"
 #include "farshore/actions/flip_history.h"
 #include "farshore/actions/lock.h"
@@ -25,7 +26,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "flip_changes.h"
 #include "step.h"
 #include "step_snapshot.h"
 

@@ -20,7 +20,6 @@
 #include "farshore/core/listed.h"
 #include "step.h"
 
-#define NO_PEERS 10005
 #define NAME_IN_USE 10058
 #define BAD_CONFIG 10052
 #define AGAIN_NS (500 * NS_PER_MS)
@@ -77,8 +76,9 @@ static enum step_truth look_mirrored(struct step_ctx *ctx)
                   "the stream is not a mirror of the promoted stream");
         truth = TRUTH_NO;
     } else if (truth == TRUTH_YES) {
-        bool is_whole = copy.last_seq >= heir.last_seq &&
-                        (copy.messages >= heir.messages || begins_with(ctx, copy.first_seq));
+        bool is_whole =
+            step_has_copied(ctx, step->expect, copy.last_seq, heir.last_seq) == TRUTH_YES &&
+            (copy.messages >= heir.messages || begins_with(ctx, copy.first_seq));
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, heir.messages);
@@ -128,7 +128,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     enum fs_status status = step_send(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
         bool is_cycle = reply->code == BAD_CONFIG && strstr(reply->text, "cycle") != NULL;
-        if (!is_cycle && reply->code != NAME_IN_USE && reply->code != NO_PEERS) {
+        if (!is_cycle && reply->code != NAME_IN_USE && reply->code != API_NO_PEERS) {
             break;
         }
         status = is_cycle ? tell_heir_again(ctx, err) : ST_OK;

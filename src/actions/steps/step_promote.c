@@ -169,10 +169,11 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 {
     struct json_span config = json_get(json_span_buf(&ctx->seen.body), "config");
     /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
-    enum fs_status status =
-        plan_step_value(ctx->step, PLAN_INTERIM) != NULL ? step_send(ctx, reply, err)
-        : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
-                            : step_update(ctx, plan_renew, reply, err);
+    enum fs_status status = plan_step_value(ctx->step, PLAN_INTERIM) != NULL
+                                ? step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err)
+                            : config.length > 0
+                                ? step_send_renewed(ctx, plan_renew, config, reply, err)
+                                : step_update(ctx, plan_renew, reply, err);
     drop_seen(ctx);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&

@@ -18,6 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
 #include "step.h"
 
 #define NAME_BYTES 256
@@ -148,34 +149,6 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
                    "%.100s needs %s on each of %" PRIu64 " servers in %.100s. %" PRIu64
                    " responded, and %" PRIu64 " have that much JetStream storage free",
                    ctx->step->stream, size, at->replicas, region, servers, fitting);
-}
-
-/* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
-static enum fs_status check_account_space(struct step_ctx *ctx, const struct position *at,
-                                          struct err *err)
-{
-    struct api_reply reply = {0};
-    if (step_ask(ctx, "$JS.API.INFO", NULL, &reply) != TRUTH_YES) {
-        api_reply_end(&reply);
-        return err_set(err, ST_TIMEOUT, "cannot read the account's limits: %.300s", ctx->text);
-    }
-    char path[sizeof("tiers.R") + NUMBER_TEXT_BYTES], size[NUMBER_TEXT_BYTES];
-    (void)snprintf(path, sizeof(path), "tiers.R%" PRIu64, at->replicas);
-    struct json_span info = json_span_buf(&reply.body), tier = json_get(info, path);
-    struct json_span usage = tier.length > 0 ? tier : info;
-    double used = (double)json_u64(usage, at->is_in_memory ? "memory" : "storage");
-    double limit =
-        (double)json_u64(usage, at->is_in_memory ? "limits.max_memory" : "limits.max_storage");
-    limit *= tier.length > 0 ? (double)at->replicas : 1; /* a tier's limit is for each replica */
-    api_reply_end(&reply);
-    if (limit == 0 || used + (double)at->bytes * (double)at->replicas < limit) {
-        return ST_OK;
-    }
-    number_print_bytes(size, (int64_t)at->bytes);
-    return err_set(err, ST_REFUSED,
-                   "the account's JetStream storage limit leaves no space for %" PRIu64
-                   " more replicas of %.100s (%s each), which a move needs: raise the limit",
-                   at->replicas, ctx->step->stream, size);
 }
 
 /* ---- waiting for the servers ---- */
@@ -312,7 +285,10 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
-    enum fs_status status = check_account_space(ctx, at, err);
+    /* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
+    struct account_tier tier;
+    enum fs_status status = step_check_account_space(ctx, (int64_t)at->replicas, (int64_t)at->bytes,
+                                                     at->is_in_memory, &tier, err);
     if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
         (ctx->options == NULL || !ctx->options->has_no_system_account)) {
         status = check_server_space(ctx, at, err);

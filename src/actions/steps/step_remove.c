@@ -44,12 +44,39 @@ static enum step_truth look_removed(struct step_ctx *ctx)
     return truth;
 }
 
+/*
+ * The drain was another process's. A successor only takes the writes after a drain, so it is enough to
+ * know that this one is that successor: it has the same first message, and goes at least as far.
+ */
+static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *found, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct stream_state heir = {0};
+    uint64_t by_server = 0;
+    enum step_truth truth = step_ask_state(ctx, step->stream, found) == TRUTH_YES &&
+                                    step_ask_state(ctx, step->expect, &heir) == TRUTH_YES
+                                ? step_is_copied(ctx, heir.first_seq > 0 ? heir.first_seq : 1)
+                                : TRUTH_UNTOLD;
+    if (truth == TRUTH_YES && heir.last_seq < found->last_seq) {
+        truth = step_is_untouched(ctx, heir.last_seq, found->last_seq, &by_server);
+    }
+    return truth == TRUTH_YES
+               ? ST_OK
+               : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
+                         "cannot confirm that %.60s has all messages of %.60s: %.300s",
+                         step->expect, step->stream, ctx->text);
+}
+
 /* What it held when a step of this run found all of it in its successor, which went up to heir_seq. */
 static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
                                  uint64_t *heir_seq, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct json_span json = json_span_text(step_value(ctx, "drained"));
+    if (json.text == NULL && (plan_step_value(step, PLAN_INTERIM) != NULL ||
+                              plan_step_value(step, PLAN_COMPARES) != NULL)) {
+        return compare_now(ctx, found, err);
+    }
     if (json.text == NULL) {
         return err_set(err, ST_REFUSED, "this run has not compared %s with %s", step->stream,
                        step->expect);
@@ -102,8 +129,9 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct 
                        step->expect, heir_seq, heir.last_seq, step->stream);
     }
     /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
-    enum step_truth truth =
-        plan_step_value(step, PLAN_INTERIM) != NULL ? step_is_copied(ctx, heir_seq) : TRUTH_YES;
+    enum step_truth truth = plan_step_value(step, PLAN_INTERIM) != NULL && heir_seq > 0
+                                ? step_is_copied(ctx, heir_seq)
+                                : TRUTH_YES;
     return truth == TRUTH_YES
                ? ST_OK
                : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
@@ -264,7 +292,8 @@ static enum fs_status check_consumers(struct step_ctx *ctx, struct err *err)
 static enum fs_status check_snapshot(const struct step_ctx *ctx, struct err *err)
 {
     struct snapshot_note note;
-    if (step_value(ctx, "snapshot") == NULL) {
+    /* An interim stream's snapshot was for its promotion, and may be on another machine. */
+    if (step_value(ctx, "snapshot") == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         return ST_OK;
     }
     enum fs_status status = snapshot_find(ctx, &note, err);

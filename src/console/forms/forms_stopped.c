@@ -27,7 +27,7 @@
 void run_arm_first(struct forms *forms, char how)
 {
     forms->next = ACTION_RUN;
-    forms->next_words[0] = how == 'r' ? '\0' : how;
+    forms->next_words[0] = how == 'r' || how == RUN_KEY_TAKE_OVER ? '\0' : how;
     forms->next_words[1] = '\0';
     arm_open_form(forms, "");
 }
@@ -50,6 +50,12 @@ static void read_or_end(void *context)
     struct taking_up *job = &forms->taking_up;
     const struct journal_head who = {.operator_ = job->operator_name, .host = job->host};
 
+    if (job->how == RUN_KEY_TAKE_OVER) {
+        job->status = live_run_fetch(forms->host.config, job->run, &job->err);
+        if (job->status != ST_OK) {
+            return;
+        }
+    }
     job->status = job->how == 'x' ? live_run_give_up(job->run, &who, &job->story, &job->err)
                                   : live_run_find(job->run, &job->asked, &job->story, &job->err);
     if (job->status == ST_OK && job->permit != NULL) {
@@ -134,6 +140,20 @@ static void go_on(struct forms *forms)
     run_begin(forms);
 }
 
+/* Not under typing hands: what follows would answer it. */
+static void show_found(struct forms *forms)
+{
+    if (!forms->unfinished.wants_form || ui_is_typing(forms->host.ui)) {
+        return;
+    }
+    forms->unfinished.wants_form = false;
+    bool is_free = forms->form == OPEN_FORM_NONE ||
+                   (forms->form == OPEN_FORM_RUN && forms->current.how == '\0');
+    if (is_free && !forms->host.is_replaying(forms->host.context)) {
+        run_open_form(forms, '\0');
+    }
+}
+
 static void taken_up(void *context)
 {
     struct forms *forms = context;
@@ -146,6 +166,10 @@ static void taken_up(void *context)
         ui_say(forms->host.ui, SEV_WARN, job->err.text);
     } else if (job->story->state != RUN_UNFINISHED) {
         say_ended(forms);
+    } else if (job->how == RUN_KEY_TAKE_OVER) {
+        live_run_tell_story(forms->host.session, job->story);
+        forms->unfinished.wants_form = true;
+        show_found(forms);
     } else if (job->how == 'x') {
         live_run_tell_given_up(forms->host.session, job->story);
         say_given_up(forms);
@@ -219,6 +243,7 @@ static bool name_run(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
 void run_choose(struct forms *forms, char key)
 {
     struct console_run *current = &forms->current;
+    struct run_view other;
     char run[JOURNAL_RUN_BYTES];
 
     if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* those of a plan's form */
@@ -236,6 +261,10 @@ void run_choose(struct forms *forms, char key)
         if (key == 's') { /* also before its first step */
             current->is_stopping = true;
             live_run_stop(current->live);
+        }
+    } else if (key == RUN_KEY_TAKE_OVER) {
+        if (run_form_can_take_over(session_model(forms->host.session), &other)) {
+            take_up(forms, other.run, key, NULL);
         }
     } else if (!name_run(forms, run)) {
         return;
@@ -308,20 +337,6 @@ static bool is_known(const struct forms *forms, const char *name)
 
     return view_run(session_model(forms->host.session), RUN_HERE, &run) &&
            run.state == ACT_STOPPED && strcmp(run.run, name) == 0;
-}
-
-/* Not under typing hands: what follows would answer it. */
-static void show_found(struct forms *forms)
-{
-    if (!forms->unfinished.wants_form || ui_is_typing(forms->host.ui)) {
-        return;
-    }
-    forms->unfinished.wants_form = false;
-    bool is_free = forms->form == OPEN_FORM_NONE ||
-                   (forms->form == OPEN_FORM_RUN && forms->current.how == '\0');
-    if (is_free && !forms->host.is_replaying(forms->host.context)) {
-        run_open_form(forms, '\0');
-    }
 }
 
 static void looked(void *context)

@@ -458,9 +458,18 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
     add_choice(out, 'y', "copy the run as text");
 }
 
+bool run_form_can_take_over(const struct model *model, struct run_view *out)
+{
+    return view_run(model, RUN_ELSEWHERE, out) && (out->state == ACT_STOPPED || out->is_lost);
+}
+
 void run_form_decisions(const struct model *model, enum run_place place, struct ui_form *out)
 {
     struct approval_view approval;
+    struct run_view run;
+    if (place == RUN_ELSEWHERE && run_form_can_take_over(model, &run)) {
+        add_choice(out, RUN_KEY_TAKE_OVER, "take the run over: read its journal from the servers");
+    }
     if (!view_approval(model, &approval) || approval.place != place) {
         return;
     }

@@ -44,6 +44,10 @@ void run_form_explain(struct ui_form *out);
  */
 void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out);
 
+#define RUN_KEY_TAKE_OVER 't'
+/* Is there another machine's run that nobody continues? */
+bool run_form_can_take_over(const struct model *model, struct run_view *out);
+
 #define RUN_KEY_APPROVE 'a'
 #define RUN_KEY_REJECT 'j'
 #define RUN_KEY_OVERRIDE 'v'

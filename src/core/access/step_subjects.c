@@ -113,7 +113,7 @@ DECLARE(remove,
              FETCHES("{stream}"), COUNTS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}")),
         .deletes_stream = true, .reclaim = MIRROR);
 DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
-                     JSZ(SOMETIMES)));
+                     JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(wake, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
 DECLARE(follow, LIST(UPDATES));
 
@@ -126,8 +126,18 @@ DECLARE(erase,
              STREAM(SOMETIMES, "INFO.{stream}"), STREAM(SOMETIMES, "INFO.{expect}"),
              FETCHES("{stream}"), FETCHES("{expect}"), STREAM(SOMETIMES, "PURGE.{tail}")),
         .republishes = true, .deletes_stream = true, .reclaim = ORIGIN);
-DECLARE(clone, LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), COUNTS("{expect}")),
+DECLARE(trial,
+        LIST(STREAM(SOMETIMES, "CREATE.{trial}"), STREAM(SOMETIMES, "UPDATE.{trial}"),
+             STREAM(SOMETIMES, "DELETE.{trial}"), STREAM(SOMETIMES, "INFO.{trial}"),
+             APP(SOMETIMES, "$JS.API.INFO")),
         .reclaim = ORIGIN);
+DECLARE(clone,
+        LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), COUNTS("{expect}"),
+             STREAM(SOMETIMES, "MSG.GET.{expect}"), STREAM(SOMETIMES, "DELETE.{stream}")),
+        .reclaim = ORIGIN);
+DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
+DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
+                    APP(SOMETIMES, "_FENCED.{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}")));
 DECLARE(adopt,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{interim}"),
              CONSUMER(REQUIRED, "INFO.{interim}.{consumer}"),
@@ -135,7 +145,7 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
-             COUNTS("{interim}")),
+             COUNTS("{interim}"), STREAM(SOMETIMES, "MSG.GET.{interim}")),
         .reclaim = ORIGIN);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(home, LIST(UPDATES));
@@ -176,7 +186,8 @@ const struct step_subjects step_subjects_of_run = {
          OWN(SOMETIMES, "$KV.FARSHORE_STATE.run"), OWN(SOMETIMES, "$KV.FARSHORE_STATE.ends"),
          OWN(SOMETIMES, DIRECT_GET "KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"),
          OWN(SOMETIMES, DIRECT_GET "KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"),
-         OWN(SOMETIMES, "farshore.journal.*"),
+         OWN(SOMETIMES, "$KV.FARSHORE_STATE.moves"), OWN(SOMETIMES, "farshore.journal.*"),
+         OWN(SOMETIMES, "$JS.API.STREAM.MSG.GET.FARSHORE_JOURNAL"),
          OWN(SOMETIMES, DIRECT_GET "FARSHORE_JOURNAL.farshore.journal.*")),
     .failover = MIRROR};
 

@@ -16,7 +16,7 @@ static const char *value_of(const char *placeholder, const struct subject_names 
     } values[] = {{"{stream}", names->stream},     {"{expect}", names->expect},
                   {"{consumer}", names->consumer}, {"{account}", names->account},
                   {"{origin}", names->origin},     {"{interim}", names->interim},
-                  {"{tail}", names->tail}};
+                  {"{tail}", names->tail},         {"{trial}", names->trial}};
     size_t i = 0;
     while (strncmp(placeholder, values[i].placeholder, strlen(values[i].placeholder)) != 0) {
         i++;

@@ -5,6 +5,9 @@
  */
 #include "farshore/core/advice.h"
 
+#include "core/util/line.h"
+#include "core/util/shell_word.h"
+
 static const char *const step_words[] = {
     [STEP_NOTHING] = "nothing",
     [STEP_WATCH] = "watch",
@@ -22,6 +25,7 @@ static const char *const step_words[] = {
     [STEP_FLIP] = "flip",
     [STEP_RECLAIM] = "reclaim",
     [STEP_FAILBACK] = "failback",
+    [STEP_FINISH] = "finish",
 };
 const struct name_table names_step_kind = {step_words, sizeof(step_words) / sizeof(step_words[0])};
 
@@ -31,3 +35,22 @@ static const char *const fence_words[] = {
 };
 const struct name_table names_fence_window = {fence_words,
                                               sizeof(fence_words) / sizeof(fence_words[0])};
+
+void step_command(const struct step_view *step, char out[ADVICE_BYTES])
+{
+    const char *verb = step->verb != NULL ? step->verb : step->plan;
+    line_set(out, ADVICE_BYTES, "");
+    if (step->run != NULL) { /* its id may come from another machine, through the state bucket */
+        line_add(out, ADVICE_BYTES, "run --resume ");
+        line_add(out, ADVICE_BYTES, shell_word_is_plain(step->run) ? step->run : "RUN");
+        line_add(out, ADVICE_BYTES, " --reason TEXT");
+    } else if (verb != NULL) {
+        line_add(out, ADVICE_BYTES, "plan ");
+        line_add(out, ADVICE_BYTES, verb);
+    }
+    if (step->run == NULL && step->kind == STEP_UNFENCE && step->region != NULL &&
+        shell_word_is_plain(step->region)) {
+        line_add(out, ADVICE_BYTES, " --from ");
+        line_add(out, ADVICE_BYTES, step->region);
+    }
+}

@@ -297,6 +297,7 @@ void step_say_unconfigured(const struct situation *now, const struct step_region
         step_say_unknown_loss(now, region, out);
         return;
     }
+    out->plan = "failover";
     text(out, "find the config of ");
     text_names(out, region->unconfigured_name, region->unconfigured);
     text(out, ": a fence needs it, and this process never saw it");
@@ -309,6 +310,7 @@ void step_say_unknown_fence(const struct situation *now, const struct step_regio
                             struct step_view *out)
 {
     (void)now;
+    out->plan = "failover";
     text(out, "run `farshore plan failover` to see whether ");
     text(out, region->name);
     text(out, " can still be fenced: its servers or the server versions are unknown");
@@ -390,7 +392,8 @@ void step_say_asleep(const struct situation *now, const struct step_region *regi
     (void)now;
     text(out, "reconnect mirror ");
     text_names(out, region->asleep_name, region->asleep);
-    text(out, " with `farshore run nudge`: the origin is back, but the mirror is in back-off");
+    out->plan = "nudge";
+    text(out, " with `farshore plan nudge`: the origin is back, but the mirror is in back-off");
     cost(out, "or wait: a mirror retries by itself within about a minute");
 }
 
@@ -497,7 +500,8 @@ void step_say_move(const struct situation *now, const struct step_region *region
     text(out, "move the meta leader out of ");
     text(out, region->name);
     text(out, ": losing the primary would also force an election");
-    cost(out, "`farshore run leader` pauses JetStream changes for under 1s, and saves about 5s in "
+    out->plan = "leader";
+    cost(out, "that pauses JetStream changes for under 1s, and saves about 5s in "
               "an outage");
 }
 

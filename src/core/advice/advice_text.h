@@ -83,6 +83,8 @@ void step_say_back(const struct situation *now, const struct step_region *region
                    struct step_view *out);
 void step_say_open(const struct situation *now, const struct step_region *region,
                    struct step_view *out);
+void step_say_unfinished(const struct situation *now, const struct step_region *region,
+                         struct step_view *out);
 void step_say_unserved(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
 void step_say_parted(const struct situation *now, const struct step_region *region,

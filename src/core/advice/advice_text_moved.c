@@ -9,6 +9,7 @@
 #include "core/util/shell_word.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))
@@ -83,6 +84,7 @@ void step_say_away(const struct situation *now, const struct step_region *region
 {
     char clock[DURATION_TEXT_BYTES];
     char since[24] = "";
+    out->plan = "return";
     if (region->successor_at_ns > 0) {
         time_print_clock(clock, region->successor_at_ns);
         clock[sizeof("13:05") - 1] = '\0';
@@ -137,12 +139,10 @@ void step_say_acting(const struct situation *now, struct step_view *out)
     COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 
-/* The run's id may come from another machine, through the state bucket. */
 static void say_resume(const char *run, struct step_view *out)
 {
-    TEXT(out, "resume the stopped run: `farshore run --resume ");
-    TEXT(out, run != NULL && shell_word_is_plain(run) ? run : "RUN");
-    TEXT(out, " --reason TEXT`");
+    TEXT(out, "resume the stopped run");
+    out->run = run;
     out->verb = NULL;
 }
 
@@ -165,6 +165,31 @@ void step_say_open(const struct situation *now, const struct step_region *region
     COST(out, now->unopened != NULL
                   ? " was restored without its subjects, so its writes are failing"
                   : " may reject writes");
+}
+
+void step_say_unfinished(const struct situation *now, const struct step_region *region,
+                         struct step_view *out)
+{
+    const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
+    const char *run = now->unfinished.run;
+    char text[ALARM_TEXT_BYTES];
+    (void)region;
+    if (run != NULL) {
+        say_resume(run, out);
+        out->kind = STEP_PROMOTE;
+    } else {
+        out->verb = now->unfinished.verb;
+        out->kind = text_equal(out->verb, "failover")  ? STEP_PROMOTE
+                    : text_equal(out->verb, "reclaim") ? STEP_RECLAIM
+                                                       : STEP_FINISH;
+        TEXT(out, "run ");
+        TEXT(out, out->verb);
+        TEXT(out, text_equal(out->verb, alarm->verb) ? " again" : "");
+    }
+    alarm_print(text, alarm, now->alarms.counts[ALARM_UNFINISHED] - 1);
+    TEXT(out, ": ");
+    TEXT(out, text);
+    COST(out, "until then such a stream may reject writes, or lack its name or its mirror");
 }
 
 void step_say_unserved(const struct situation *now, const struct step_region *region,

@@ -61,6 +61,12 @@ static bool fits_split(const struct situation *now, const struct step_region *re
     return region->moved.state == MOVED_SPLIT;
 }
 
+static bool fits_unfinished(const struct situation *now, const struct step_region *region)
+{
+    return now->unfinished.region == region && now->has_quorum == TRI_YES &&
+           now->has_lock != TRI_NO;
+}
+
 static bool fits_stale(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -85,7 +91,7 @@ static bool fits_unserved(const struct situation *now, const struct step_region 
     return region->moved.state == MOVED_UNSERVED && now->has_quorum != TRI_NO;
 }
 
-/* What it was about to move may lie in a snapshot alone: no new plan knows of that. */
+/* A run has more to do than to move streams: DNS, Kubernetes and custom steps. */
 static bool fits_open(const struct situation *now, const struct step_region *region)
 {
     (void)region;
@@ -453,6 +459,7 @@ static const struct rule rules[] = {
     {STEP_RECONNECT, SEV_UNKNOWN, fits_blind, step_say_blind},
     {STEP_RESTART, SEV_CRIT, fits_stuck, step_say_keeper},
     {STEP_FENCE, SEV_CRIT, fits_split, step_say_split},
+    {STEP_FINISH, SEV_CRIT, fits_unfinished, step_say_unfinished},
     {STEP_WAIT, SEV_CRIT, fits_stale, step_say_stale},
     {STEP_WAIT, SEV_CRIT, fits_back, step_say_back},
     {STEP_WATCH, SEV_CRIT, fits_unserved_no_lock, step_say_no_lock},
@@ -538,6 +545,7 @@ static bool is_for_run(const struct rule *rule)
     case STEP_FLIP:
     case STEP_RECLAIM:
     case STEP_FAILBACK:
+    case STEP_FINISH:
         return true;
     case STEP_NOTHING:
     case STEP_WATCH:

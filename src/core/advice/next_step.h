@@ -100,10 +100,15 @@ struct situation {
     const char *open_run;      /* that stopped while streams change places; NULL none */
     const char *unopened;      /* a stream that was restored and takes no writes, */
     const char *open_failover; /* and the run that stopped before it opened it; NULL none */
-    bool is_reconciled;        /* the last run that ended was a reconcile, and is DONE */
-    char acting[64];           /* "ana: failback 18/31", who changes the servers now; "" nobody */
-    const char *overdue_verb;  /* of that run, if it has stopped reporting; NULL it reports */
-    int64_t overdue_left_ns;   /* until it counts as lost */
+    struct {
+        const struct step_region *region; /* to which it goes; NULL: it cannot be finished now */
+        const char *run;                  /* to resume; NULL: `verb` plans the rest */
+        const char *verb;
+    } unfinished;             /* the move of the first ALARM_UNFINISHED */
+    bool is_reconciled;       /* the last run that ended was a reconcile, and is DONE */
+    char acting[64];          /* "ana: failback 18/31", who changes the servers now; "" nobody */
+    const char *overdue_verb; /* of that run, if it has stopped reporting; NULL it reports */
+    int64_t overdue_left_ns;  /* until it counts as lost */
     struct coverage_view coverage;
     struct alarms_view alarms;
     uint32_t region_count;

@@ -17,6 +17,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/plan_names.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_run.h"
@@ -442,6 +443,44 @@ static void read_fence_run(const struct run_view *run, struct step_region *regio
     }
 }
 
+static const struct step_region *find_region(const struct situation *now, const char *name)
+{
+    for (uint32_t i = 0; i < now->region_count; i++) {
+        if (text_equal(now->regions[i].name, name)) {
+            return &now->regions[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_up(const struct step_region *region)
+{
+    return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
+}
+
+/* After read_runs(). A failover is finished without its old region, or by a reclaim once that is back. */
+static void read_unfinished(struct situation *out)
+{
+    const struct alarm_view *alarm = &out->alarms.first[ALARM_UNFINISHED];
+    const struct step_region *from = find_region(out, alarm->from);
+    const struct step_region *to = find_region(out, alarm->region);
+    unsigned verb = 0;
+    if (from == NULL || !is_up(to) || !name_value(&names_plan_verb, alarm->verb, &verb)) {
+        return;
+    }
+    bool is_silent = from->verdict == VERDICT_DOWN || from->verdict == VERDICT_SUSPECT ||
+                     from->verdict == VERDICT_UNKNOWN;
+    if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
+        out->unfinished.region = is_up(from) ? to : NULL;
+        out->unfinished.run = out->open_run;
+        out->unfinished.verb = name_of(&names_plan_verb, verb);
+    } else if (is_silent || (is_up(from) && from->moved.state != MOVED_UNSERVED)) {
+        out->unfinished.region = to;
+        out->unfinished.run = is_silent ? out->open_failover : NULL;
+        out->unfinished.verb = is_silent ? name_of(&names_plan_verb, verb) : "reclaim";
+    }
+}
+
 /*
  * Whoever goes on with it ends what it began: the newest of all runs that move streams, if that stopped. One
  * that was done later has made another world of it.
@@ -478,8 +517,10 @@ static void read_runs(const struct model *model, struct situation *out)
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&
         newest->for_ns < OPEN_NS) {
         bool is_living = is_verb(newest, "switchover", "failback");
+        const struct step_region *from = find_region(out, newest->from);
+        bool is_moot = is_up(from) && from->successor == NULL; /* it is back, and has its streams */
         out->open_run = is_living ? newest->run : NULL;
-        out->open_failover = is_living ? NULL : newest->run;
+        out->open_failover = is_living || is_moot ? NULL : newest->run;
     }
 }
 
@@ -509,6 +550,7 @@ void situation_read(const struct model *model, struct situation *out)
     view_alarms(model, &out->alarms);
     read_dns(model, out);
     read_runs(model, out);
+    read_unfinished(out);
     struct acting_view acting;
     view_acting(model, &acting);
     text_copy(out->acting, sizeof(out->acting), acting.is_acting ? acting.brief : "");

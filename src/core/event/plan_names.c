@@ -35,7 +35,7 @@ TABLE(names_plan_floors, floors_words);
 static const char *const tail_words[] = {
     [PLAN_TAIL_MISSING] = "missing",     [PLAN_TAIL_UNKNOWN] = "unknown",
     [PLAN_TAIL_LAGGING] = "lagging",     [PLAN_TAIL_SMALL] = "too-small",
-    [PLAN_TAIL_FOLLOWING] = "following",
+    [PLAN_TAIL_FOLLOWING] = "following", [PLAN_TAIL_GAPS] = "gaps",
 };
 TABLE(names_plan_tail_state, tail_words);
 

@@ -194,12 +194,13 @@ bool guard_is_returned(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     enum verdict verdict = ctx->model->regions[ctx->from].verdict;
-    bool is_back = verb_has(plan->verb, VERB_RECLAIMS) && !ctx->needs_death &&
-                   (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
+    bool is_back = !ctx->needs_death && (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
+    bool only_reclaims = verb_has(plan->verb, VERB_RECLAIMS);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         is_back = is_back && plan->streams[i].is_promoted;
+        only_reclaims = only_reclaims || plan_continues(&plan->streams[i]);
     }
-    return is_back;
+    return is_back && only_reclaims;
 }
 
 bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream)
@@ -243,6 +244,10 @@ bool guard_needs_owners(enum plan_kind kind)
 static bool is_due(const struct guard_ctx *ctx)
 {
     if (!applies_to_plan(ctx->guard, ctx->plan)) {
+        return false;
+    }
+    if (ctx->step == GUARD_ALL && ctx->guard->is_about_origins &&
+        verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && plan_is_past_origins(ctx->plan)) {
         return false;
     }
     return ctx->needs_death

@@ -129,6 +129,17 @@ static void judge_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     consumer_set_end(&set);
 }
 
+/* They were judged when the earlier run was confirmed. */
+static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stream,
+                           struct tally *tally)
+{
+    (void)ctx;
+    struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+    while (stream->earlier.stage < MOVE_REMOVED && json_list_object(&rows)) {
+        tally->created++;
+    }
+}
+
 static void check_consumers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -137,7 +148,8 @@ static void check_consumers(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_takes_over(&plan->streams[i])) {
             tally.streams++;
-            judge_stream(ctx, &plan->streams[i], &tally);
+            (plan_continues(&plan->streams[i]) ? count_recorded
+                                               : judge_stream)(ctx, &plan->streams[i], &tally);
         }
     }
     if (tally.streams == 0) {

@@ -9,11 +9,13 @@
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
 #include "guard_impl.h"
 
 static bool is_judged(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    return stream->naming.is_reclaimed && guard_is_about(ctx, stream);
+    return stream->naming.is_reclaimed && !plan_is_past_origin(stream) &&
+           guard_is_about(ctx, stream);
 }
 
 static int64_t count_reclaimed(const struct plan *plan)
@@ -29,15 +31,18 @@ static int64_t count_reclaimed(const struct plan *plan)
 
 static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    static const char *const reasons[] = {[PLAN_TAIL_MISSING] = " has no tail mirror: ",
-                                          [PLAN_TAIL_UNKNOWN] =
-                                              "'s tail mirror was never observed: ",
-                                          [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
-                                          [PLAN_TAIL_SMALL] = "'s tail mirror is too small: "};
+    static const char *const reasons[] = {
+        [PLAN_TAIL_MISSING] = " has no tail mirror: ",
+        [PLAN_TAIL_UNKNOWN] = "'s tail mirror was never observed: ",
+        [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
+        [PLAN_TAIL_SMALL] = "'s tail mirror is too small: ",
+        [PLAN_TAIL_GAPS] =
+            "'s mirror has skipped messages, which its tail mirror cannot restore: "};
     static const char *const kinds[] = {[PLAN_TAIL_MISSING] = "no-tail",
                                         [PLAN_TAIL_UNKNOWN] = "tail-unknown",
                                         [PLAN_TAIL_LAGGING] = "tail-lagging",
-                                        [PLAN_TAIL_SMALL] = "tail-small"};
+                                        [PLAN_TAIL_SMALL] = "tail-small",
+                                        [PLAN_TAIL_GAPS] = "tail-gaps"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
     FIND_BY_STREAM(
@@ -51,7 +56,8 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
 static void check_tails(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    if (count_reclaimed(plan) == 0 || (ctx->step != GUARD_ALL && !ctx->needs_death)) {
+    if (count_reclaimed(plan) == 0 || plan_is_past_origins(plan) ||
+        (ctx->step != GUARD_ALL && !ctx->needs_death)) {
         return;
     }
     if (guard_is_returned(ctx)) {
@@ -83,7 +89,8 @@ const struct guard guard_tails = {
               "clients that name the stream stay down until then.",
     .go = "Each origin that is deleted has a tail mirror that was following it, or its region is "
           "back and it is reconciled first.",
-    .warn = "A tail mirror is missing, lagging, too small or was never observed. The finding "
+    .warn = "A tail mirror is missing, lagging, too small or was never observed; or the mirror has "
+            "skipped messages. The finding "
             "counts the messages, and is waived for each stream.",
 };
 
@@ -131,18 +138,16 @@ static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *na
     return needed > left;
 }
 
-/* usage: of an account, or of its tier for so many replicas, whose limit counts only one of them. */
-static void find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span usage,
+static void find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span info,
                             int64_t replicas)
 {
+    const struct account_tier tier = account_tier_of(info, replicas);
     for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
-        int64_t limit =
-            read_bytes(usage, is_in_memory ? "limits.max_memory" : "limits.max_storage");
-        int64_t used = read_bytes(usage, is_in_memory ? "memory" : "storage");
-        if (limit > 0) {
-            (void)find_shortage(ctx, "account ", account,
-                                need_of(ctx->plan, is_in_memory, account, replicas).stored,
-                                wide_scale(limit, replicas > 0 ? replicas : 1, 1) - used);
+        int64_t left = tier.free_bytes[is_in_memory];
+        int64_t needed =
+            need_of(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0).stored;
+        if (left >= 0 && needed > 0) {
+            (void)find_shortage(ctx, "account ", account, needed, left);
         }
     }
 }
@@ -152,11 +157,9 @@ static void find_full_accounts(struct guard_ctx *ctx)
     const struct plan_room *room = &ctx->facts->room;
     for (size_t i = 0; i < room->usage_count; i++) {
         struct json_span info = json_span_text(room->usages[i].raw);
-        char tier[] = "tiers.R1";
-        find_over_limit(ctx, room->usages[i].account, info, 0);
-        for (int replicas = 1; replicas <= 5; replicas++) {
-            tier[sizeof(tier) - 2] = (char)('0' + replicas);
-            find_over_limit(ctx, room->usages[i].account, json_get(info, tier), replicas);
+        int64_t tiers = account_tier_of(info, 1).is_tiered ? 5 : 1;
+        for (int64_t replicas = 1; replicas <= tiers; replicas++) {
+            find_over_limit(ctx, room->usages[i].account, info, replicas);
         }
     }
 }
@@ -190,7 +193,8 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
     struct ready_number replicas, count;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->naming.is_reclaimed && stream->naming.replicas > servers) {
+        if (stream->naming.is_reclaimed && stream->earlier.stage <= MOVE_ERASED &&
+            stream->naming.replicas > servers) {
             FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
                         " replicas, and ", ready_print(&count, servers), " servers of ", plan->to,
@@ -317,7 +321,7 @@ const struct guard guard_ahead = {
 
 /* ---- streams that do not keep their names ---- */
 
-static void check_names(struct guard_ctx *ctx)
+static void find_renamed(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number number;
@@ -345,6 +349,23 @@ static void check_names(struct guard_ctx *ctx)
     }
 }
 
+static void check_names(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    struct ready_number count;
+    find_renamed(ctx);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_reclaims(stream) && stream->naming.older > 0) {
+            FIND_REASON(
+                ctx, "older", stream->account, stream->origin, GUARD_GO, 0, stream->mirror,
+                " has up to ", ready_print(&count, stream->naming.older), " old messages that ",
+                stream->origin,
+                " had already dropped: they are not copied, and are deleted with the mirror");
+        }
+    }
+}
+
 const struct guard guard_names = {
     .id = "G36",
     .title = "Stream names",
@@ -369,8 +390,10 @@ static void check_detached(struct guard_ctx *ctx)
             continue;
         }
         const struct stream_row *rows = ctx->model->streams;
-        int64_t own = rows[model_find_stream(ctx->model, stream->account, stream->origin)].msgs;
-        int64_t copied = rows[model_find_stream(ctx->model, stream->account, stream->mirror)].msgs;
+        uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+        uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
+        int64_t own = origin != ROW_NONE ? rows[origin].msgs : 0;
+        int64_t copied = mirror != ROW_NONE ? rows[mirror].msgs : 0;
         struct ready_number count;
         FIND_BY_STREAM(ctx, "detached", stream, GUARD_WARN, stream->origin,
                        " has no mirror while it moves: ", stream->mirror,

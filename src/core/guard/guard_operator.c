@@ -343,6 +343,20 @@ const struct guard guard_readiness = {
     .warn = "One of these checks did not pass.",
 };
 
+/* Without the record of its move, no step deletes an origin or a mirror to keep a name. */
+static void find_no_store(struct guard_ctx *ctx)
+{
+    const char *error = ctx->facts->moves.error;
+    if (error != NULL && ctx->step == GUARD_ALL && guard_will(ctx, STEP_NEEDS_RECORD)) {
+        FIND_REASON(ctx, "no-store", NULL, NULL, GUARD_WARN, 0,
+                    "the run stops before it deletes a stream unless it can store the streams' "
+                    "configs on the servers: ",
+                    error);
+        SET_REMEDY(ctx, "Create the stream FARSHORE_JOURNAL with `farshore setup`, or restore its ",
+                   "quorum. With --waive G15 the run goes as far as it can.");
+    }
+}
+
 static void check_journal(struct guard_ctx *ctx)
 {
     const struct plan_journal *journal = &ctx->facts->journal;
@@ -364,6 +378,7 @@ static void check_journal(struct guard_ctx *ctx)
              journal->free_bytes >= 0 ? ", free space " : "",
              journal->free_bytes >= 0 ? ready_print_bytes(&room, journal->free_bytes) : "");
     }
+    find_no_store(ctx);
 }
 
 const struct guard guard_journal = {
@@ -375,6 +390,7 @@ const struct guard guard_journal = {
     .remedy = "Free disk space in the state directory, or point XDG_STATE_HOME at a writable one. "
               "If only the recording is missing, accept that with --waive G15.",
     .go = "The journal is writable, and the session is recorded.",
-    .warn = "The session is not recorded.",
+    .warn = "The session is not recorded; or the plan deletes streams to keep their names, and the "
+            "stream FARSHORE_JOURNAL cannot be read.",
     .stop = "The journal cannot be written, or its disk is full.",
 };

@@ -351,8 +351,9 @@ static void check_return(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->origin);
-        if (row != ROW_NONE && (say_home(ctx, stream, &model->streams[row]) ||
-                                find_rival(ctx, stream, &model->streams[row]))) {
+        if (row != ROW_NONE && !plan_is_past_origin(stream) &&
+            (say_home(ctx, stream, &model->streams[row]) ||
+             find_rival(ctx, stream, &model->streams[row]))) {
             is_found = true;
         }
     }

@@ -501,7 +501,8 @@ static void check_verify(struct guard_ctx *ctx)
     int64_t asked = 0;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step)) {
+        if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step) &&
+            plan_step_value(step, PLAN_NO_ACK) == NULL) {
             FIND_REASON(ctx, "no-probe", step->account, step->stream, GUARD_WARN, 0,
                         "cannot send a write probe to ", step->stream,
                         ": its first subject is not a plain subject");
@@ -522,7 +523,8 @@ const struct guard guard_verify = {
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
-    .go = "Each promoted stream gets a write probe, which stores nothing.",
+    .go = "Each promoted stream gets a write probe, which stores nothing. Of a stream with "
+          "`no_ack`, the config and leader are read instead.",
     .warn = "A stream has no subject that can be probed.",
 };
 

@@ -8,6 +8,7 @@
 #include "farshore/core/plan_permissions.h"
 
 #include "farshore/base/text.h"
+#include "farshore/core/move.h"
 #include "farshore/core/step_kind.h"
 
 #define LOGIN_KINDS (SUBJECT_BY_SYS + 1)
@@ -68,14 +69,16 @@ static void test_step(const struct need_search *search, const struct plan_step *
                       enum subject_login by, const struct login_permissions *login)
 {
     char origin[NAME_BYTES], interim[NAME_BYTES], tail[NAME_BYTES];
-    char subject[PERMISSION_SUBJECT_BYTES];
+    char subject[PERMISSION_SUBJECT_BYTES], trial[STREAM_NAME_BYTES];
+    move_trial_name(step->stream != NULL ? step->stream : "", trial);
     const struct subject_names names = {.stream = step->stream,
                                         .expect = step->expect,
                                         .consumer = step->consumer != NULL ? step->consumer : "*",
                                         .account = plan_step_key(step),
                                         .origin = read_name(step, "origin", origin),
                                         .interim = read_name(step, PLAN_INTERIM, interim),
-                                        .tail = read_name(step, PLAN_TAIL, tail)};
+                                        .tail = read_name(step, PLAN_TAIL, tail),
+                                        .trial = trial};
     /* A step that only waits for the effect of another one, or for consumers that nobody knows yet. */
     bool may_send_nothing = (step->is_read && step_kind_has(step->kind, STEP_SENDS)) ||
                             (step->kind == DO_ADOPT && step->consumer == NULL);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/move.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
 #include "judge.h"
@@ -28,7 +29,8 @@ bool coverage_is_own(const char *stream)
         return false;
     }
     return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
-           strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL;
+           strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
+           move_is_trial(stream);
 }
 
 bool judge_has_told(const struct model *model, uint32_t region)

@@ -1,5 +1,5 @@
 /*
- * stream_alarms.c - unprotected streams, streams that moved without a run, and clients of fenced streams.
+ * stream_alarms.c - unfinished moves, unprotected streams, moves without a run, and clients of fenced streams.
  *
  * Why:   neither a region's verdict nor a mirror's state shows these.
  * How:   a sweep sets a flag in each row, and the views only read the flags.
@@ -13,6 +13,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "judge.h"
@@ -23,9 +24,8 @@
 #define CONSUMERS_ROUND_NS (10 * NS_PER_S)
 
 static const char *const alarm_names[] = {
-    [ALARM_MISPLACED] = "MISPLACED",
-    [ALARM_WAITING] = "CLIENTS WAITING",
-    [ALARM_MOVED] = "MOVED",
+    [ALARM_UNFINISHED] = "UNFINISHED",   [ALARM_MISPLACED] = "MISPLACED",
+    [ALARM_WAITING] = "CLIENTS WAITING", [ALARM_MOVED] = "MOVED",
     [ALARM_UNPROTECTED] = "UNPROTECTED",
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
@@ -248,6 +248,50 @@ static bool is_misplaced(const struct model *model, const struct stream_row *row
            json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
 }
 
+static bool is_run_at_work(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if (run->state == ACT_RUNNING &&
+            (run->is_here || model_age(model, run->heard_mono_ns) < RUN_OVERDUE_NS)) {
+            return true;
+        }
+    }
+    return model->holder_count > 0 && model->holders[0].run != NULL &&
+           model_age(model, model->holders[0].beat_mono_ns) < RUN_OVERDUE_NS;
+}
+
+/* A failover that changed nothing before its old region came back has nothing to finish. */
+static bool is_still_home(const struct model *model, const struct move_row *move,
+                          const char *account)
+{
+    uint32_t at = model_find_stream(model, account, move->stream);
+    uint32_t from = model_find_region(model, move->from);
+    const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+    return text_equal(move->verb, "failover") && row != NULL && from != ROW_NONE &&
+           row->region == from && row->gone_mono_ns == NEVER && row->heir == NULL &&
+           judge_answers(model, from) && !config_is_parked(row->raw_config);
+}
+
+static bool read_unfinished(const struct model *model, const struct move_row *move,
+                            struct alarm_view *out)
+{
+    const char *name = view_account_name(model, move->account_key);
+    *out =
+        (struct alarm_view){.kind = ALARM_UNFINISHED,
+                            .account = text_equal(name, move->account_key) ? move->account : name,
+                            .stream = move->stream,
+                            .region = move->to,
+                            .from = move->from,
+                            .verb = move->verb};
+    if (out->account == NULL || out->region == NULL || out->from == NULL || out->verb == NULL ||
+        is_run_at_work(model) || is_still_home(model, move, out->account)) {
+        return false;
+    }
+    run_turn_way(out->verb, &out->from, &out->region);
+    return true;
+}
+
 /* Positions count through the consumers, and then through the streams once for each other kind. */
 static bool next_flagged(const struct model *model, size_t *at, struct alarm_view *out)
 {
@@ -273,7 +317,7 @@ static bool next_flagged(const struct model *model, size_t *at, struct alarm_vie
     return false;
 }
 
-bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+static bool next_of_rows(const struct model *model, size_t *at, struct alarm_view *out)
 {
     while (*at < model->stream_count) {
         const struct stream_row *row = &model->streams[(*at)++];
@@ -286,6 +330,19 @@ bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
     size_t flagged = *at - model->stream_count;
     bool is_found = next_flagged(model, &flagged, out);
     *at = model->stream_count + flagged;
+    return is_found;
+}
+
+bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+{
+    while (*at < model->move_count) {
+        if (read_unfinished(model, &model->moves[(*at)++], out)) {
+            return true;
+        }
+    }
+    size_t row = *at - model->move_count;
+    bool is_found = next_of_rows(model, &row, out);
+    *at = model->move_count + row;
     return is_found;
 }
 
@@ -313,6 +370,9 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
 {
     line_set(out, ALARM_TEXT_BYTES, "");
     switch (alarm->kind) {
+    case ALARM_UNFINISHED:
+        ADD(out, "the ", alarm->verb, " of stream ", alarm->stream, " is unfinished");
+        break;
     case ALARM_MISPLACED:
         ADD(out, "stream ", alarm->stream, " has no leader, and its placement names ", alarm->from,
             ", which does not respond");

@@ -107,7 +107,8 @@ struct model {
     struct sourcing_table sourcing;
     struct run_row *runs;       /* one a place */
     struct holder_row *holders; /* of the lock: one, once something is known */
-    uint32_t run_count, run_capacity, holder_count, holder_capacity;
+    struct move_row *moves;     /* that runs have stored and not finished */
+    uint32_t run_count, run_capacity, holder_count, holder_capacity, move_count, move_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */
     uint32_t dns_count, dns_capacity;
     struct kube_tables kube;

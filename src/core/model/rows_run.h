@@ -43,6 +43,12 @@ struct holder_row {
     int64_t beat_mono_ns; /* NEVER unknown */
 };
 
+#define MOVE_ROWS_MOST 500
+
+struct move_row {
+    char *verb, *from, *to, *account, *account_key, *stream;
+};
+
 /* Older versions run steps in order, and leave out only steps that are done. */
 static inline enum act_step_state run_step_state(const struct run_step_row *step)
 {

@@ -183,8 +183,9 @@ static void find_all_moved(struct plan *plan)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_left = is_left ||
-                  (!stream->is_left_out && ((!stream->is_promoted && !stream->naming.is_left) ||
-                                            stream->lack != NULL || stream->naming.is_reclaimed));
+                  (!stream->is_left_out &&
+                   ((!stream->is_promoted && !stream->naming.is_left) || stream->lack != NULL ||
+                    stream->naming.is_reclaimed || plan_continues(stream)));
         is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {

@@ -12,7 +12,7 @@
 #include "farshore/core/json.h"
 #include "plan_impl.h"
 
-#define MEMBERS_MOST 16 /* that a plan changes */
+#define MEMBERS_MOST 20 /* that a plan changes */
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 bool plan_is_set(const char *config, size_t config_bytes, const char *name)

@@ -77,15 +77,24 @@ const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *se
                              : row->config;
 }
 
+/* "; changed to fit: num_replicas 1", or "". */
+static const char *describe_adapted(struct plan *plan, const struct consumer_set *set,
+                                    const struct consumer_fit *row)
+{
+    struct consumer_edits changes;
+    const char *text = "";
+    consumer_adapt(&set->target, row, &changes);
+    for (size_t i = 0; i < changes.count; i++) {
+        text = JOIN(plan, text, i == 0 ? "; changed to fit: " : ", ", changes.edits[i].name, " ",
+                    changes.edits[i].value);
+    }
+    return text;
+}
+
 void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
                         const struct consumer_fit *row, struct plan_step *step)
 {
-    struct consumer_edits changes;
-    consumer_adapt(&set->target, row, &changes);
-    for (size_t i = 0; i < changes.count; i++) {
-        step->title = JOIN(plan, step->title, i == 0 ? "; changed to fit: " : ", ",
-                           changes.edits[i].name, " ", changes.edits[i].value);
-    }
+    step->title = JOIN(plan, step->title, describe_adapted(plan, set, row));
 }
 
 /* ---- a dead origin's ---- */
@@ -125,21 +134,20 @@ static void add_position(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
 }
 
+static uint64_t done_seq_of(const struct plan *plan, const struct consumer_fit *row)
+{
+    return row->has_position ? row->done_seq : plan->floors == FLOORS_SKIP ? UINT64_MAX : 0;
+}
+
 static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct consumer_set *set, const struct consumer_fit *row)
 {
     struct plan *plan = ctx->plan;
     const char *config = plan_adapt_consumer(plan, set, row);
     bool is_skipping = plan->floors == FLOORS_SKIP;
-    uint64_t done_seq = row->has_position ? row->done_seq : is_skipping ? UINT64_MAX : 0;
-    if (stream->naming.is_reclaimed) {
-        plan_title_adapted(plan, set, row,
-                           plan_add_adopted_consumer(ctx, stream, row->name, config, done_seq));
-        return;
-    }
     struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name, config);
     bool starts_over = consumer_has(row, CONSUMER_STARTS_OVER);
-    add_position(ctx, stream, &set->target, done_seq, step);
+    add_position(ctx, stream, &set->target, done_seq_of(plan, row), step);
     if (starts_over || !row->has_position) {
         step->title =
             JOIN(plan, "create consumer ", row->name, " on ", stream->heir,
@@ -184,5 +192,32 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
         }
     }
     ctx->plan->has_failed = ctx->plan->has_failed || set.has_failed;
+    consumer_set_end(&set);
+}
+
+void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                        struct json_out *out)
+{
+    struct plan *plan = ctx->plan;
+    struct consumer_set set;
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
+    json_open(out, "consumers", '[');
+    for (uint32_t i = 0; i < set.count; i++) {
+        const struct consumer_fit *row = &set.rows[i];
+        if (consumer_is_left_out(row)) {
+            continue;
+        }
+        /* Later sequences are those of new messages now, which must be delivered. */
+        uint64_t done_seq = done_seq_of(plan, row);
+        json_open(out, NULL, '{');
+        json_text(out, "name", row->name);
+        json_raw(out, "config", plan_adapt_consumer(plan, &set, row));
+        json_uint(out, "ack_seq", done_seq < replicated ? done_seq : replicated);
+        json_text_if_any(out, "note", describe_adapted(plan, &set, row));
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    plan->has_failed = plan->has_failed || set.has_failed;
     consumer_set_end(&set);
 }

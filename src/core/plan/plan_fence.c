@@ -339,10 +339,12 @@ static void add_keeper(struct plan_ctx *ctx)
     step->undo = "the watchdog exits when it is done, or after an unfence";
 }
 
-/* What `reclaim` finds promoted was fenced before that. */
+/* What `reclaim` finds promoted was fenced before that, and so was what an earlier run has left. */
 static bool needs_fence(const struct plan *plan, const struct plan_stream *stream)
 {
-    return plan_takes_over(stream) && !(stream->is_promoted && verb_has(plan->verb, VERB_RECLAIMS));
+    return plan_takes_over(stream) &&
+           !(stream->is_promoted &&
+             (verb_has(plan->verb, VERB_RECLAIMS) || plan_continues(stream)));
 }
 
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave)
@@ -353,8 +355,8 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_any = is_any || needs_fence(plan, stream);
-        has_tails =
-            has_tails || (plan_reclaims(stream) && stream->naming.tail != PLAN_TAIL_MISSING);
+        has_tails = has_tails || (plan_reclaims(stream) && !plan_is_past_origin(stream) &&
+                                  stream->naming.tail != PLAN_TAIL_MISSING);
     }
     /* Announcements, and the keeper's view of each server, need the system account. */
     bool has_system = model_has_system_account(ctx->model);

@@ -88,6 +88,9 @@ void plan_take_streams(struct plan_ctx *ctx);
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream);
 /* The reason of its fate for which the verb leaves the stream out, as a sentence; NULL none. */
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Among the first `count` streams, while they are sorted by account and name; NULL none. */
+const struct plan_stream *plan_find_sorted(const struct plan *plan, uint32_t count,
+                                           const struct stream_row *row);
 /* Set plan->lack unless each --mirror is the mirror of exactly one of the plan's streams. */
 void plan_check_mirrors(struct plan_ctx *ctx);
 /* Fill in the fates and the loss, once the streams are selected. */
@@ -110,10 +113,16 @@ const char *plan_lack_of_move(const struct plan_stream *stream, const struct pla
 const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws);
 
+enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx);
+/* Add a zeroed stream; NULL without memory. */
+struct plan_stream *plan_new_stream(struct plan *plan);
+
 /* ---- consumers of streams that move: plan_readers.c ---- */
 
 /* What a move hangs on: were its consumers told, and who reads the mirror? */
 void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream);
+bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                          bool is_mirror);
 const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream);
 /* The config of the promoted mirror, which remembers who read it before. */
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -124,9 +133,15 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream);
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/* The same two for the interim stream of a reclaim. */
-const char *plan_list_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
-void plan_add_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Write the member `key` of a record: the consumers that stay with the origin or the mirror once it is
+ * created again as a mirror. */
+void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_mirror,
+                      const char *key, struct json_out *out);
+/* The names in such a member, as a JSON array or NULL; and their steps, whose ids begin with `id`. */
+const char *plan_list_recorded_readers(struct plan *plan, const struct plan_stream *stream,
+                                       const char *key);
+void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const char *key, const char *target, const char *id);
 
 /* ---- steps ---- */
 
@@ -154,6 +169,9 @@ void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
 /* The consumers of a dead origin, each with its fit. The caller ends the set. */
 void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
                         const struct fs_alloc *alloc, struct consumer_set *out);
+/* Write them as the member "consumers" of a reclaim's record. */
+void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                        struct json_out *out);
 /* The steps of those that are not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a living origin, drain it, and promote its mirror. */
@@ -188,6 +206,9 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
 bool plan_takes_over(const struct plan_stream *stream);
 /* The origin's last message that the mirror got. */
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Where the new stream begins: the origin had dropped the messages before. 0 unknown. */
+uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                           const char *config);
 /* The name of the origin's tail mirror in the region `from`; NULL none. config: NULL unknown. */
 const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
                              const char **config);
@@ -195,10 +216,11 @@ int64_t plan_count_servers(const struct model *model, uint32_t region);
 
 /* Delete each origin and create it in the standby; then make the interim streams their mirrors. */
 void plan_add_reclaims(struct plan_ctx *ctx);
-/* A consumer of the origin, which was done with the messages up to done_seq. */
-struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                            const char *name, const char *config,
-                                            uint64_t done_seq);
+/* The first half of that for the origins that an earlier run has deleted. */
+void plan_add_unfinished_reclaims(struct plan_ctx *ctx);
+/* Fill in the record of a stream that the plan reclaims, and take its naming from an earlier one. */
+void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream);
+void plan_recall_naming(struct plan_stream *stream);
 /* The step that reconciles a stream from its held tail mirror, if it has one. */
 void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 

@@ -144,7 +144,8 @@ static void add_listed(struct plan_ctx *ctx)
         bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
                                                       config_is_fenced(row->raw, length));
         if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
-            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE) {
+            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE &&
+            plan_find_stream(ctx->plan, row->account, row->stream) == NULL) {
             struct stream_fate fate;
             fate_of_unseen(ctx->model, row->account, row->stream, &fate);
             add_fate(ctx->plan, &fate);
@@ -159,10 +160,10 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
                               fates[b].stream) < 0;
 }
 
-/* The streams are still sorted by account and name: failover.priority is applied later. */
-static const struct plan_stream *find_sorted(const struct plan *plan, const struct stream_row *row)
+const struct plan_stream *plan_find_sorted(const struct plan *plan, uint32_t count,
+                                           const struct stream_row *row)
 {
-    for (uint32_t low = 0, high = plan->stream_count; low < high;) {
+    for (uint32_t low = 0, high = count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
         const struct plan_stream *stream = &plan->streams[middle];
         int order = plan_compare_names(stream->account, stream->origin, row->account, row->stream);
@@ -182,8 +183,11 @@ static void take_fates(struct plan_ctx *ctx)
     bool is_all = ctx->request->stream_count == 0 && !verb_has(plan->verb, VERB_RECLAIMS);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account == NULL || (row->region != ctx->from && row->region != ROW_NONE) ||
-            (!is_all && find_sorted(plan, row) == NULL)) {
+        if (row->account == NULL || (row->region != ctx->from && row->region != ROW_NONE)) {
+            continue;
+        }
+        const struct plan_stream *stream = plan_find_sorted(plan, plan->stream_count, row);
+        if (stream != NULL ? plan_continues(stream) && stream->is_promoted : !is_all) {
             continue;
         }
         const struct fate_options options = plan_fate_options(ctx, row->stream);
@@ -191,7 +195,7 @@ static void take_fates(struct plan_ctx *ctx)
         if (!stream_fate(model, i, &options, &fate)) {
             continue;
         }
-        apply_plan_config(ctx, find_sorted(plan, row), &fate);
+        apply_plan_config(ctx, stream, &fate);
         if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }

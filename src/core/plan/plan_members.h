@@ -11,10 +11,11 @@
 /*
  * What only a stream that takes writes may have, as servers say (seen on 2.15.3), or should: a mirror
  * that republishes says everything twice. A promoted one gets them from its origin, and so it does the last
- * two, which a mirror may have but need not: its publishers would be refused.
+ * three, which a mirror may have but need not: its publishers would be refused, or get a reply that
+ * is not their service's.
  */
-#define PLAN_PRIMARY_MEMBERS 8
-#define PLAN_SHARED_MEMBERS 2
+#define PLAN_PRIMARY_MEMBERS 9
+#define PLAN_SHARED_MEMBERS 3
 extern const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS];
 /* Does a mirror lack this member, and may it have it once it is a stream? */
 bool plan_wants_member(const char *mirror, const char *name);

@@ -16,10 +16,12 @@
 #include "core/util/store.h"
 #include "farshore/base/number.h"
 #include "plan_relocate.h"
+#include "plan_unfinished.h"
 
 const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
     "allow_atomic", "allow_batched",     "allow_msg_schedules", "subject_delete_marker_ttl",
-    "republish",    "subject_transform", "allow_msg_ttl",       "allow_rollup_hdrs"};
+    "republish",    "subject_transform", "allow_msg_ttl",       "allow_rollup_hdrs",
+    "no_ack"};
 
 /* Servers refuse roll-ups to who may not purge, and nobody can change that. */
 bool plan_wants_member(const char *mirror, const char *name)
@@ -95,7 +97,30 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
 /* Do the steps of this file apply to it? */
 static bool is_swapped(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && !stream->is_relocated;
+    return stream->lack == NULL && !stream->is_relocated && !plan_continues(stream);
+}
+
+void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct strbuf text;
+    if (verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) && is_swapped(stream) &&
+        plan_raws_of(ctx, stream).copy != NULL) {
+        struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
+        plan_put_readers(ctx, stream, false, "consumers", &out);
+        plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
+        plan_end_record(ctx->plan, stream, &out);
+    }
+}
+
+void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    if (stream->is_relocated) {
+        plan_continue_relocation(ctx, stream);
+    } else if (stream->earlier.stage < MOVE_REMOVED && verb_has(ctx->plan->verb, VERB_MOVES_LIVE)) {
+        bool is_home = verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
+        stream->is_unheard = !plan_knows_consumers(ctx, stream, is_home);
+        stream->lack = stream->is_unheard ? "its consumers were not reported yet" : NULL;
+    }
 }
 
 const char *plan_read_set(struct plan *plan, const char *config, const char *name)
@@ -138,10 +163,27 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
     step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
 }
 
+/* Publish one message to a fenced stream, and purge it from its mirror. */
+DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+/* A new mirror ends at the last message that it could copy, and would reuse the sequences of expired ones. */
+static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct json_span config = json_span_text(plan_raws_of(ctx, stream).own);
+    if (json_is_true(config, "allow_msg_ttl") && stream->naming.is_reclaimed) {
+        struct plan_step *step =
+            add_step(ctx, stream, DO_ALIGN, "align",
+                     JOIN(ctx->plan, "if the newest messages of ", stream->origin,
+                          " have expired, advance ", stream->heir, " past their sequences"));
+        step->undo = "not needed: no message remains";
+    }
+}
+
 void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     plan_add_fence(ctx, stream, false);
+    add_alignment(ctx, stream);
     struct plan_step *step =
         add_step(ctx, stream, DO_DRAIN, "drain",
                  JOIN(plan, "wait until ", stream->heir, " has all messages of ", stream->origin));
@@ -189,13 +231,9 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
 }
 
-/* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
- * the successor took over; NULL: a drain compares all. */
-static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
-                         const struct plan_value *had)
+static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw)
 {
     struct plan *plan = ctx->plan;
-    plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
     struct plan_step *step =
         add_step(ctx, stream, DO_MIRROR, "mirror",
                  JOIN(plan, "recreate ", stream->origin, " as a mirror of ", stream->heir));
@@ -203,6 +241,15 @@ static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = plan_mirror_config(plan, raw, stream->heir);
     step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
+}
+
+/* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
+ * the successor took over; NULL: a drain compares all. */
+static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
+                         const struct plan_value *had)
+{
+    plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
+    add_mirror(ctx, stream, raw);
     plan_add_readers(ctx, stream);
 }
 
@@ -240,7 +287,7 @@ static void add_copies(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
-        } else if (plan->streams[i].lack == NULL) {
+        } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
             plan_add_recovery(ctx, &plan->streams[i]);
         }
     }
@@ -252,19 +299,19 @@ static void add_moves(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
+        if (is_swapped(&plan->streams[i])) {
             add_comparison(ctx, &plan->streams[i]);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
+        if (is_swapped(&plan->streams[i])) {
             add_move(ctx, &plan->streams[i]);
         }
     }
     plan_add_checks(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack == NULL) {
+        if (is_swapped(stream)) {
             add_demotion(ctx, stream, plan_raws_of(ctx, stream).own, NULL);
         }
     }
@@ -337,11 +384,68 @@ static void add_returns(struct plan_ctx *ctx)
     }
 }
 
+/* ---- what an earlier run left ---- */
+
+/* pair: from the stream that had the writes to the one that gets them. key: of the former's readers. */
+static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key)
+{
+    static const struct plan_value compares = {PLAN_COMPARES, "true"};
+    enum move_stage stage = pair->earlier.stage;
+    if (stage < MOVE_SWAPPED) {
+        plan_add_swap(ctx, pair);
+    }
+    if (stage < MOVE_REMOVED) {
+        plan_add_followers(ctx, pair);
+        plan_add_check(ctx, pair);
+        plan_add_removal(ctx, pair, stage == MOVE_SWAPPED ? &compares : NULL,
+                         plan_list_readers(ctx, pair));
+    }
+    add_mirror(ctx, pair, ctx->raws->own);
+    plan_add_recorded_readers(ctx, pair, key, pair->origin, "consumer");
+}
+
+static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    bool is_home = plan->verb != VERB_SWITCHOVER;
+    struct plan_raws raws = plan_raws_of(ctx, stream), turned_raws;
+    const struct plan_stream turned = turn_round(ctx, stream, &turned_raws);
+    if (stream->earlier.stage < MOVE_SWAPPED) { /* the stream that gets the writes */
+        add_mirror(ctx, is_home ? stream : &turned, is_home ? raws.now : raws.copy);
+    }
+    if (is_home && stream->earlier.stage < MOVE_SWAPPED) {
+        plan_add_recorded_readers(ctx, stream, "consumers", stream->origin, "consumer");
+    }
+    if (verb_has(plan->verb, VERB_MOVES_LIVE)) {
+        ctx->raws = is_home ? &turned_raws : &raws;
+        ctx->way = is_home ? plan->from : plan->to;
+        add_rest_of_swap(ctx, is_home ? &turned : stream,
+                         is_home ? "mirror_consumers" : "consumers");
+        ctx->way = plan->to;
+        ctx->raws = NULL;
+    }
+}
+
+static void add_unfinished_swaps(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_continues(stream) && !stream->is_relocated && plan_takes_over(stream)) {
+            add_rest(ctx, stream);
+        }
+    }
+}
+
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
-    (ctx->plan->keeps_names ? plan_add_relocations : add_moves)(ctx);
+    add_unfinished_swaps(ctx);
+    if (!ctx->plan->keeps_names) {
+        add_moves(ctx);
+    }
+    plan_add_relocations(ctx);
     plan_add_cutover(ctx); /* clients do not wait for farshore's own streams */
     plan_add_follows(ctx);
 }
@@ -389,6 +493,7 @@ static void add_demote_steps(struct plan_ctx *ctx)
 {
     add_copies(ctx);
     add_demotions(ctx);
+    add_unfinished_swaps(ctx);
     plan_add_relocations(ctx);
     plan_add_follows(ctx);
 }
@@ -410,6 +515,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     add_copies(ctx);
     add_demotions(ctx);
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
+    add_unfinished_swaps(ctx);
     add_returns(ctx);
     plan_add_relocations(ctx);
     plan_add_cutover(ctx);

@@ -7,11 +7,13 @@
 
 #include <string.h>
 
+#include "core/health/origin_break.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
+#include "plan_unfinished.h"
 #include "plan_unseen.h"
 
 #define TAIL_LAG_NS (5 * NS_PER_S)
@@ -28,6 +30,9 @@ static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *a
 
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
+    if (stream->record != NULL) {
+        return json_u64(json_span_text(stream->record), "replicated_seq");
+    }
     const struct stream_row *row =
         row_of(ctx, stream->account, stream->is_promoted ? stream->origin : stream->mirror);
     return row == NULL ? 0 : stream->is_promoted ? row->heir_seq : row->last_seq;
@@ -35,7 +40,7 @@ uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_strea
 
 bool plan_takes_over(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && !stream->naming.is_left;
+    return stream->lack == NULL && !stream->naming.is_left && stream->earlier.stage != MOVE_FOREIGN;
 }
 
 bool plan_reclaims(const struct plan_stream *stream)
@@ -158,6 +163,11 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     if (!tail_mirror_name(stream->origin, name)) {
         return NULL;
     }
+    if (plan_continues(stream) && stream->naming.is_reclaimed) {
+        *config =
+            plan_keep_json(ctx->plan, json_get(json_span_text(stream->record), "tail_config"));
+        return stream->naming.tail != PLAN_TAIL_MISSING ? plan_keep(ctx->plan, name) : NULL;
+    }
     const struct stream_row *row = row_of(ctx, stream->account, name);
     const struct plan_origin *listed = plan_find_listed(ctx->facts, stream->account, name);
     *config = row != NULL && row->raw_config != NULL ? row->raw_config
@@ -184,9 +194,10 @@ static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_
                     unsampled);
 }
 
+/* sampled: how many unreplicated messages the origin was seen to hold. */
 static enum plan_tail_state judge_tail(const struct stream_row *origin,
                                        const struct stream_row *tail, const char *config,
-                                       int64_t unreplicated)
+                                       int64_t unreplicated, int64_t sampled)
 {
     if (tail == NULL || origin == NULL || tail->sample_mono_ns == NEVER ||
         origin->sample_mono_ns == NEVER) {
@@ -197,8 +208,27 @@ static enum plan_tail_state judge_tail(const struct stream_row *origin,
     }
     int64_t max_bytes = config != NULL ? plan_read_number(config, "max_bytes") : 0;
     bool is_full = tail->first_seq > 1 && max_bytes > 0 && tail->bytes >= max_bytes / 2;
-    return is_full && (unreplicated < 0 || tail->msgs < unreplicated) ? PLAN_TAIL_SMALL
-                                                                      : PLAN_TAIL_FOLLOWING;
+    bool is_short = tail->msgs < wide_add(sampled, -origin->peak_per_s * (TAIL_LAG_NS / NS_PER_S));
+    return is_short || (is_full && (unreplicated < 0 || tail->msgs < unreplicated))
+               ? PLAN_TAIL_SMALL
+               : PLAN_TAIL_FOLLOWING;
+}
+
+/*
+ * How many of the origin's messages does its mirror lack before its own last one? Reconcile reads a tail
+ * mirror only after that sequence, and a tail mirror skips reused sequences as a mirror does. -1 unknown.
+ */
+static int64_t count_skipped(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const struct stream_row *origin)
+{
+    const struct stream_row *copy = row_of(ctx, stream->account, stream->mirror);
+    if (origin == NULL || copy == NULL) {
+        return 0;
+    }
+    enum origin_break broken = copy->mirror != ROW_NONE
+                                   ? origin_break_of(ctx->model, &ctx->model->mirrors[copy->mirror])
+                                   : origin->origin_break;
+    return broken >= ORIGIN_THROWN_BACK ? -1 : wide_count(stream->holes);
 }
 
 static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
@@ -209,7 +239,9 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
     const struct stream_row *tail = name != NULL ? row_of(ctx, stream->account, name) : NULL;
     int64_t all = count_unreplicated(ctx, stream, origin);
-    naming->tail = name != NULL ? judge_tail(origin, tail, config, all) : PLAN_TAIL_MISSING;
+    int64_t sampled = origin != NULL ? wide_clamp(stream->loss.low, 0, origin->msgs) : 0;
+    naming->tail =
+        name != NULL ? judge_tail(origin, tail, config, all, sampled) : PLAN_TAIL_MISSING;
     naming->recoverable = naming->tail == PLAN_TAIL_FOLLOWING               ? all
                           : naming->tail == PLAN_TAIL_SMALL && tail != NULL ? tail->msgs
                           : naming->tail == PLAN_TAIL_MISSING               ? 0
@@ -217,6 +249,15 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     naming->unrecoverable = naming->tail == PLAN_TAIL_FOLLOWING  ? 0
                             : all < 0 || naming->recoverable < 0 ? all
                                                                  : all - naming->recoverable;
+    int64_t skipped = count_skipped(ctx, stream, origin);
+    if (skipped != 0 && origin != NULL) {
+        naming->tail = naming->tail == PLAN_TAIL_FOLLOWING ? PLAN_TAIL_GAPS : naming->tail;
+        naming->unrecoverable = skipped < 0 ? origin->msgs
+                                : naming->unrecoverable < 0
+                                    ? -1
+                                    : wide_add(naming->unrecoverable, skipped);
+        naming->recoverable = skipped < 0 ? 0 : naming->recoverable;
+    }
 }
 
 /* ---- other copies of the origin ---- */
@@ -262,6 +303,23 @@ int64_t plan_count_servers(const struct model *model, uint32_t region)
     return count;
 }
 
+uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                           const char *config)
+{
+    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    if (origin == NULL || count_skipped(ctx, stream, origin) < 0) {
+        return 0;
+    }
+    /* A value that a lost message has replaced is better than no value. */
+    bool replaces = plan_read_number(config, "max_msgs_per_subject") > 0 ||
+                    json_is_true(json_span_text(config), "allow_rollup_hdrs");
+    if (replaces && origin->last_seq > replicated && text_equal(stream->retention, "limits")) {
+        return 0;
+    }
+    return origin->first_seq <= replicated ? origin->first_seq : replicated + 1;
+}
+
 static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const char *config)
 {
     struct plan_naming *naming = &stream->naming;
@@ -274,11 +332,16 @@ static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const ch
     naming->is_in_memory = json_is_text(json_span_text(config), "storage", "memory");
     naming->max_bytes = wide_count(plan_read_number(config, "max_bytes"));
     naming->bytes = mirror != NULL ? mirror->bytes : 0;
+    uint64_t first = plan_first_copied(ctx, stream, config);
+    if (mirror != NULL && mirror->msgs > 0 && first > mirror->first_seq) {
+        int64_t later =
+            wide_clamp(wide_signed(mirror->last_seq) - wide_signed(first) + 1, 0, mirror->msgs);
+        naming->older =
+            keeps_acked ? wide_clamp(wide_signed(first - mirror->first_seq), 0, mirror->msgs) : 0;
+        naming->bytes = wide_scale(mirror->bytes, later, mirror->msgs);
+    }
     if (!keeps_acked && !stream->is_promoted && !stream->unseen.is_unseen && origin != NULL) {
         naming->bytes = origin->bytes; /* the mirror's finished jobs are not copied */
-    }
-    if (naming->max_bytes > 0 && naming->bytes > naming->max_bytes) {
-        naming->bytes = naming->max_bytes;
     }
 }
 
@@ -302,6 +365,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
         plan_take_readers(ctx, stream);
         stream->is_unread = raws->copy == NULL;
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;
+        plan_record_reclaim(ctx, stream);
         return;
     }
     stream->lack = plan_why_left_out(ctx, stream); /* an obstacle leaves a sealed stream out */

@@ -311,7 +311,12 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
             : JOIN(plan, "verify that ", target, " accepts writes for ", stream->origin,
                    " (the probe stores nothing)"));
     step->stream = target;
-    step->subject = probe_subject(plan, stream->subjects);
+    /* A stream with no_ack would never answer a probe, and the service behind its subjects would get it. */
+    bool is_silent = json_is_true(json_span_text(plan_raws_of(ctx, stream).own), "no_ack");
+    step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
+    if (is_silent) {
+        step->values[step->value_count++] = (struct plan_value){PLAN_NO_ACK, "true"};
+    }
     step->expect = target;
     step->undo = "nothing changes";
     step->is_read = true;
@@ -321,7 +326,8 @@ void plan_add_checks(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_takes_over(&plan->streams[i])) {
+        if (plan_takes_over(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i]) &&
+            !plan->streams[i].is_relocated) {
             plan_add_check(ctx, &plan->streams[i]);
         }
     }
@@ -387,7 +393,8 @@ void plan_add_failover(struct plan_ctx *ctx)
         add_wave(ctx, plan_all_streams(plan));
     }
     plan_add_checks(ctx);
-    plan_add_cutover(ctx); /* publishers that follow DNS do not wait for a copy */
+    plan_add_unfinished_reclaims(ctx); /* DNS needs streams that accept writes */
+    plan_add_cutover(ctx);             /* publishers that follow DNS do not wait for a copy */
     plan_add_reclaims(ctx);
 }
 

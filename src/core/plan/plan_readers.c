@@ -12,7 +12,7 @@
 
 #include "core/consumer/consumer_text.h"
 #include "farshore/base/duration.h"
-#include "plan_impl.h"
+#include "plan_unfinished.h"
 
 /* ---- what was told ---- */
 
@@ -150,6 +150,13 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     }
 }
 
+bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                          bool is_mirror)
+{
+    return find_asked(ctx->facts, stream->account, is_mirror ? stream->mirror : stream->origin) !=
+           NULL;
+}
+
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *config)
 {
@@ -217,7 +224,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
 }
 
-/* ---- the interim stream of a reclaim ---- */
+/* ---- readers in the record of a move ---- */
 
 /* Did it read the mirror before the origin fell silent? Later ones came with the writes. */
 static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -237,29 +244,62 @@ static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stre
            (origin->end.away_at_ns != 0 ? origin->end.away_at_ns : origin->last_ts_ns);
 }
 
-const char *plan_list_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
+/* As it was sampled last. A step that deletes its stream reads a later position. */
+static uint64_t sampled_floor(const struct model *model, const struct plan_consumer *row)
 {
-    struct plan *plan = ctx->plan;
-    const char *list = NULL;
-    for (const struct plan_consumer *row = first_reader(ctx, stream); row != NULL;
-         row = next_of(ctx->facts, row)) {
-        if (is_interim_reader(ctx, stream, row)) {
-            list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
-                        plan_quote(plan, row->consumer));
+    uint32_t stream = model_find_stream(model, row->account, row->stream);
+    uint32_t at = stream != ROW_NONE ? model->streams[stream].first_consumer : ROW_NONE;
+    while (at != ROW_NONE && strcmp(model->consumers[at].name, row->consumer) != 0) {
+        at = model->consumers[at].next;
+    }
+    return at != ROW_NONE ? model->consumers[at].ack_seq : 0;
+}
+
+void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_mirror,
+                      const char *key, struct json_out *out)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    int64_t mark_ns = INT64_MIN;
+    (void)json_get_time(plan_find_mark(json_span_text(is_mirror ? raws.copy : raws.now)), "",
+                        &mark_ns);
+    json_open(out, key, '[');
+    for (const struct plan_consumer *row = (is_mirror ? first_reader : first_consumer)(ctx, stream);
+         row != NULL; row = next_of(ctx->facts, row)) {
+        if (stream->naming.is_reclaimed ? is_interim_reader(ctx, stream, row)
+                                        : row->created_ns <= mark_ns) {
+            json_open(out, NULL, '{');
+            json_text(out, "name", row->consumer);
+            json_raw(out, "config", row->raw);
+            json_uint(out, "ack_seq", sampled_floor(ctx->model, row));
+            json_close(out, '}');
         }
+    }
+    json_close(out, ']');
+}
+
+const char *plan_list_recorded_readers(struct plan *plan, const struct plan_stream *stream,
+                                       const char *key)
+{
+    const char *list = NULL;
+    for (struct json_list rows = json_list(json_span_text(stream->record), key);
+         json_list_object(&rows);) {
+        list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
+                    plan_quote(plan, plan_read_name(plan, rows.item, "name")));
     }
     return list != NULL ? JOIN(plan, "[", list, "]") : NULL;
 }
 
-void plan_add_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const char *key, const char *target, const char *id)
 {
-    for (const struct plan_consumer *row = first_reader(ctx, stream); row != NULL;
-         row = next_of(ctx->facts, row)) {
-        if (is_interim_reader(ctx, stream, row)) {
-            struct plan_step *step =
-                plan_add_consumer(ctx, stream, stream->mirror, row->consumer, row->raw);
-            step->id = JOIN(ctx->plan, "reader.", stream->name, ".", row->consumer);
-            step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
-        }
+    struct plan *plan = ctx->plan;
+    for (struct json_list rows = json_list(json_span_text(stream->record), key);
+         json_list_object(&rows);) {
+        const char *name = plan_read_name(plan, rows.item, "name");
+        struct plan_step *step = plan_add_consumer(ctx, stream, target, name,
+                                                   plan_read_object(plan, rows.item, "config"));
+        step->id = JOIN(plan, id, ".", stream->name, ".", name);
+        step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
+        plan_add_number(plan, step, "ack_seq", json_u64(rows.item, "ack_seq"));
     }
 }

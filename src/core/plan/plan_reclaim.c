@@ -2,11 +2,13 @@
  * plan_reclaim.c - steps that give a promoted stream its original name back, and the verb `reclaim`.
  *
  * Why:   applications name their streams, and a name is unique in its account across all regions.
- * How:   the dead origin X is deleted, and created again in the standby as a mirror of the promoted
- *        (interim) stream. When it has caught up, the two swap as in a switchover, and X gets the
- *        origin's consumers. The interim stream then becomes X's mirror again, so that a failback only
- *        has to move X.
- * Rules: X has the origin's config, except for its placement. A work queue has its retention from the
+ * How:   a trial proves that the servers accept the new X. The dead origin X is then deleted, and created
+ *        again in the standby as a mirror of the promoted (interim) stream. When it has caught up, the two
+ *        swap as in a switchover, and X gets the origin's consumers. The interim stream then becomes X's
+ *        mirror again, so that a failback only has to move X.
+ * Rules: all steps are made from the stream's record (core/move.h), so a plan that continues an earlier
+ *        run has the same ones, from the stage that was reached.
+ *        X has the origin's config, except for its placement. A work queue has its retention from the
  *        start, as no update can change it. An interest stream gets it last: without consumers it
  *        would drop what it copies.
  * See:   plan_naming.c; docs/OPERATIONS.md "Keeping stream names"; tests/unit/core/plan/test_plan_reclaim.c
@@ -14,11 +16,14 @@
 #include <string.h>
 
 #include "core/util/versions.h"
+#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "plan_relocate.h"
+#include "plan_unfinished.h"
 #include "plan_unseen.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -40,19 +45,103 @@ static const char *print_number(struct plan *plan, uint64_t number)
     return plan_keep(plan, text);
 }
 
-/* The first message that the origin still had, if it deletes what was consumed; else 0. */
-static uint64_t first_unconsumed(const struct plan_ctx *ctx, const struct plan_stream *stream)
+/* ---- the record ---- */
+
+static uint64_t recorded(const struct plan_stream *stream, const char *member)
 {
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
-    bool deletes = has_retention(stream, "workqueue") || has_retention(stream, "interest");
-    return deletes && origin != ROW_NONE ? ctx->model->streams[origin].first_seq : 0;
+    return json_u64(json_span_text(stream->record), member);
 }
 
-/* The origin's messages up to this one need no reconciling: they were replicated, or consumed. */
-static uint64_t settled_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
+/* The name of the origin's consumer if it has exactly one, without a filter; else NULL. */
+static const char *sole_consumer(const struct model *model, const struct stream_row *origin)
 {
-    uint64_t replicated = plan_replicated_seq(ctx, stream), first = first_unconsumed(ctx, stream);
-    return first > replicated ? first - 1 : replicated;
+    uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE;
+    const struct consumer_row *row = at != ROW_NONE ? &model->consumers[at] : NULL;
+    if (row == NULL || row->next != ROW_NONE || row->raw == NULL) {
+        return NULL;
+    }
+    size_t length = strlen(row->raw);
+    return plan_is_set(row->raw, length, "filter_subject") ||
+                   plan_is_set(row->raw, length, "filter_subjects")
+               ? NULL
+               : row->name;
+}
+
+static bool needs_max_bytes(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_room *room = &ctx->facts->room;
+    for (size_t i = 0; i < room->usage_count; i++) {
+        if (text_equal(room->usages[i].account, stream->account)) {
+            struct json_span info = json_span_text(room->usages[i].raw);
+            return account_tier_of(info, stream->naming.replicas).needs_max_bytes;
+        }
+    }
+    return false;
+}
+
+static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          struct json_out *out)
+{
+    uint32_t at = model_find_stream(ctx->model, stream->account, stream->origin);
+    const struct stream_row *origin = at != ROW_NONE ? &ctx->model->streams[at] : NULL;
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    bool consumes = has_retention(stream, "workqueue") || has_retention(stream, "interest");
+    uint64_t unconsumed = consumes && origin != NULL ? origin->first_seq : 0;
+    json_uint(out, "replicated_seq", replicated);
+    /* The origin's messages up to this one need no reconciling: they were replicated, or consumed. */
+    json_uint(out, "settled_seq", unconsumed > replicated ? unconsumed - 1 : replicated);
+    json_uint(out, "first_seq", plan_first_copied(ctx, stream, plan_raws_of(ctx, stream).own));
+    json_bool(out, "was_caught_up",
+              origin != NULL && origin->last_seq > 0 && origin->last_seq <= replicated);
+    json_text_if_any(out, "sole_consumer",
+                     unconsumed > 0 ? sole_consumer(ctx->model, origin) : NULL);
+}
+
+void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    const struct plan_naming *naming = &stream->naming;
+    const char *tail_config = NULL;
+    struct strbuf text;
+    if (stream->lack != NULL) {
+        return;
+    }
+    struct json_out out = plan_begin_record(ctx, stream, MOVE_RECLAIM, &text);
+    put_positions(ctx, stream, &out);
+    json_int(&out, "replicas", naming->replicas);
+    json_int(&out, "bytes", naming->bytes);
+    json_bool(&out, "needs_max_bytes", needs_max_bytes(ctx, stream));
+    json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
+    if (plan_tail_mirror(ctx, stream, &tail_config) != NULL && tail_config != NULL) {
+        json_raw(&out, "tail_config", tail_config);
+    }
+    json_int(&out, "recoverable", naming->recoverable);
+    json_int(&out, "unrecoverable", naming->unrecoverable);
+    plan_put_consumers(ctx, stream, &out);
+    plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
+    plan_end_record(ctx->plan, stream, &out);
+}
+
+void plan_recall_naming(struct plan_stream *stream)
+{
+    struct json_span record = json_span_text(stream->record);
+    struct plan_naming *naming = &stream->naming;
+    char tail[16] = "";
+    unsigned state = PLAN_TAIL_UNKNOWN;
+    (void)json_get_text(record, "tail", tail, sizeof(tail));
+    (void)name_value(&names_plan_tail_state, tail, &state);
+    *naming = (struct plan_naming){.is_reclaimed = true,
+                                   .tail = (enum plan_tail_state)state,
+                                   .recoverable = -1,
+                                   .unrecoverable = -1,
+                                   .is_in_memory = json_is_text(record, "config.storage", "memory"),
+                                   .replicas =
+                                       wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
+    (void)json_get_i64(record, "recoverable", &naming->recoverable);
+    (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
+    if (stream->earlier.stage <= MOVE_ERASED) { /* later the copy has its space */
+        naming->bytes = wide_signed(recorded(stream, "bytes"));
+        naming->max_bytes = wide_signed(recorded(stream, "config.max_bytes"));
+    }
 }
 
 /* ---- the dead origin ---- */
@@ -90,7 +179,7 @@ static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
         JOIN(plan, "stop the tail mirror of ", stream->origin, ", so that it keeps its messages"));
     struct strbuf subjects;
     strbuf_init(&subjects, plan->alloc);
-    tail_mirror_put_held_subjects(name, settled_seq(ctx, stream), &subjects);
+    tail_mirror_put_held_subjects(name, recorded(stream, "settled_seq"), &subjects);
     add_value(step, "held", plan_keep_end(plan, &subjects));
     step->stream = step->expect = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
@@ -100,7 +189,7 @@ static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* STREAM.DELETE of a fenced origin whose region is dead, or that was reconciled a moment before. */
 DEFINE_STEP_KIND(erase, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
-                 .traits = STEP_DELETES_ORIGIN | STEP_KEEPS_NAMES);
+                 .traits = STEP_DELETES_ORIGIN | STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
 static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -141,10 +230,55 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
 static const char *open_config(struct plan *plan, const struct plan_stream *stream,
                                const char *config)
 {
-    const struct edit edits[] = {
-        {"sealed", NULL}, {"first_seq", NULL}, {"retention", "\"limits\""}};
-    return plan_edit(plan, config, edits,
-                     COUNT(edits) - (has_retention(stream, "interest") ? 0 : 1));
+    struct edit edits[4] = {{"sealed", NULL}, {"first_seq", NULL}};
+    size_t count = 2;
+    if (has_retention(stream, "interest")) {
+        edits[count++] = (struct edit){"retention", "\"limits\""};
+    }
+    if (json_is_true(json_span_text(config), "deny_purge")) { /* no update can take it back */
+        edits[count++] = (struct edit){"deny_purge", "false"};
+    }
+    return plan_edit(plan, config, edits, count);
+}
+
+/* Can the copy reach this limit of the origin's, which would stall it or drop messages? */
+static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws *raws,
+                        const char *limit)
+{
+    int64_t own = plan_read_number(raws->own, limit), mirror = plan_read_number(raws->copy, limit);
+    return own > 0 && (mirror <= 0 || mirror > own || stream_is_kv(stream->origin) ||
+                       json_is_text(json_span_text(raws->own), "discard", "new") ||
+                       stream->naming.is_in_memory !=
+                           json_is_text(json_span_text(raws->copy), "storage", "memory"));
+}
+
+/*
+ * The same with room for whatever the mirror holds: that one has kept what the origin deleted, and may have
+ * stored messages under older limits.
+ */
+static const char *roomy_config(struct plan *plan, const struct plan_stream *stream,
+                                const struct plan_raws *raws, const char *config)
+{
+    struct edit edits[5];
+    size_t count = 0;
+    if (may_outgrow(stream, raws, "max_bytes")) {
+        int64_t most = wide_later(plan_read_number(raws->own, "max_bytes"),
+                                  plan_read_number(raws->copy, "max_bytes"));
+        bool is_limited = json_is_true(json_span_text(stream->record), "needs_max_bytes");
+        edits[count++] =
+            (struct edit){"max_bytes", is_limited ? print_number(plan, (uint64_t)most) : "-1"};
+    }
+    if (may_outgrow(stream, raws, "max_msgs")) {
+        edits[count++] = (struct edit){"max_msgs", "-1"};
+    }
+    if (plan_read_number(config, "max_msg_size") > 0) {
+        edits[count++] = (struct edit){"max_msg_size", "-1"};
+    }
+    if (json_is_true(json_span_text(raws->copy), "allow_rollup_hdrs")) {
+        edits[count++] = (struct edit){"allow_rollup_hdrs", "true"};
+    }
+    edits[count++] = (struct edit){"discard_new_per_subject", NULL};
+    return plan_edit(plan, config, edits, count);
 }
 
 /*
@@ -154,11 +288,24 @@ static const char *open_config(struct plan *plan, const struct plan_stream *stre
 static const char *copying_config(struct plan *plan, const struct plan_stream *stream,
                                   const char *config)
 {
-    const struct edit edits[] = {{"allow_direct", "false"},
-                                 {"max_msgs_per_subject", "-1"},
-                                 {"discard_new_per_subject", NULL}};
+    const struct edit edits[] = {{"allow_direct", "false"}, {"max_msgs_per_subject", "-1"}};
     return plan_edit(plan, plan_mirror_config(plan, config, stream->mirror), edits,
                      stream_is_kv(stream->origin) ? COUNT(edits) : 1);
+}
+
+/* The new stream's config at each of its stages. */
+struct configs {
+    const char *copying, *roomy, *open, *final;
+};
+
+static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    struct configs configs = {.final = final_config(ctx, stream, &raws)};
+    configs.open = open_config(ctx->plan, stream, configs.final);
+    configs.roomy = roomy_config(ctx->plan, stream, &raws, configs.open);
+    configs.copying = copying_config(ctx->plan, stream, configs.roomy);
+    return configs;
 }
 
 /* The mirror as it was, with a note of where its origin belongs. */
@@ -178,6 +325,34 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
 
 /* ---- the new stream ---- */
 
+/* STREAM.CREATE and STREAM.UPDATE of a short-lived, empty stream with each config of the new one. */
+DEFINE_STEP_KIND(trial, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
+
+static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const struct configs *configs)
+{
+    struct plan *plan = ctx->plan;
+    const char *own = plan_raws_of(ctx, stream).own;
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_TRIAL, "trial",
+        JOIN(plan, "prove that the servers accept a new ", stream->origin, " in ", plan->to,
+             "; if they do not, keep the origin, and create its consumers on ", stream->mirror));
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step->body = JOIN(plan, "{\"copying\":", configs->copying, ",\"open\":", configs->open,
+                      ",\"final\":", configs->final, "}");
+    step->undo = "not needed: the step deletes its trial stream";
+    plan_add_number(plan, step, "bytes", recorded(stream, "bytes"));
+    plan_add_number(plan, step, "origin_replicas", json_u64(json_span_text(own), "num_replicas"));
+    add_value(step, "in_place", stream->recipe == RECIPE_IN_PLACE ? "true" : "false");
+    const char *consumers =
+        plan_keep_json(plan, json_get(json_span_text(stream->record), "consumers"));
+    add_value(step, "consumers", consumers != NULL ? consumers : "[]");
+    if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
+        add_value(step, PLAN_CAN_RESET, "true");
+    }
+}
+
 /* STREAM.CREATE of a mirror that may hold less than its origin: it has limits of its own. */
 DEFINE_STEP_KIND(clone, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_COPIES_DATA);
@@ -196,36 +371,40 @@ static struct plan_step *add_clone(struct plan_ctx *ctx, const struct plan_strea
     return step;
 }
 
-/* The name of the origin's consumer if it has exactly one, without a filter; else NULL. */
-static const char *sole_consumer(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
-    uint32_t at = origin != ROW_NONE ? ctx->model->streams[origin].first_consumer : ROW_NONE;
-    const struct consumer_row *row = at != ROW_NONE ? &ctx->model->consumers[at] : NULL;
-    if (row == NULL || row->next != ROW_NONE || row->raw == NULL) {
-        return NULL;
-    }
-    size_t length = strlen(row->raw);
-    return plan_is_set(row->raw, length, "filter_subject") ||
-                   plan_is_set(row->raw, length, "filter_subjects")
-               ? NULL
-               : row->name;
-}
-
 static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = add_clone(ctx, stream, copying_config(plan, stream, config),
+    struct plan_step *step = add_clone(ctx, stream, config,
                                        JOIN(plan, "create ", stream->origin, " in ", plan->to,
                                             ", and copy ", stream->mirror, " into it"));
-    uint64_t first = first_unconsumed(ctx, stream), next = plan_replicated_seq(ctx, stream) + 1;
-    const char *consumer = stream->is_promoted ? sole_consumer(ctx, stream) : NULL;
+    const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
     add_value(step, PLAN_CATCH_UP, "true");
-    if (first > 0) {
-        plan_add_number(plan, step, PLAN_FIRST_SEQ, first < next ? first : next);
+    if (recorded(stream, "first_seq") > 0) {
+        plan_add_number(plan, step, PLAN_FIRST_SEQ, recorded(stream, "first_seq"));
     }
-    if (first > 0 && consumer != NULL) {
+    if (consumer[0] != '\0' && stream->is_promoted) {
         add_value(step, PLAN_SOLE_CONSUMER, plan_quote(plan, consumer));
+    }
+}
+
+/* STREAM.PURGE of the chunks that no object refers to. A mirror copies no purge, so it has kept them. */
+DEFINE_STEP_KIND(prune, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+static void add_prune(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    if (!stream_is_bucket(stream->origin) || stream_is_kv(stream->origin)) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_PRUNE, "prune",
+        JOIN(plan, "purge the chunks of replaced and deleted objects from ", stream->origin));
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    plan_add_number(plan, step, PLAN_HEIR_SEQ, recorded(stream, "replicated_seq"));
+    if (json_is_true(json_span_text(stream->record), "was_caught_up")) {
+        add_value(step, "was_caught_up", "true");
     }
 }
 
@@ -243,16 +422,22 @@ static struct plan_stream reversed(struct plan *plan, const struct plan_stream *
 }
 
 static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
-                     const struct plan_raws *raws, const char *config)
+                     const struct configs *configs)
 {
     struct plan *plan = ctx->plan;
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
-    const char *interim = stream->is_promoted
-                              ? raws->copy
-                              : plan_promoted_config(ctx, stream, stream->subjects, raws);
-    const struct plan_raws then = {.now = interim, .own = config, .copy = config};
+    const char *interim = json_has(json_span_text(raws.copy), "mirror")
+                              ? plan_promoted_config(ctx, stream, stream->subjects, &raws)
+                              : raws.copy;
+    const struct plan_raws then = {.now = interim, .own = configs->roomy, .copy = configs->roomy};
+    const struct plan_raws open = {.now = interim, .own = configs->open, .copy = configs->open};
     ctx->raws = &then;
     plan_add_swap(ctx, &pair);
+    if (!plan->has_failed) { /* the step that opens it for writes also sets its limits */
+        plan->steps[plan->step_count - 1].body =
+            plan_promoted_config(ctx, &pair, pair.subjects, &open);
+    }
     ctx->raws = NULL;
 }
 
@@ -266,7 +451,7 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
                                       const char *id, const char *title)
 {
     struct plan_step *step = plan_add_step_of(ctx, stream, DO_ADOPT, id, title);
-    const char *readers = plan_list_interim_readers(ctx, stream);
+    const char *readers = plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers");
     step->stream = stream->origin;
     if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
         add_value(step, PLAN_CAN_RESET, "true");
@@ -278,23 +463,23 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
     return step;
 }
 
-struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                            const char *name, const char *config, uint64_t done_seq)
+static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                         struct json_span row)
 {
     struct plan *plan = ctx->plan;
-    uint64_t replicated = plan_replicated_seq(ctx, stream);
-    struct plan_step *step = add_adoption(
-        ctx, stream, "consumer",
-        JOIN(plan, "create consumer ", name, " on ", stream->origin, ", at its ack floor"));
+    const char *name = plan_read_name(plan, row, "name");
+    const char *config = plan_read_object(plan, row, "config");
+    struct plan_step *step =
+        add_adoption(ctx, stream, "consumer",
+                     JOIN(plan, "create consumer ", name, " on ", stream->origin,
+                          ", at its ack floor", plan_read_name(plan, row, "note")));
     step->id = JOIN(plan, step->id, ".", name);
-    step->consumer = plan_keep(plan, name);
+    step->consumer = name;
     step->subject = plan_consumer_subject(plan, stream->origin, name, config);
     step->body = JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->origin),
                       ",\"config\":", config, "}");
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", stream->origin, ".", name);
-    /* Later sequences are those of new messages now, which must be delivered. */
-    plan_add_number(plan, step, "ack_seq", done_seq < replicated ? done_seq : replicated);
-    return step;
+    plan_add_number(plan, step, "ack_seq", json_u64(row, "ack_seq"));
 }
 
 /* STREAM.UPDATE with the settings that would have been in the way until now. */
@@ -305,11 +490,16 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
                           const char *config)
 {
     struct plan *plan = ctx->plan;
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
     size_t length = strlen(config);
-    const char *what = plan_is_set(config, length, "sealed")      ? "the seal"
-                       : has_retention(stream, "interest")        ? "the interest retention"
-                       : plan_is_set(config, length, "first_seq") ? "first_seq"
-                                                                  : NULL;
+    bool may_be_full =
+        may_outgrow(stream, &raws, "max_bytes") || may_outgrow(stream, &raws, "max_msgs");
+    const char *what = plan_is_set(config, length, "sealed")       ? "the seal"
+                       : has_retention(stream, "interest")         ? "the interest retention"
+                       : plan_is_set(config, length, "first_seq")  ? "first_seq"
+                       : plan_is_set(config, length, "deny_purge") ? "deny_purge"
+                       : may_be_full                               ? "the limits"
+                                                                   : NULL;
     if (what != NULL) {
         struct plan_step *step =
             plan_add_step_of(ctx, stream, DO_CONFIGURE, "configure",
@@ -333,32 +523,53 @@ static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stre
 static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    enum move_stage stage = stream->earlier.stage;
+    const struct configs configs = configs_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
-    const char *config = final_config(ctx, stream, &raws);
-    const char *open = open_config(plan, stream, config);
-    add_copying(ctx, stream, open);
-    add_swap(ctx, stream, &raws, open);
-    plan_add_consumers_of(ctx, stream);
-    (void)add_adoption(ctx, stream, "consumers",
-                       JOIN(plan, "move consumers that were meanwhile created on ", stream->mirror,
-                            " to ", stream->origin));
-    if (!plan_is_set(config, strlen(config), "sealed")) {
+    if (stage < MOVE_ERASED) {
+        add_trial(ctx, stream, &configs);
+        add_erase(ctx, stream);
+    }
+    uint32_t first = plan->step_count;
+    if (stage < MOVE_SWAPPED) {
+        add_copying(ctx, stream, configs.copying);
+        add_prune(ctx, stream);
+        add_swap(ctx, stream, &configs);
+    }
+    if (stage < MOVE_REMOVED) {
+        for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+             json_list_object(&rows);) {
+            add_consumer(ctx, stream, rows.item);
+        }
+        (void)add_adoption(ctx, stream, "consumers",
+                           JOIN(plan, "move consumers that were meanwhile created on ",
+                                stream->mirror, " to ", stream->origin));
+    }
+    if (!json_is_true(json_span_text(configs.final), "sealed")) {
         plan_add_check(ctx, &pair);
     }
-    add_configure(ctx, stream, config);
+    if (stage < MOVE_REMOVED) {
+        add_configure(ctx, stream, configs.final);
+    }
+    mark_steps(plan, first, stream);
 }
 
 /* The interim stream has nothing that the new one lacks. */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
+    static const struct plan_value compares = {PLAN_COMPARES, "true"};
     struct plan *plan = ctx->plan;
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
-    plan_add_removal(ctx, &pair, NULL, plan_list_interim_readers(ctx, stream));
+    uint32_t first = plan->step_count;
+    if (stream->earlier.stage < MOVE_REMOVED) {
+        plan_add_removal(ctx, &pair, stream->earlier.stage == MOVE_SWAPPED ? &compares : NULL,
+                         plan_list_recorded_readers(plan, stream, "mirror_consumers"));
+    }
     (void)add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
                     JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
-    plan_add_interim_readers(ctx, stream);
+    plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
+    mark_steps(plan, first, stream);
 }
 
 /*
@@ -366,40 +577,42 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
  * by its create at once. Among streams of one rank, buckets come first: their reads fail until they have
  * their names.
  */
-static void add_renamings(struct plan_ctx *ctx, uint32_t begin, uint32_t end, bool are_kv)
+static void add_renamings(struct plan_ctx *ctx, bool is_past_origin)
 {
-    struct plan *plan = ctx->plan;
-    for (uint32_t i = begin; i < end; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (plan_reclaims(stream) && stream_is_kv(stream->origin) == are_kv) {
-            add_erase(ctx, stream);
-            uint32_t first = plan->step_count;
-            add_renaming(ctx, stream);
-            mark_steps(plan, first, stream);
-        }
-    }
-}
-
-void plan_add_reclaims(struct plan_ctx *ctx)
-{
-    struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i])) {
-            add_hold(ctx, &plan->streams[i]);
-        }
-    }
+    const struct plan *plan = ctx->plan;
     for (uint32_t begin = 0, end = 0; begin < plan->stream_count; begin = end) {
         while (end < plan->stream_count && plan->streams[end].rank == plan->streams[begin].rank) {
             end++;
         }
-        add_renamings(ctx, begin, end, true);
-        add_renamings(ctx, begin, end, false);
+        for (int are_kv = 1; are_kv >= 0; are_kv--) {
+            for (uint32_t i = begin; i < end; i++) {
+                const struct plan_stream *stream = &plan->streams[i];
+                if (plan_reclaims(stream) && plan_is_past_origin(stream) == is_past_origin &&
+                    stream_is_kv(stream->origin) == (are_kv == 1)) {
+                    add_renaming(ctx, stream);
+                }
+            }
+        }
     }
+}
+
+void plan_add_unfinished_reclaims(struct plan_ctx *ctx)
+{
+    add_renamings(ctx, true);
+}
+
+void plan_add_reclaims(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        uint32_t first = plan->step_count;
+        if (plan_reclaims(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
+            add_hold(ctx, &plan->streams[i]);
+        }
+    }
+    add_renamings(ctx, false);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_reclaims(&plan->streams[i])) {
             add_mirroring(ctx, &plan->streams[i]);
-            mark_steps(plan, first, &plan->streams[i]);
         }
     }
 }

@@ -11,6 +11,7 @@
 #include "core/health/judge.h"
 #include "farshore/core/view_topology.h"
 #include "plan_relocate.h"
+#include "plan_unfinished.h"
 
 static uint32_t find_region(struct plan_ctx *ctx, const char *name)
 {
@@ -85,6 +86,7 @@ static void choose(struct plan_ctx *ctx)
                  VERB_ONLY_KUBERNETES)) { /* the same before and after a failover */
         roles = (struct role_pair){.primary = primary, .standby = standby};
     }
+    plan_find_unfinished_way(ctx, &roles);
     ctx->from = roles.primary;
     ctx->to = roles.standby;
 }

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "plan_accounts.h"
+#include "plan_unfinished.h"
 
 /* ---- finding pairs ---- */
 
@@ -155,6 +156,10 @@ static struct site site_of(const struct plan_ctx *ctx, const char *account, cons
 static struct pair pair_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan_raws raws = plan_raws_of(ctx, stream);
+    if (plan_continues(stream)) {
+        return (struct pair){{stream->earlier.stream.region, raws.now},
+                             {stream->earlier.mirror.region, raws.copy}};
+    }
     return (struct pair){site_of(ctx, stream->account, stream->origin, raws.now),
                          site_of(ctx, stream->account, stream->mirror, raws.copy)};
 }
@@ -212,6 +217,17 @@ static const char *goal_of(struct plan *plan, const struct pair *pair, struct si
 
 /* ---- the streams of the plan ---- */
 
+/* Where the origins and their mirrors run in the end. */
+static const char *primary_of(const struct plan *plan)
+{
+    return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
+}
+
+static const char *standby_of(const struct plan *plan)
+{
+    return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->to : plan->from;
+}
+
 static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                       const struct pair *pair)
 {
@@ -238,8 +254,7 @@ static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *st
     const struct plan *plan = ctx->plan;
     const struct pair pair = pair_of(ctx, stream);
     struct json_span config = json_span_text(pair.origin.config);
-    const char *primary = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
-    return verb_has(plan->verb, VERB_MOVES_LIVE) && !is_settled_in(pair.origin, primary) &&
+    return verb_has(plan->verb, VERB_MOVES_LIVE) && !is_settled_in(pair.origin, primary_of(plan)) &&
            (json_is_text(config, "retention", "workqueue") ||
             json_is_text(config, "retention", "interest"));
 }
@@ -249,9 +264,12 @@ static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *st
 static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
-    const struct stream_row *origin =
-        &model->streams[model_find_stream(model, stream->account, stream->origin)];
-    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
+    if (origin == ROW_NONE) {
+        return "the servers have not reported its mirrors yet";
+    }
+    for (uint32_t m = model->streams[origin].first_mirror; m != ROW_NONE;
+         m = model->mirrors[m].sibling) {
         const struct stream_row *row = &model->streams[model->mirrors[m].stream];
         /* A filtered mirror would be created again without its filter. */
         bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
@@ -290,6 +308,32 @@ static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct p
     return lack_of_switchover(ctx, stream, &pair);
 }
 
+/* A mirror or tail mirror may be deleted on the way, and a move changes the placements that it starts from. */
+static void record_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const struct pair pair = pair_of(ctx, stream);
+    const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
+    struct strbuf text;
+    struct json_out out = plan_begin_record(ctx, stream, MOVE_RELOCATE, &text);
+    json_raw(&out, "placement", goal_of(plan, &pair, pair.origin, primary_of(plan)));
+    json_raw(&out, "mirror_placement", goal_of(plan, &pair, pair.mirror, standby_of(plan)));
+    if (tail != NULL) {
+        int64_t max_bytes = plan_read_number(tail->raw_config, "max_bytes");
+        json_int(&out, "tail_bytes", max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES);
+    }
+    plan_end_record(plan, stream, &out);
+}
+
+void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    bool has_mirror = stream->earlier.mirror.presence != MOVE_ABSENT;
+    if (has_mirror && must_detach(ctx, stream)) {
+        stream->lack = lack_of_detaching(ctx, stream);
+        stream->is_detached = stream->lack == NULL;
+    }
+}
+
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -317,10 +361,36 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
         stream->lack = lack_of_detaching(ctx, stream);
         stream->is_detached = stream->lack == NULL;
     }
+    if (stream->lack == NULL && plan->verb != VERB_RECONCILE) {
+        record_relocation(ctx, stream);
+    }
     return true;
 }
 
 /* ---- steps ---- */
+
+static const char *goal_in_record(struct plan *plan, const struct plan_stream *stream,
+                                  bool is_mirror)
+{
+    return plan_read_object(plan, json_span_text(stream->record),
+                            is_mirror ? "mirror_placement" : "placement");
+}
+
+/* The name of the tail mirror that the origin had when its move began; NULL none. */
+static const char *tail_in_record(struct plan *plan, const struct plan_stream *stream)
+{
+    char name[STREAM_NAME_BYTES];
+    return json_has(json_span_text(stream->record), "tail_bytes") &&
+                   tail_mirror_name(stream->origin, name)
+               ? plan_keep(plan, name)
+               : NULL;
+}
+
+/* Does the plan create its mirror? */
+static bool lacks_mirror(const struct plan_stream *stream)
+{
+    return stream->is_detached || stream->earlier.mirror.presence == MOVE_ABSENT;
+}
 
 /* STREAM.UPDATE of a mirror: set or remove PLAN_HOME in its metadata. */
 DEFINE_STEP_KIND(home, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
@@ -355,12 +425,12 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct site site = is_mirror ? pair->mirror : pair->origin;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_MOVE, is_mirror ? "move-mirror" : "move",
-        is_settled_in(site, region) || (is_mirror && stream->is_detached)
+        is_settled_in(site, region) || (is_mirror && lacks_mirror(stream))
             ? JOIN(plan, "check that ", name, " has all of its replicas in ", region)
             : JOIN(plan, "move ", name, " with its consumers to ", region));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
-    step->body = JOIN(plan, "{\"placement\":", goal_of(plan, pair, site, region), "}");
+    step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror), "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
     step->undo = JOIN(plan, "move the stream back to ", other,
@@ -389,22 +459,19 @@ static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 /* STREAM.DELETE of a tail mirror, and STREAM.CREATE of a new one beside its origin. */
 DEFINE_STEP_KIND(renew_tail, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
-                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION);
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_NEEDS_RECORD);
 
-static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream,
-                     const struct pair *pair, const char *region)
+static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, const char *region)
 {
     struct plan *plan = ctx->plan;
-    const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
-    if (tail == NULL) {
+    const struct tail_mirror_spec spec = {
+        .name = tail_in_record(plan, stream),
+        .origin = stream->origin,
+        .placement = json_span_text(goal_in_record(plan, stream, false)),
+        .max_bytes = plan_read_number(stream->record, "tail_bytes")};
+    if (spec.name == NULL) {
         return;
     }
-    int64_t max_bytes = plan_read_number(tail->raw_config, "max_bytes");
-    const struct tail_mirror_spec spec = {
-        .name = plan_keep(plan, tail->stream),
-        .origin = stream->origin,
-        .placement = json_span_text(placement_in(plan, pair, region)),
-        .max_bytes = max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES};
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_RENEW_TAIL, "renew-tail",
                          JOIN(plan, "delete ", spec.name, " and create it again in ", region));
@@ -419,7 +486,7 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 /* STREAM.DELETE of a mirror or tail mirror that is created again after its origin has moved. */
 DEFINE_STEP_KIND(detach, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
-                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION);
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_NEEDS_RECORD);
 
 static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id,
                        const char *name)
@@ -438,16 +505,18 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
                               const struct pair *pair, const char *primary, const char *standby)
 {
     struct plan *plan = ctx->plan;
-    const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
-    if (tail != NULL) {
-        add_detach(ctx, stream, "delete-tail", plan_keep(plan, tail->stream));
+    const char *tail = tail_in_record(plan, stream);
+    if (stream->is_detached && tail != NULL) {
+        add_detach(ctx, stream, "delete-tail", tail);
     }
-    add_detach(ctx, stream, "delete-mirror", stream->mirror);
+    if (stream->is_detached) {
+        add_detach(ctx, stream, "delete-mirror", stream->mirror);
+    }
     add_move(ctx, stream, pair, false, primary);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
                          JOIN(plan, "create ", stream->mirror, " again in ", standby));
-    const struct edit edit = {"placement", goal_of(plan, pair, pair->mirror, standby)};
+    const struct edit edit = {"placement", goal_in_record(plan, stream, true)};
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
     step->body = plan_edit(plan, pair->mirror.config, &edit, 1);
     step->expect = stream->origin;
@@ -465,9 +534,8 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
     struct plan *plan = ctx->plan;
     const struct pair pair = pair_of(ctx, stream);
     bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
-    const char *primary = is_failback ? plan->from : plan->to;
-    const char *standby = is_failback ? plan->to : plan->from;
-    if (stream->is_detached) {
+    const char *primary = primary_of(plan), *standby = standby_of(plan);
+    if (lacks_mirror(stream)) {
         add_detached_move(ctx, stream, &pair, primary, standby);
     } else {
         if (!is_failback && !is_settled_in(pair.mirror, standby) &&
@@ -480,13 +548,13 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
         }
     }
     add_move(ctx, stream, &pair, true, standby);
-    add_tail(ctx, stream, &pair, primary);
+    add_tail(ctx, stream, primary);
     add_home(ctx, stream, NULL);
 }
 
 static bool is_planned(const struct plan_stream *stream)
 {
-    return stream->is_relocated && stream->lack == NULL;
+    return stream->is_relocated && plan_takes_over(stream);
 }
 
 void plan_add_relocations(struct plan_ctx *ctx)

@@ -22,6 +22,9 @@ const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *ra
 /* Complete a stream of the plan that the servers move. False: it is not one, and nothing was changed. */
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
 
+/* The same for one that is planned from the record of an earlier run. */
+void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
+
 /* Move them, one pair after the other. */
 void plan_add_relocations(struct plan_ctx *ctx);
 

@@ -14,16 +14,22 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
 
-bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row)
+bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
+                   const char *stream)
 {
     const struct plan_request *request = ctx->request;
-    const char *key = view_account_key(ctx->model, row->account);
     for (size_t i = 0; i < request->stream_count; i++) {
-        if (stream_ref_matches(request->streams[i], row->account, key, row->stream)) {
+        if (stream_ref_matches(request->streams[i], account, key, stream)) {
             return true;
         }
     }
-    return request->stream_count == 0 && !coverage_is_own(row->stream);
+    return request->stream_count == 0 && !coverage_is_own(stream);
+}
+
+bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    return plan_is_named(ctx, row->account, view_account_key(ctx->model, row->account),
+                         row->stream);
 }
 
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request)

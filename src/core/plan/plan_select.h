@@ -9,6 +9,10 @@
 /* Does --streams name this stream? Without --streams: is it an application's stream? */
 bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row);
 
+/* The same for a stream that the model may not have. */
+bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
+                   const char *stream);
+
 /* The references of --streams as one list (stream_ref.h); NULL when there are none. */
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request);
 

@@ -21,6 +21,7 @@
 #include "plan_impl.h"
 #include "plan_relocate.h"
 #include "plan_select.h"
+#include "plan_unfinished.h"
 #include "plan_unseen.h"
 
 #define NAMES_MOST 256 /* that a misspelt one is held against */
@@ -68,6 +69,13 @@ static const char *find_told(const struct plan_original *rows, size_t count, con
 struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_facts *facts = ctx->facts;
+    const struct plan_earlier *earlier = &stream->earlier;
+    if (ctx->raws != NULL) {
+        return *ctx->raws;
+    }
+    if (plan_continues(stream)) {
+        return (struct plan_raws){earlier->config, earlier->config, earlier->mirror_config, 0};
+    }
     struct kept_config origin = {.age_ns = -1};
     struct kept_config copy = {.age_ns = -1};
     (void)view_kept_config(ctx->model, stream->account, stream->origin, &origin);
@@ -85,15 +93,13 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
         raws.own =
             find_told(facts->originals, facts->original_count, stream->account, stream->origin);
     }
+    raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
     raws.own = raws.own != NULL ? raws.own : file;
     if (stream->mirror != NULL) {
         (void)view_kept_config(ctx->model, stream->account, stream->mirror, &copy);
         now = find_config(facts, stream->account, stream->mirror);
         raws.copy = now != NULL ? now : copy.raw;
         copy.age_ns = now != NULL ? 0 : copy.age_ns;
-    }
-    if (ctx->raws != NULL) {
-        return *ctx->raws;
     }
     bool is_known = raws.now != NULL && (raws.copy != NULL || stream->is_promoted);
     raws.age_ns = !is_known ? -1 : origin.age_ns > copy.age_ns ? origin.age_ns : copy.age_ns;
@@ -119,7 +125,7 @@ const char *plan_read_subjects(struct plan *plan, const char *raw)
     return json_list_string(&list) ? plan_keep_json(plan, subjects) : NULL;
 }
 
-static enum plan_recipe recipe_of(const struct plan_ctx *ctx)
+enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx)
 {
     if (ctx->request->recipe != RECIPE_BY_VERSION) {
         return ctx->request->recipe;
@@ -137,17 +143,23 @@ static enum plan_recipe recipe_of(const struct plan_ctx *ctx)
     return RECIPE_BY_VERSION;
 }
 
+struct plan_stream *plan_new_stream(struct plan *plan)
+{
+    struct plan_stream *stream =
+        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
+                  sizeof(*plan->streams));
+    plan->has_failed = plan->has_failed || stream == NULL;
+    return stream;
+}
+
 /* copy: the mirror's row, or the heir's. */
 static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
 {
     struct plan *plan = ctx->plan;
     const struct stream_row *row = &ctx->model->streams[origin];
     const struct stream_row *other = &ctx->model->streams[copy];
-    struct plan_stream *stream =
-        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
-                  sizeof(*plan->streams));
+    struct plan_stream *stream = plan_new_stream(plan);
     if (stream == NULL) {
-        plan->has_failed = true;
         return;
     }
     stream->account = plan_keep(plan, row->account);
@@ -155,7 +167,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
     stream->is_promoted = other->mirror == ROW_NONE;
-    stream->recipe = recipe_of(ctx);
+    stream->recipe = plan_recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
     const char *read = find_config(ctx->facts, stream->account, stream->mirror);
@@ -193,6 +205,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->heir = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
     plan_take_naming(ctx, stream, &raws);
+    plan_record_swap(ctx, stream);
 }
 
 /* ---- which ones ---- */
@@ -350,10 +363,14 @@ void plan_take_streams(struct plan_ctx *ctx)
     const struct plan_request *request = ctx->request;
     enum tri half = half_of(ctx);
     const char *foreign = NULL; /* an account without a login */
+    plan_take_unfinished(ctx);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    uint32_t continued = plan->stream_count;
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
         uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
-        if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row)) {
+        if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
+            plan_find_sorted(plan, continued, row) == NULL) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
             if (copy == ROW_NONE || (copy != displaced && !is_concerned(ctx, row, copy, half))) {
                 continue;

@@ -53,7 +53,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
         return;
     }
     out->needs_streams = !judge_has_told(model, model_find_region(model, plan->to));
-    if (plan->lack != NULL || !is_silent(model->regions[region].verdict)) {
+    if (plan->lack != NULL || plan_is_past_origins(plan) ||
+        !is_silent(model->regions[region].verdict)) {
         return;
     }
     view_observer(model, &observer);

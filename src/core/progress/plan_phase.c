@@ -43,6 +43,7 @@ static const struct step_prefix {
     {"verify", PHASE_VERIFY, true},
     {"flip", PHASE_DNS, false},
     {"hold", PHASE_NAMES, false},
+    {"trial", PHASE_NAMES, false},
     {"erase", PHASE_NAMES, true},
     {"remove", PHASE_MIRRORS, false},
     {"mirror", PHASE_MIRRORS, true},

@@ -12,6 +12,7 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/move.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
@@ -83,6 +84,8 @@ static bool is_denied_for_pair(struct search *search, const char *pattern, const
     bool has_tail =
         can_have_tail && ready_find_stream(search->ctx->facts, mirror->account, tail) != NULL;
     const char *const streams[] = {mirror->origin, mirror->name, has_tail ? tail : NULL};
+    char trial[STREAM_NAME_BYTES];
+    move_trial_name(mirror->origin, trial);
     for (size_t i = 0; i < 3; i++) { /* in the order of enum subject_role */
         const char *other = i == 1 ? mirror->origin : mirror->name;
         const struct subject_names names = {.stream = streams[i],
@@ -90,7 +93,8 @@ static bool is_denied_for_pair(struct search *search, const char *pattern, const
                                             .account = mirror->account,
                                             .interim = mirror->name,
                                             .origin = search->is_failover ? NULL : other,
-                                            .tail = can_have_tail ? tail : NULL};
+                                            .tail = can_have_tail ? tail : NULL,
+                                            .trial = trial};
         if ((roles & (1U << i)) != 0 &&
             is_denied_for(search, pattern, group, names, ready_origin_of(search->ctx, mirror))) {
             return true;

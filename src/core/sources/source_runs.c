@@ -305,6 +305,32 @@ static void apply_lock(struct model *model, const struct event *any)
     }
 }
 
+/* ---- unfinished moves ---- */
+
+static void set_move(struct model *model, struct move_row *row, const struct evt_move *event)
+{
+    model_set_text(model, &row->verb, event->verb);
+    model_set_text(model, &row->from, event->from);
+    model_set_text(model, &row->to, event->to);
+    model_set_text(model, &row->account, event->account);
+    model_set_text(model, &row->account_key, event->account_key);
+    model_set_text(model, &row->stream, event->stream);
+}
+
+static void apply_move(struct model *model, const struct event *any)
+{
+    const struct evt_move *event = &any->u.move;
+    while (event->index == 0 && model->move_count > 0) {
+        set_move(model, &model->moves[--model->move_count], &(struct evt_move){0});
+    }
+    if (model_is_name(event->stream) && model->move_count < MOVE_ROWS_MOST &&
+        model_make_room(model, (void **)&model->moves, model->move_count, &model->move_capacity,
+                        sizeof(*model->moves))) {
+        model->moves[model->move_count] = (struct move_row){0};
+        set_move(model, &model->moves[model->move_count++], event);
+    }
+}
+
 /* ---- event types ---- */
 
 static const struct event_field run_fields[] = {
@@ -345,6 +371,16 @@ static const struct event_field lock_fields[] = {
     TEXT("text", lock.text),
 };
 
+static const struct event_field move_fields[] = {
+    I64("index", move.index, UNIT_NONE),
+    TEXT("verb", move.verb),
+    TEXT("from", move.from),
+    TEXT("to", move.to),
+    TEXT("account", move.account),
+    TEXT("account_key", move.account_key),
+    TEXT("stream", move.stream),
+};
+
 static const struct event_info events[] = {
     {.type = EVT_RUN,
      .name = "run",
@@ -363,6 +399,12 @@ static const struct event_info events[] = {
      BODY(lock),
      FIELDS(lock_fields),
      .apply = apply_lock,
+     .is_apart = true},
+    {.type = EVT_MOVE,
+     .name = "move",
+     BODY(move),
+     FIELDS(move_fields),
+     .apply = apply_move,
      .is_apart = true},
 };
 
@@ -438,6 +480,31 @@ static const struct state_table holder_table = {
     .most = 1,
 };
 
+#define ROW struct move_row
+static const struct state_field move_columns[] = {
+    COLUMN("verb", verb, STATE_TEXT),
+    COLUMN("from", from, STATE_TEXT),
+    COLUMN("to", to, STATE_TEXT),
+    COLUMN("account", account, STATE_TEXT),
+    COLUMN("account_key", account_key, STATE_TEXT),
+    COLUMN("stream", stream, STATE_TEXT),
+};
+#undef ROW
+
+static bool adopt_move(struct model *model, uint32_t row)
+{
+    return model_is_name(model->moves[row].stream);
+}
+
+static const struct state_table move_table = {
+    .id = 43,
+    .name = "move",
+    FIELDS(move_columns),
+    ARRAY(struct model, moves, move_count, move_capacity),
+    .most = MOVE_ROWS_MOST,
+    .adopt = adopt_move,
+};
+
 static void derive(struct model *model)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
@@ -454,7 +521,7 @@ static void destroy(struct model *model)
 
 const struct source source_runs = {
     EVENTS(events),
-    TABLES(&run_table, &step_table, &holder_table),
+    TABLES(&run_table, &step_table, &holder_table, &move_table),
     .derive = derive,
     .destroy = destroy,
 };

@@ -35,6 +35,10 @@ static bool ask(struct plan_each *each, uint32_t at)
     bool is_answered = true;
     for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->is_unheard; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
+        if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
+            pair->is_told[i] = true; /* an earlier run has deleted it */
+            continue;
+        }
         /* An old origin's may have no leader any more; their successors are on the other stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;

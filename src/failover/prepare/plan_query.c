@@ -209,6 +209,7 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
             out->logins.permissions = out->permissions.rows;
             out->logins.permission_count = out->permissions.count;
         }
+        plan_hear_moves(api, plan->verb, lock_region, out);
         plan_hear_configs(api, plan, out);
         plan_hear_consumers(api, plan, out);
         plan_hear_origins(api, plan, out);
@@ -225,6 +226,7 @@ void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_hear
     plan_heard_end(heard);
     ready_facts_begin(&heard->texts, alloc_heap());
     ask_accounts(api, plan->to, heard);
+    plan_hear_moves(api, plan->verb, plan->to, heard);
     plan_hear_origins(api, plan, heard);
 }
 
@@ -234,6 +236,7 @@ void plan_heard_end(struct plan_heard *heard)
     free(heard->kube);
     free(heard->keys);
     free(heard->usages);
+    free(heard->move_rows);
     free(heard->origins);
     free(heard->owners);
     free(heard->configs);
@@ -276,6 +279,7 @@ void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
     facts->owner_count = heard->owner_count;
     facts->logins = heard->logins;
     facts->room = heard->room;
+    facts->moves = heard->moves;
     facts->kube = heard->kube;
     facts->origins = heard->origins;
     facts->origin_count = heard->origin_count;

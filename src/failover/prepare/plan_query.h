@@ -23,6 +23,8 @@ struct plan_heard {
     struct plan_origin *origins; /* that the model never saw; made again with them, too */
     size_t origin_count;
     struct plan_room room;
+    struct plan_moves moves;     /* made again with them, too */
+    struct plan_move *move_rows; /* of moves */
     struct kube_facts *kube; /* of plan_kube_finish(), set by the caller; made again with it, too */
     struct plan_usage *usages;          /* of room */
     const char *lock_region;            /* as it was given */
@@ -64,7 +66,11 @@ void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_hea
 /* What the standby has room for, if the plan keeps names. plan_hear() of a whole plan does so, too. */
 void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *heard);
 
-/* Only that, and the logins for it; fills heard anew. */
+/* The unfinished moves, if they concern the verb. plan_hear() of a whole plan does so, too. */
+void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
+                     struct plan_heard *heard);
+
+/* Only what the model cannot know of a plan's streams: unseen origins and moves. Fills heard anew. */
 void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *heard);
 
 /* Consumers that were asked for once go on to what was heard next, unless that has its own. */

@@ -163,7 +163,7 @@ void plan_wait_poll(struct plan_wait *wait)
     }
     /* Nothing new can come before a peer is flagged offline. */
     bool is_stale = wait->heard.origin_count == 0 || wait->plan->has_offline_peer;
-    if (has_unseen && is_stale && wait->api != NULL) {
+    if ((wait->polls == 1 || (has_unseen && is_stale)) && wait->api != NULL) {
         plan_hear_unseen(wait->api, wait->plan, &wait->heard);
     }
 }

@@ -7,11 +7,8 @@
  */
 #include "live_run.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "config/state_folder.h"
 #include "farshore/base/thread.h"
 #include "live_run_impl.h"
 
@@ -160,81 +157,6 @@ void live_run_free(struct live_run *live)
     pthread_cond_destroy(&live->moved);
     pthread_mutex_destroy(&live->mutex);
     free(live);
-}
-
-/* Where its journal is; false: that is no run's name, or nothing names a home. */
-static bool path_of(const char *run, char *out, size_t out_bytes)
-{
-    char folder[PLACE_BYTES];
-    if (strchr(run, '/') != NULL || !state_folder("runs", folder, sizeof(folder))) {
-        return false;
-    }
-    (void)snprintf(out, out_bytes, "%s/%.400s.jsonl", folder, run);
-    return true;
-}
-
-static bool is_keeping_names(const struct journal_story *story)
-{
-    for (size_t i = 0; i < story->step_count; i++) {
-        if (step_kind_has(story->steps[i].plan.kind, STEP_KEEPS_NAMES)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
-                             struct err *err)
-{
-    char path[PLACE_BYTES + 512];
-    unsigned verb = 0;
-    *out = NULL;
-    if (!path_of(run, path, sizeof(path))) {
-        return err_set(err, ST_NOT_FOUND, "there is no run %s", run);
-    }
-    struct err why = {0};
-    enum fs_status status = journal_read(path, out, &why);
-    if (status != ST_OK) {
-        return err_set(err, status, "cannot read run %s: %s", run, why.text);
-    }
-    const struct journal_head *head = &(*out)->head;
-    if (head->sentence == NULL || !name_value(&names_plan_verb, head->verb, &verb)) {
-        journal_story_free(*out);
-        *out = NULL;
-        return err_set(
-            err, ST_INVALID,
-            "%s is not a farshore run: its journal has no known verb or confirmation phrase", run);
-    }
-    asked->request.verb = (enum plan_verb)verb;
-    asked->request.keeps_names = is_keeping_names(*out);
-    asked->request.from = head->from;
-    asked->request.to = head->to;
-    return ST_OK;
-}
-
-enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
-                                struct journal_story **out, struct err *err)
-{
-    char path[PLACE_BYTES + 512];
-    struct journal *journal = NULL;
-    *out = NULL;
-    enum fs_status status = path_of(run, path, sizeof(path))
-                                ? journal_read(path, out, err)
-                                : err_set(err, ST_NOT_FOUND, "there is no run %s", run);
-    if (status != ST_OK) {
-        return status;
-    }
-    const struct journal_head head = {
-        .operator_ = who->operator_, .host = who->host, .reason = "given up"};
-    status = journal_resume(&journal, path, &head, err);
-    status =
-        status == ST_OK ? journal_end(journal, false, "given up by its operator", err) : status;
-    journal_close(journal);
-    if (status != ST_OK) {
-        journal_story_free(*out);
-        *out = NULL;
-    }
-    return status;
 }
 
 const char *live_run_end_suffix(const struct live_run_end *end)

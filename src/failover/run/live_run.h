@@ -98,6 +98,9 @@ void live_run_free(struct live_run *live);
 
 /* ---- runs that were interrupted ---- */
 
+/* If this machine has no journal of the run, get it from the servers. Waits; nats_lib_open() came first. */
+enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err);
+
 /*
  * Read a run's journal on this machine, and put its verb and regions into asked.
  *

@@ -207,7 +207,7 @@ static void make_plan(struct live_run *live, void *context)
 /* Connections as young as these may need a moment before anybody answers. */
 static void hear_first(struct live_run *live)
 {
-    static const struct plan nothing = {0};
+    const struct plan nothing = {.verb = live->order.asked->request.verb};
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
     plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->heard);

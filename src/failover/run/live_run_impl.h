@@ -71,6 +71,7 @@ struct live_run {
     struct plan *plan;
     struct plan
         judged; /* the same with the steps that are run: of an interrupted run its journal's */
+    struct run_move *moves; /* room for the record of each stream */
     char run[JOURNAL_RUN_BYTES];
     /* As the journal tells it since it is ours: the order's own may be old. NULL: a new run. */
     const struct journal_story *story;
@@ -106,6 +107,14 @@ enum fs_status live_run_served(void *context, const struct record_change *change
 
 /* Make the plan and judge all of its guards. ST_REFUSED: err names what stands in the way. */
 enum fs_status live_run_plan(struct live_run *live, struct err *err);
+
+/* ---- live_run_resume.c: on the run's thread ---- */
+
+/* Before the journal is opened: take over what another machine has added to its copy. */
+enum fs_status live_run_update_journal(const struct live_run *live, struct err *err);
+/* Under the lock: correct the states of the journal's steps by what the servers show. */
+enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,
+                               struct err *err);
 
 /* ---- live_run_waivers.c: the first on the run's thread, the others on the loop's ---- */
 

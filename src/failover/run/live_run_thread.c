@@ -102,6 +102,7 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .death = options->assert_death,
                                       .operator_ = live->user,
                                       .host = live->host,
+                                      .copy = JOURNAL_COPY_AWAITED,
                                       .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
                                                                                : NULL};
     if (live->order.canary != NULL) {
@@ -198,6 +199,43 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
     run_reread(&options, &live->report);
 }
 
+static enum fs_status await_copy(void *context, bool is_required, struct err *err)
+{
+    const struct live_run *live = context;
+    const struct options *options = live->order.options;
+    bool is_decided = options->run_again.count + options->take_as_done.count > 0;
+    return run_copy_await(live->copy, is_required && !is_decided, err);
+}
+
+/* The plan of a resumed run is a new one, and may have streams that the run has nothing left to do for. */
+static bool has_open_steps(const struct live_run *live, const struct plan_stream *stream)
+{
+    for (uint32_t i = 0; live->story != NULL && i < live->judged.step_count; i++) {
+        if (live->story->steps[i].state != STEP_DONE &&
+            plan_is_about(&live->judged.steps[i], stream)) {
+            return true;
+        }
+    }
+    return live->story == NULL;
+}
+
+static struct run_moves list_moves(const struct live_run *live)
+{
+    const struct plan *plan = live->plan;
+    if (live->order.canary != NULL || !verb_has(plan->verb, VERB_CHANGES_ROLES)) {
+        return (struct run_moves){0};
+    }
+    struct run_moves moves = {.run = live->run, .region = live->lock_region, .rows = live->moves};
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->record != NULL && has_open_steps(live, stream)) {
+            live->moves[moves.count++] =
+                (struct run_move){stream->account_key, stream->origin, stream->record};
+        }
+    }
+    return moves;
+}
+
 static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
                     struct journal *journal)
 {
@@ -213,6 +251,8 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .step_count = live->judged.step_count,
         .story = live->story,
         .parallel = parallel->is_given ? (size_t)parallel->value : RUN_PARALLEL_DEFAULT,
+        .parallel_moves = (size_t)live->order.options->parallel_moves.value,
+        .moves = list_moves(live),
         .skips = live->order.options->skip.rows,
         .skip_count = live->order.options->skip.count,
         .is_aborting = live->order.options->abort,
@@ -231,6 +271,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .served = live_run_served,
                   .bytes = live_run_bytes,
                   .unfinished = note_unfinished,
+                  .await_copy = await_copy,
                   .keep = leave_keeper}};
     run_steps(&options, &live->report);
     live_run_take_remedy(live);
@@ -255,6 +296,11 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
         refuse(live, err.text);
         return;
     }
+    if (live->story != NULL && live_run_settle(live, journal, &err) != ST_OK) {
+        refuse(live, err.text);
+        lock_give(lock);
+        return;
+    }
     live->had_lock = true;
     live_run_share_begin(live, permit, journal);
     live_run_tell_begin(live);
@@ -268,6 +314,10 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
 static enum fs_status take_steps(struct live_run *live, struct plan_step **steps, struct err *err)
 {
     const struct journal_story *story = live->order.story;
+    live->moves = calloc(live->plan->stream_count + 1, sizeof(*live->moves));
+    if (live->moves == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
     if (story != NULL) {
         *steps = alloc_zeroed(alloc_heap(), story->step_count + 1, sizeof(**steps));
         if (*steps == NULL) {
@@ -365,6 +415,8 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? take_steps(live, &steps, &err) : status;
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
     status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
+    status =
+        status == ST_OK && live->order.story != NULL ? live_run_update_journal(live, &err) : status;
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
         live->story = journal_taken_up(journal);
@@ -381,6 +433,7 @@ void live_run_work(struct live_run *live)
     live->story = NULL;
     journal_close(journal);
     permit_free(permit);
+    free(live->moves);
     plan_heard_end(&live->heard);
     atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
     dns_told_end(&live->told);

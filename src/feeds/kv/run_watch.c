@@ -1,7 +1,7 @@
 /*
  * run_watch.c - ask each second who changes the servers, and tell what changed.
  *
- * How:   one route (own_route.h), three questions without a body. An answer is decoded on nats.c's thread, its
+ * How:   one route (own_route.h), four questions without a body. An answer is decoded on nats.c's thread, its
  *        events go through the bridge; after them its result says on the loop what was answered.
  * Rules: a replica that is behind may answer with an older value: only a later sequence counts. How
  *        old a value is, its writer's clock says, but one that is new since the last look is no older
@@ -19,7 +19,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/lock_value.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/core/view_run.h"
 #include "own_route.h"
 #include "run_watch_impl.h"
@@ -30,6 +32,7 @@
 #define ENDS_TURNS 3 /* the long one, that changes once an outage, is asked once in so many */
 #define DENIED_AGAIN_NS (10 * NS_PER_MINUTE) /* each time the server writes it down */
 #define NOT_FOUND 404
+#define MOVES_MOST 500
 #define HISTORY 256 /* requests whose replies still count: those of about two minutes */
 #define INBOX_MSGS 64
 #define INBOX_BYTES (4 << 20)
@@ -70,10 +73,12 @@ struct run_watch {
 
 /* By whether the login is `view`. */
 static const char *const subjects[2][RUN_QUESTIONS] = {
-    {[ASK_RUN] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
+    {[ASK_MOVES] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.moves",
+     [ASK_RUN] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
      [ASK_LOCK] = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock",
      [ASK_ENDS] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"},
-    {[ASK_RUN] = "farshore.told.run",
+    {[ASK_MOVES] = "farshore.told.state.moves",
+     [ASK_RUN] = "farshore.told.run",
      [ASK_LOCK] = "farshore.told.lock",
      [ASK_ENDS] = "farshore.told.state.ends"}};
 
@@ -141,6 +146,30 @@ void run_watch_read_ends(const char *text, size_t length, int64_t wall_ns, int64
 {
     struct event_sink own = *out;
     read_events(text, length, wall_ns, most_ns, &(struct event_sink){&own, put_end});
+}
+
+void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
+                          const struct event_sink *out)
+{
+    static const char *const keys[] = {"verb", "from", "to", "account", "account_key", "stream"};
+    char raw[STREAM_NAME_BYTES], clean[6][STREAM_NAME_BYTES];
+    struct event event = {.type = EVT_MOVE};
+    int64_t count = 0;
+    (void)wall_ns;
+    (void)most_ns;
+    for (struct json_list rows = json_list(json_span(text, length), "moves");
+         count < MOVES_MOST && json_list_object(&rows); count++) {
+        for (size_t i = 0; i < 6; i++) {
+            bool is_text = json_get_text(rows.item, keys[i], raw, sizeof(raw));
+            (void)text_clean(clean[i], sizeof(clean[i]), raw, is_text ? strlen(raw) : 0);
+        }
+        event.u.move =
+            (struct evt_move){count, clean[0], clean[1], clean[2], clean[3], clean[4], clean[5]};
+        out->put(out->context, &event);
+    }
+    if (count == 0) {
+        out->put(out->context, &event);
+    }
 }
 
 /* ---- on the loop ---- */
@@ -277,6 +306,7 @@ static bool on_result(void *context, const struct nats_result *result)
 
 static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int64_t wall_ns,
                                             int64_t most_ns, const struct event_sink *out) = {
+    [ASK_MOVES] = run_watch_read_moves,
     [ASK_RUN] = run_watch_read_run,
     [ASK_LOCK] = run_watch_read_lock,
     [ASK_ENDS] = run_watch_read_ends};
@@ -358,7 +388,8 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endp
 bool run_watch_knows_run(const struct run_watch *watch)
 {
     enum answer answer = watch->questions[ASK_RUN].answer;
-    return answer == ANSWER_VALUE || answer == ANSWER_ABSENT;
+    return (answer == ANSWER_VALUE || answer == ANSWER_ABSENT) &&
+           watch->questions[ASK_MOVES].answer != ANSWER_NONE;
 }
 
 void run_watch_stop(struct run_watch *watch)

@@ -12,6 +12,7 @@
 #include "farshore/core/event.h"
 
 enum run_question {
+    ASK_MOVES, /* first: a run that has ended must not be seen with its moves for a moment */
     ASK_RUN,
     ASK_LOCK,
     ASK_ENDS,
@@ -28,6 +29,8 @@ void run_watch_read_run(const char *text, size_t length, int64_t wall_ns, int64_
                         const struct event_sink *out);
 void run_watch_read_ends(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                          const struct event_sink *out);
+void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
+                          const struct event_sink *out);
 void run_watch_read_lock(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                          const struct event_sink *out);
 

@@ -38,6 +38,7 @@ struct judgement {
 struct status_input {
     const struct model *model;
     const struct judgement *result; /* of all judge hooks */
+    const char *config_path;        /* as --config gave it; NULL none */
 };
 
 /* A hook is NULL where the section has nothing for that output. */

@@ -122,7 +122,8 @@ enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, ch
 
 /* ---- the three formats ---- */
 
-void status_json(const struct model *model, int64_t lag_warn_ns, struct json_out *out)
+void status_json(const struct model *model, int64_t lag_warn_ns, const char *config_path,
+                 struct json_out *out)
 {
     const struct judgement result = judge_all(model, lag_warn_ns);
     const struct status_section *section = NULL;
@@ -131,16 +132,17 @@ void status_json(const struct model *model, int64_t lag_warn_ns, struct json_out
     json_time(out, "time", model_at_ns(model));
     json_text(out, "config", session.context);
     for (unsigned at = 0; (section = next_section(OUTPUT_JSON, &at)) != NULL;) {
-        section->json(&(struct status_input){model, &result}, out);
+        section->json(&(struct status_input){model, &result, config_path}, out);
     }
 }
 
-void status_text(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)
+void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
+                 struct strbuf *out)
 {
     const struct judgement result = judge_all(model, lag_warn_ns);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_TEXT, &at)) != NULL;) {
-        section->text(&(struct status_input){model, &result}, out);
+        section->text(&(struct status_input){model, &result, config_path}, out);
     }
 }
 
@@ -149,7 +151,7 @@ void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct st
     const struct judgement result = judge_all(model, lag_warn_ns);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_METRICS, &at)) != NULL;) {
-        section->metrics(&(struct status_input){model, &result}, out);
+        section->metrics(&(struct status_input){model, &result, NULL}, out);
     }
 }
 

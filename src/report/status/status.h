@@ -22,11 +22,13 @@ enum status_exit {
     STATUS_UNKNOWN = 3,
 };
 
-/* The members of the status object, which the caller opens and closes. */
-void status_json(const struct model *model, int64_t lag_warn_ns, struct json_out *out);
+/* The members of the status object, which the caller opens and closes. Commands name config_path, unless it is NULL. */
+void status_json(const struct model *model, int64_t lag_warn_ns, const char *config_path,
+                 struct json_out *out);
 
 /* Tables for people; ends with a line feed. */
-void status_text(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);
+void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
+                 struct strbuf *out);
 
 /* The text exposition format; ends with a line feed. */
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);

@@ -1,15 +1,53 @@
 /*
  * status_next.c - the recommended next step, its cost, and advice about the quorum, in `status`.
  */
+#include <string.h>
+
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 #include "section.h"
 
+static void put_config(const struct status_input *in, struct strbuf *out)
+{
+    if (in->config_path != NULL) {
+        strbuf_put(out, " --config ");
+        strbuf_put_shell(out, in->config_path);
+    }
+}
+
+/* False: no command begins the step. */
+static bool put_command(const struct status_input *in, const struct step_view *step,
+                        struct strbuf *out)
+{
+    char arguments[ADVICE_BYTES];
+    step_command(step, arguments);
+    if (arguments[0] != '\0') {
+        strbuf_printf(out, "farshore %s", arguments);
+        put_config(in, out);
+    }
+    return arguments[0] != '\0';
+}
+
+/* Each command in the advice gets the configuration that this one was given. */
+static void put_advice(const struct status_input *in, const char *text, struct strbuf *out)
+{
+    const char *begin = NULL, *end = NULL;
+    while ((begin = strstr(text, "`farshore ")) != NULL && (end = strchr(begin + 1, '`')) != NULL) {
+        strbuf_put_bytes(out, text, (size_t)(end - text));
+        put_config(in, out);
+        strbuf_put_char(out, '`');
+        text = end + 1;
+    }
+    strbuf_put(out, text);
+}
+
 static void json_next_step(const struct status_input *in, struct json_out *out)
 {
     struct step_view step;
+    struct strbuf command;
     view_step(in->model, &step);
+    strbuf_init(&command, alloc_heap());
     bool is_known = step.text[0] != '\0';
     json_open(out, "next", '{');
     json_text(out, "step", is_known ? name_of(&names_step_kind, step.kind) : NULL);
@@ -18,6 +56,8 @@ static void json_next_step(const struct status_input *in, struct json_out *out)
     json_text(out, "cost", step.cost[0] != '\0' ? step.cost : NULL);
     json_age(out, "left_ms", step.left_ns);
     json_text(out, "severity", name_of(&names_severity, step.severity));
+    json_text(out, "command", put_command(in, &step, &command) ? command.text : NULL);
+    strbuf_destroy(&command);
     json_close(out, '}');
 }
 
@@ -66,11 +106,16 @@ static void text_next(const struct status_input *in, struct strbuf *out)
     struct step_view step;
     struct quorum_advice advice;
     view_step(model, &step);
-    strbuf_printf(out, "next: %s", step.text[0] != '\0' ? step.text : "unknown");
-    strbuf_printf(out, "%s%s\n", step.cost[0] != '\0' ? "; " : "", step.cost);
-    if (step.verb != NULL) {
-        strbuf_printf(out, "how: `farshore plan %s` previews it, `farshore run %s` does it\n",
-                      step.verb, step.verb);
+    strbuf_put(out, "next: ");
+    put_advice(in, step.text[0] != '\0' ? step.text : "unknown", out);
+    strbuf_put(out, step.cost[0] != '\0' ? "; " : "");
+    put_advice(in, step.cost, out);
+    strbuf_put_char(out, '\n');
+    if (step.run != NULL || step.verb != NULL || step.plan != NULL) {
+        strbuf_put(out, "how: `");
+        (void)put_command(in, &step, out);
+        strbuf_put(out, step.run != NULL ? "`, on any machine\n"
+                                         : "` shows the plan, and how to run it\n");
     }
     print_loss(model, out);
     view_quorum_advice(model, &advice);

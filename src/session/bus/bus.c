@@ -20,6 +20,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/event_table.h"
+#include "farshore/core/move.h"
 
 #define STAMP_NS NS_PER_MS
 #define WALL_SET_NS (2 * NS_PER_MS) /* further off, somebody set the clock */
@@ -83,8 +84,9 @@ static const char *stream_of(const struct event *event)
 
 void bus_put(struct bus *bus, const struct event *event)
 {
-    /* To every other process, a rehearsal would look like a fence, a promotion and a deletion. */
-    if (!bus->shows_canary && canary_is_stream(stream_of(event))) {
+    /* To every other process, a rehearsal or a trial would look like a fence, a promotion and a deletion. */
+    const char *stream = stream_of(event);
+    if (move_is_trial(stream) || (!bus->shows_canary && canary_is_stream(stream))) {
         return;
     }
     struct event stamped = *event;

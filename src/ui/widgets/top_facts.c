@@ -142,7 +142,9 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
 
 enum action top_step_action(const struct step_view *step)
 {
-    return step->verb != NULL ? action_by_name(step->verb) : ACTION_NONE;
+    return step->run != NULL    ? ACTION_RUN
+           : step->verb != NULL ? action_by_name(step->verb)
+                                : ACTION_NONE;
 }
 
 void top_keys_read(const struct screen *screen, struct top_facts *facts)

@@ -52,7 +52,7 @@ static void compare(const char *name)
 static void put_json(const struct model *model)
 {
     struct json_out json = json_out_object(&out);
-    status_json(model, LAG_WARN_NS, &json);
+    status_json(model, LAG_WARN_NS, NULL, &json);
     json_close(&json, '}');
 }
 
@@ -70,7 +70,7 @@ static void check_all(const struct world *world, const char *name, enum status_e
     snprintf(file, sizeof(file), "%s.json", name);
     compare(file);
     strbuf_reset(&out);
-    status_text(world->model, LAG_WARN_NS, &out);
+    status_text(world->model, LAG_WARN_NS, NULL, &out);
     snprintf(file, sizeof(file), "%s.txt", name);
     compare(file);
     strbuf_reset(&out);
@@ -215,7 +215,7 @@ static void a_login_that_no_server_answers_is_the_cause_that_is_said(void **stat
     assert_string_equal(
         why, "nats.view of rg1: no server answers its login: it is not of the system account");
     strbuf_init(&text, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, &text);
+    status_text(world.model, LAG_WARN_NS, NULL, &text);
     assert_non_null(strstr(text.text, "next: fix nats.view of rg1"));
     assert_non_null(strstr(text.text, "  rg2 up: no server answers its login"));
     assert_null(strstr(text.text, "no problems found"));
@@ -239,7 +239,7 @@ static void what_was_lost_is_a_warning_and_said(void **state)
     assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_non_null(strstr(why, "overflow"));
     strbuf_init(&out, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, &out);
+    status_text(world.model, LAG_WARN_NS, NULL, &out);
     assert_non_null(strstr(out.text, "3 events dropped"));
     strbuf_destroy(&out);
     world_end(&world);
@@ -282,7 +282,7 @@ static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **s
                                                      .account_key = i == 0 ? "ONE" : "TWO"}});
     }
     strbuf_init(&out, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, &out);
+    status_text(world.model, LAG_WARN_NS, NULL, &out);
     status_prometheus(world.model, LAG_WARN_NS, &out);
     assert_non_null(strstr(out.text, "ONE/twice.x"));
     assert_non_null(strstr(out.text, "TWO/twice.x"));

@@ -1,0 +1,122 @@
+/*
+ * step_align.c - ALIGN: advance a new mirror past the sequences of messages that expired before it began.
+ *
+ * Why:   a mirror skips a gap only when a later message arrives. Promoted before that, it would use the
+ *        expired sequences again, and KV watchers and other mirrors would skip those messages.
+ * How:   one message goes to the parking subject of the fenced source. Once the mirror has it, it is
+ *        purged there. In the source it expires, unless that stream is deleted first.
+ * Rules: the stream is usable without this step, so a refusal is reported and does not stop it.
+ * See:   plan_move.c; docs/OPERATIONS.md "Keeping stream names"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "actions/stream/stored_message.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "step.h"
+
+#define COPIED_NS (3 * NS_PER_S)
+#define AGAIN_NS (10 * NS_PER_MS)
+
+/* Has the mirror reached this sequence, within a moment? */
+static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    struct stream_state copy = {0};
+    int64_t until_ns = clock_mono_ns() + COPIED_NS;
+    while ((step_ask_state(ctx, ctx->step->expect, &copy) != TRUTH_YES || copy.last_seq < seq) &&
+           clock_mono_ns() < until_ns) {
+        (void)nanosleep(&pause, NULL);
+    }
+    return copy.last_seq >= seq;
+}
+
+static enum fs_status purge(struct step_ctx *ctx, const char *parking, struct api_reply *reply,
+                            struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "filter", parking);
+    json_close(&out, '}');
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.PURGE.%s", ctx->step->expect);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body.text};
+    enum fs_status status = body.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : api_change(ctx->api, &ctx->right, &request, reply, err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* The source's last sequence, and whether a marker can and must be published, or is there already. */
+struct ending {
+    uint64_t last_seq;
+    bool has_expired, has_marker, can_publish;
+};
+
+static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, struct ending *out,
+                                  struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct stored_message last;
+    struct stream_state copy = {0};
+    if (step_ask_state(ctx, step->expect, &copy) != TRUTH_YES ||
+        step_ask_stream(ctx, step->stream, reply) != TRUTH_YES) {
+        return err_set(err, ST_TIMEOUT, "%s", ctx->text);
+    }
+    struct json_span info = json_span_buf(&reply->body);
+    out->last_seq = json_u64(info, "state.last_seq");
+    /* Either would turn the marker into a message that clients see. */
+    out->can_publish =
+        !json_has(info, "config.subject_transform") && !json_has(info, "config.republish");
+    enum fs_status status =
+        stored_message_ask(ctx->api, step->region, step->stream,
+                           out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
+    out->has_expired = status == ST_END && copy.last_seq < out->last_seq;
+    out->has_marker =
+        status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);
+    return status == ST_END ? ST_OK : status;
+}
+
+static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    static const struct nats_header ttl = {"Nats-TTL", "1m"};
+    char parking[STEP_SUBJECT_BYTES];
+    struct ending ending = {0};
+    (void)snprintf(parking, sizeof(parking), "_FENCED.%s.align", ctx->step->stream);
+    const struct api_request marker = {.region = ctx->step->region,
+                                       .subject = parking,
+                                       .headers = &ttl,
+                                       .header_count = 1,
+                                       .wait_ns = NS_PER_S};
+    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
+    if (status == ST_OK && ending.has_expired && ending.can_publish) {
+        status = api_change(ctx->api, &ctx->right, &marker, reply, err);
+        ending.has_marker = reply->outcome != OUTCOME_REFUSED;
+        ending.last_seq += ending.has_marker ? 1 : 0;
+    }
+    if (status == ST_OK && ending.has_marker) {
+        status = await_sequence(ctx, ending.last_seq)
+                     ? purge(ctx, parking, reply, err)
+                     : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
+        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+            return status;
+        }
+    }
+    reply->outcome = OUTCOME_OK;
+    reply->code = 0;
+    (void)snprintf(reply->text, sizeof(reply->text),
+                   ending.has_expired && !ending.has_marker
+                       ? "SEQUENCES UP TO %" PRIu64
+                         " MAY BE USED AGAIN: reopen the stream's watchers"
+                       : "new messages continue after sequence %" PRIu64,
+                   ending.last_seq);
+    return status;
+}
+
+const struct step_ops step_ops_align = {.execute = execute_align, .is_never_retried = true};

@@ -1,0 +1,156 @@
+/*
+ * step_limits.c - the limits of an account and of a stream, and CONFIGURE, which sets the latter last.
+ *
+ * Facts: an update that lowers max_msgs or max_bytes deletes the oldest messages at once, also from a stream
+ *        that would refuse new messages instead. Servers check an account's usage only at each write.
+ * Rules: such a stream keeps a higher limit rather than lose a message, and the step says so.
+ * See:   core/plan_step.h; tests/unit/actions/steps/test_limits.c
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
+#include "farshore/core/edit.h"
+#include "step.h"
+
+#define LIMITS 2
+
+static const struct {
+    const char *name, *config, *state;
+} limits[LIMITS] = {{"max_msgs", "config.max_msgs", "state.messages"},
+                    {"max_bytes", "config.max_bytes", "state.bytes"}};
+
+/* ---- the account ---- */
+
+bool step_is_over_limit(const struct api_reply *reply)
+{
+    /* resources, streams, memory, storage, the size of one stream */
+    static const int64_t codes[] = {10002, 10027, 10028, 10047, 10122};
+    bool is_over = false;
+    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
+        is_over = is_over || reply->code == codes[i];
+    }
+    return is_over && reply->outcome == OUTCOME_REFUSED;
+}
+
+enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, int64_t bytes,
+                                        bool is_in_memory, struct account_tier *tier,
+                                        struct err *err)
+{
+    char size[NUMBER_TEXT_BYTES];
+    struct api_reply reply = {0};
+    enum step_truth truth = step_ask(ctx, "$JS.API.INFO", NULL, &reply);
+    *tier = account_tier_of(json_span_buf(&reply.body), replicas);
+    api_reply_end(&reply);
+    if (truth != TRUTH_YES) {
+        return err_set(err, api_was_denied(ctx->api, ctx->text) ? ST_REFUSED : ST_TIMEOUT,
+                       "cannot read the account's limits: %.300s", ctx->text);
+    }
+    int64_t free_bytes = tier->free_bytes[is_in_memory ? 1 : 0];
+    if (free_bytes < 0 || (double)bytes * (double)replicas < (double)free_bytes) {
+        return ST_OK;
+    }
+    number_print_bytes(size, bytes);
+    return err_set(err, ST_REFUSED,
+                   "the account's JetStream storage limit leaves no space for %" PRId64
+                   " more replicas of %.100s (%s each): raise the limit",
+                   replicas, ctx->step->stream, size);
+}
+
+/* ---- the stream ---- */
+
+static bool is_exceeded(struct json_span wanted, struct json_span info, size_t limit)
+{
+    uint64_t most = json_u64(wanted, limits[limit].name);
+    return most > 0 && json_u64(info, limits[limit].state) > most;
+}
+
+/* A work queue that drops its oldest jobs may do so only after its consumers have skipped the finished ones. */
+static bool must_keep_all(const struct step_ctx *ctx, struct json_span wanted)
+{
+    return json_is_text(wanted, "discard", "new") ||
+           (ctx->step->kind != DO_CONFIGURE && json_is_text(wanted, "retention", "workqueue"));
+}
+
+enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
+                                struct api_reply *reply, struct err *err)
+{
+    const char *planned = ctx->body;
+    struct json_span wanted = json_span_text(planned);
+    char numbers[LIMITS][NUMBER_TEXT_BYTES];
+    struct edit edits[LIMITS];
+    struct strbuf body;
+    size_t count = 0;
+    for (size_t i = 0; i < LIMITS && must_keep_all(ctx, wanted); i++) {
+        if (is_exceeded(wanted, info,
+                        i)) { /* once it takes writes, only its present limit is safe */
+            uint64_t held = json_u64(info, limits[i].state), now = json_u64(info, limits[i].config);
+            number_print_u64(numbers[i],
+                             ctx->step->kind == DO_CONFIGURE && now > held ? now : held);
+            edits[count++] = (struct edit){limits[i].name, numbers[i]};
+        }
+    }
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = edit_object(wanted.text, wanted.length, edits, count, &body, err);
+    ctx->body = body.text;
+    status = status == ST_OK ? step_send(ctx, reply, err) : status;
+    ctx->body = planned;
+    ctx->is_answered = count > 0;
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* ---- CONFIGURE ---- */
+
+static enum step_truth judge_config(struct step_ctx *ctx, struct json_span info)
+{
+    char retention[32] = "limits";
+    struct json_span wanted = json_span_text(ctx->body), config = json_get(info, "config");
+    (void)json_get_text(wanted, "retention", retention, sizeof(retention));
+    bool is_so = json_is_text(config, "retention", retention) &&
+                 json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
+                 json_is_true(config, "deny_purge") == json_is_true(wanted, "deny_purge") &&
+                 json_u64(config, "first_seq") == json_u64(wanted, "first_seq");
+    text_copy(ctx->text, sizeof(ctx->text), "the stream has its origin's config");
+    for (size_t i = 0; i < LIMITS; i++) {
+        uint64_t has = json_u64(info, limits[i].config), most = json_u64(wanted, limits[i].name);
+        bool is_raised = has > most && most > 0 && must_keep_all(ctx, wanted) &&
+                         (ctx->is_answered || is_exceeded(wanted, info, i));
+        if (is_raised) {
+            (void)snprintf(ctx->text, sizeof(ctx->text),
+                           "ITS %s IS %" PRIu64 " INSTEAD OF %" PRIu64
+                           ", because the stream holds more: lower it once messages are removed",
+                           limits[i].name, has, most);
+        }
+        is_so = is_so && (has == most || is_raised);
+    }
+    if (!is_so) {
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "the stream's config still differs from its origin's");
+    }
+    return is_so ? TRUTH_YES : TRUTH_NO;
+}
+
+static enum step_truth check_configured(struct step_ctx *ctx)
+{
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
+    return truth == TRUTH_YES ? judge_config(ctx, json_span_buf(&ctx->seen.body)) : truth;
+}
+
+static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *reply,
+                                        struct err *err)
+{
+    return step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err);
+}
+
+static void drop_info(struct step_ctx *ctx)
+{
+    api_reply_end(&ctx->seen);
+}
+
+const struct step_ops step_ops_configure = {.check = check_configured,
+                                            .execute = execute_configure,
+                                            .cleanup = drop_info,
+                                            .timeout_ns = 20 * NS_PER_S};

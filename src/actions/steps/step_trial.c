@@ -1,0 +1,221 @@
+/*
+ * step_trial.c - TRIAL: prove that the servers accept an origin's replacement, before the origin is deleted.
+ *
+ * How:   a stream of another name, which mirrors nothing and has no messages, goes through each config
+ *        of the replacement. Its max_bytes is at least the size of the copy, so the servers also check
+ *        the space. The account's usage, which they only check at each write, is computed.
+ *        The dead origin still has its reservation in the account. If the servers refuse for the
+ *        account's limits, the trial therefore reserves only what the replacement needs beyond that.
+ * Rules: if the proof fails, the origin's consumers are created on the promoted mirror, which stays.
+ * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/unit/actions/steps/test_trial.c
+ */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/move.h"
+#include "step.h"
+
+#define AGAIN_NS (250 * NS_PER_MS)
+#define LIMIT_NS (5 * NS_PER_S)     /* the trials of other streams release their reservations */
+#define NO_PEERS_NS (30 * NS_PER_S) /* a new meta leader has heard from every server */
+#define ANSWER_NS (10 * NS_PER_S)
+#define TOO_MANY_STREAMS 10027
+
+struct trial {
+    struct step_ctx *ctx;
+    char name[STREAM_NAME_BYTES];
+    int64_t replicas, bytes;
+    int64_t freed_bytes; /* reservation of the origin's that its deletion frees for each replica */
+    bool frees_stream;   /* the origin counts against the same limits as its replacement */
+    bool is_computed;    /* only the origin's own reservation kept the servers from accepting it */
+    struct api_reply *reply;
+    struct err *err;
+};
+
+static int64_t read_number(struct json_span from, const char *path)
+{
+    int64_t number = 0;
+    return json_get_i64(from, path, &number) && number > 0 ? number : 0;
+}
+
+static enum fs_status send_request(const struct trial *trial, const char *verb, const char *body)
+{
+    struct step_ctx *ctx = trial->ctx;
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, trial->name);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
+    const struct api_reply *reply = trial->reply;
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, trial->reply, trial->err);
+    bool is_silent = reply->outcome == OUTCOME_UNKNOWN || reply->code == API_LEADERLESS ||
+                     (reply->is_unsent && !reply->is_denied);
+    return status == ST_OK && is_silent
+               ? err_set(trial->err, ST_TIMEOUT, "the trial stream %.200s: %.250s", trial->name,
+                         reply->text)
+               : status;
+}
+
+/* max_bytes 0: as in the config. */
+static enum fs_status send_config(const struct trial *trial, const char *verb,
+                                  struct json_span config, int64_t max_bytes)
+{
+    char subject[STEP_SUBJECT_BYTES], size[NUMBER_TEXT_BYTES];
+    struct strbuf name, subjects, body;
+    strbuf_init(&name, alloc_heap());
+    strbuf_init(&subjects, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    (void)snprintf(subject, sizeof(subject), "_TRIAL.%s.>", trial->name);
+    strbuf_put_json(&name, trial->name);
+    strbuf_put_char(&subjects, '[');
+    strbuf_put_json(&subjects, subject);
+    strbuf_put_char(&subjects, ']');
+    number_print_i64(size, max_bytes);
+    const struct edit edits[] = {
+        {"name", name.text},
+        json_has(config, "mirror") ? (struct edit){"mirror", "{\"name\":\"" MOVE_TRIAL_PREFIX "\"}"}
+                                   : (struct edit){"subjects", subjects.text},
+        {"max_bytes", size}};
+    enum fs_status status =
+        edit_object(config.text, config.length, edits, max_bytes > 0 ? 3 : 2, &body, trial->err);
+    status = status == ST_OK ? send_request(trial, verb, body.text) : status;
+    strbuf_destroy(&name);
+    strbuf_destroy(&subjects);
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status try_once(struct trial *trial, const char *verb, struct json_span config,
+                               bool is_sized)
+{
+    int64_t reserved = read_number(config, "max_bytes"), more = reserved - trial->freed_bytes;
+    enum fs_status status =
+        send_config(trial, verb, config, is_sized && trial->bytes > reserved ? trial->bytes : 0);
+    if (status == ST_OK && step_is_over_limit(trial->reply)) {
+        status = send_config(trial, verb, config, more > 0 ? more : 1);
+    }
+    trial->is_computed =
+        status == ST_OK && step_is_over_limit(trial->reply) && trial->frees_stream &&
+        (trial->reply->code == TOO_MANY_STREAMS || (more <= 0 && trial->freed_bytes > 0));
+    return status;
+}
+
+/* stage: for people. ST_OK: the servers accepted it, or is_computed. */
+static enum fs_status try_config(struct trial *trial, const char *verb, const char *member,
+                                 const char *stage)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    const struct api_reply *reply = trial->reply;
+    struct json_span config = json_get(json_span_text(trial->ctx->body), member);
+    for (int64_t begun_ns = clock_mono_ns();; (void)nanosleep(&pause, NULL)) {
+        enum fs_status status = try_once(trial, verb, config, json_has(config, "mirror"));
+        if (status != ST_OK || reply->outcome == OUTCOME_OK || trial->is_computed) {
+            return status;
+        }
+        int64_t wait_ns = reply->code == API_NO_PEERS ? NO_PEERS_NS
+                          : step_is_over_limit(reply) ? LIMIT_NS
+                                                      : 0;
+        if (clock_mono_ns() - begun_ns >= wait_ns) {
+            return err_set(trial->err, ST_REFUSED, "the servers refuse %s: %.200s", stage,
+                           reply->text);
+        }
+    }
+}
+
+/* Also what an interrupted run has left. */
+static enum fs_status delete_stream(const struct trial *trial)
+{
+    enum step_truth truth = step_ask_stream(trial->ctx, trial->name, trial->reply);
+    return truth == TRUTH_NO && trial->reply->code == API_NO_STREAM
+               ? ST_OK
+               : send_request(trial, "DELETE", NULL);
+}
+
+static enum fs_status try_stages(struct trial *trial)
+{
+    struct json_span body = json_span_text(trial->ctx->body);
+    struct json_span open = json_get(body, "open"), final = json_get(body, "final");
+    bool is_in_place =
+        json_is_true(json_span_text(plan_step_value(trial->ctx->step, "in_place")), "");
+    enum fs_status status = try_config(trial, "CREATE", "copying", "its copy");
+    if (status == ST_OK && !trial->is_computed && !is_in_place) {
+        status = delete_stream(trial);
+    }
+    if (status == ST_OK && !trial->is_computed) {
+        status = try_config(trial, is_in_place ? "UPDATE" : "CREATE", "open", "its config");
+    }
+    if (status == ST_OK && !trial->is_computed &&
+        (open.length != final.length || memcmp(open.text, final.text, open.length) != 0)) {
+        status = try_config(trial, "UPDATE", "final", "its final config");
+    }
+    return status;
+}
+
+static enum fs_status check_account(struct trial *trial)
+{
+    struct step_ctx *ctx = trial->ctx;
+    struct json_span config = json_get(json_span_text(ctx->body), "final");
+    struct account_tier tier;
+    enum fs_status status =
+        step_check_account_space(ctx, trial->replicas, trial->bytes,
+                                 json_is_text(config, "storage", "memory"), &tier, trial->err);
+    int64_t before = read_number(json_span_text(plan_step_value(ctx->step, "origin_replicas")), "");
+    trial->frees_stream = !tier.is_tiered || before == trial->replicas;
+    trial->freed_bytes = trial->frees_stream ? read_number(config, "max_bytes") : 0;
+    return status;
+}
+
+/* The origin stays, so the promoted mirror is the stream for now. */
+static enum fs_status fall_back(struct step_ctx *ctx, const struct err *cause, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct err why = {0};
+    bool has_consumers =
+        step_adopt_all(ctx, step->expect, json_span_text(plan_step_value(step, "consumers")),
+                       &why) == ST_OK;
+    return err_set(
+        err, ST_REFUSED,
+        "%.50s cannot get its name back yet, and its origin is kept: %.200s. %.50s accepts "
+        "its writes%s%.100s",
+        step->stream, cause->text, step->expect,
+        has_consumers ? " and has its consumers" : ", but lacks ", has_consumers ? "" : why.text);
+}
+
+static enum fs_status execute_trial(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct err cause = {0};
+    struct trial trial = {.ctx = ctx,
+                          .replicas = read_number(json_span_text(ctx->body), "final.num_replicas"),
+                          .bytes = read_number(json_span_text(plan_step_value(step, "bytes")), ""),
+                          .reply = reply,
+                          .err = &cause};
+    move_trial_name(step->stream, trial.name);
+    enum fs_status status = step_await_record(ctx, &cause);
+    status = status == ST_OK ? check_account(&trial) : status;
+    status = status == ST_OK ? delete_stream(&trial) : status;
+    if (status == ST_OK) {
+        status = try_stages(&trial);
+        trial.err = status == ST_OK ? &cause : NULL;
+        enum fs_status deleted = delete_stream(&trial);
+        status = status == ST_OK ? deleted : status;
+    }
+    reply->code = 0;
+    if (status != ST_OK) {
+        return status == ST_REFUSED ? fall_back(ctx, &cause, err)
+                                    : err_set(err, status, "%s", cause.text);
+    }
+    reply->outcome = OUTCOME_OK;
+    text_copy(reply->text, sizeof(reply->text),
+              trial.is_computed
+                  ? "the new stream fits into the limits that the origin's deletion frees"
+                  : "the servers accepted the new stream's config, placement, replicas and size");
+    return ST_OK;
+}
+
+const struct step_ops step_ops_trial = {.execute = execute_trial, .render = step_fill_later};

@@ -1,0 +1,99 @@
+/*
+ * journal_stream.c - see journal_stream.h.
+ *
+ * Facts: STREAM.MSG.GET is answered by the stream's leader, so it is never behind, but it needs a meta
+ *        leader. A direct get needs none, and is answered by any replica.
+ */
+#include "journal_stream.h"
+
+#include <stdio.h>
+
+#include "actions/client/api_impl.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
+#include "stored_message.h"
+
+#define ANSWER_NS (2 * NS_PER_S)
+#define NO_MESSAGE 10037
+#define NOT_FOUND 404
+
+static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq, struct strbuf *out,
+                                   struct err *err)
+{
+    struct stream_message message;
+    struct strbuf storage;
+    if (reply->code == NO_MESSAGE) {
+        return ST_END;
+    }
+    if (reply->code == API_NO_STREAM) {
+        return err_set(err, ST_REFUSED, "the stream FARSHORE_JOURNAL does not exist");
+    }
+    if (reply->outcome != OUTCOME_OK) {
+        return err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
+                       "cannot read the stream FARSHORE_JOURNAL: %.300s", reply->text);
+    }
+    strbuf_init(&storage, alloc_heap());
+    bool is_whole = stored_message_decode(json_span_buf(&reply->body), &storage, &message);
+    if (is_whole) {
+        strbuf_put_bytes(out, message.body, message.length);
+        *seq = message.seq;
+    }
+    strbuf_destroy(&storage);
+    return is_whole ? ST_OK
+                    : err_set(err, ST_CORRUPT, "a message of FARSHORE_JOURNAL cannot be decoded");
+}
+
+/* *seq 0: the last message. */
+static enum fs_status get(struct api *api, const char *region, const char *subject, uint64_t *seq,
+                          struct strbuf *out, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out json = json_out_object(&body);
+    if (*seq > 0) {
+        json_uint(&json, "seq", *seq);
+    }
+    json_text(&json, *seq > 0 ? "next_by_subj" : "last_by_subj", subject);
+    json_close(&json, '}');
+    const struct api_request request = {.region = api_way_to(api, region),
+                                        .subject = "$JS.API.STREAM.MSG.GET.FARSHORE_JOURNAL",
+                                        .body = body.text,
+                                        .wait_ns = ANSWER_NS};
+    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : api_read(api, &request, &reply, err);
+    status = status == ST_OK ? take_message(&reply, seq, out, err) : status;
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
+}
+
+enum fs_status journal_stream_next(struct api *api, const char *region, const char *subject,
+                                   uint64_t *seq, struct strbuf *out, struct err *err)
+{
+    *seq = *seq > 0 ? *seq : 1;
+    return get(api, region, subject, seq, out, err);
+}
+
+enum fs_status journal_stream_last(struct api *api, const char *region, const char *subject,
+                                   struct strbuf *out, struct err *err)
+{
+    char direct[NATS_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    uint64_t seq = 0;
+    enum fs_status status = get(api, region, subject, &seq, out, err);
+    if (status != ST_TIMEOUT && status != ST_REFUSED) {
+        return status;
+    }
+    (void)snprintf(direct, sizeof(direct), "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.%s", subject);
+    const struct api_request request = {
+        .region = api_way_to(api, region), .subject = direct, .wait_ns = ANSWER_NS};
+    if (api_read(api, &request, &reply, NULL) == ST_OK) {
+        status = reply.outcome == OUTCOME_OK ? ST_OK : reply.status == NOT_FOUND ? ST_END : status;
+    }
+    if (status == ST_OK) {
+        strbuf_put_bytes(out, reply.body.text, reply.body.length);
+    }
+    api_reply_end(&reply);
+    return status;
+}

@@ -1,0 +1,123 @@
+/*
+ * move_pairs.c - query the present state of streams and their mirrors.
+ *
+ * Facts: a stream in a dead region never responds, but the meta leader knows whether it is fenced.
+ * See:   include/farshore/actions/move_store.h
+ */
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "farshore/actions/move_store.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/listed.h"
+
+#define THREADS_MOST 32
+#define ANSWER_NS (2 * NS_PER_S)
+
+struct query {
+    struct api *api;
+    struct move_pair *pairs;
+    size_t count;
+    atomic_size_t next;
+};
+
+/* texts: for the config and the region. */
+static struct move_side query_info(struct api *api, const char *region, const char *stream,
+                                   struct strbuf texts[2])
+{
+    char subject[NATS_SUBJECT_BYTES], cluster[STREAM_NAME_BYTES] = "";
+    struct api_reply reply = {0};
+    struct move_side side = {.presence = MOVE_SILENT};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
+    const struct api_request request = {.region = region, .subject = subject, .wait_ns = ANSWER_NS};
+    bool is_read = api_read(api, &request, &reply, NULL) == ST_OK;
+    struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
+    if (is_read && reply.code == API_NO_STREAM) {
+        side.presence = MOVE_ABSENT;
+    } else if (is_read && reply.outcome == OUTCOME_OK && config.length > 0 &&
+               plan_read_config(config.text, config.length, &texts[0], NULL) == ST_OK) {
+        (void)json_get_text(info, "cluster.name", cluster, sizeof(cluster));
+        strbuf_put(&texts[1], cluster);
+        side = (struct move_side){config_is_fenced(config.text, config.length) ? MOVE_FENCED
+                                                                               : MOVE_PRESENT,
+                                  texts[0].text, texts[1].text};
+    }
+    api_reply_end(&reply);
+    return side;
+}
+
+/* MOVE_FENCED or MOVE_SILENT; MOVE_PRESENT if it is anything but fenced. */
+static enum move_presence query_fence(struct api *api, const char *region, const char *stream)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", stream);
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "subject", subject);
+    json_close(&out, '}');
+    const struct api_request request = {.region = region,
+                                        .subject = "$JS.API.STREAM.NAMES",
+                                        .body = body.text,
+                                        .wait_ns = ANSWER_NS};
+    bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK &&
+                   reply.outcome == OUTCOME_OK;
+    enum move_presence presence = is_read ? MOVE_PRESENT : MOVE_SILENT;
+    for (struct json_list names = json_list(json_span_buf(&reply.body), "streams");
+         json_list_string(&names);) {
+        presence = json_is_text(names.item, "", stream) ? MOVE_FENCED : presence;
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return presence;
+}
+
+static void query_pair(struct api *api, struct move_pair *pair)
+{
+    api = api_in_account(api, pair->account_key);
+    const char *region = api_way_to(api, pair->region);
+    pair->mirror_now = query_info(api, region, pair->mirror, pair->texts);
+    pair->stream_now.presence = query_fence(api, region, pair->stream);
+    if (pair->stream_now.presence == MOVE_PRESENT) {
+        pair->stream_now = query_info(api, region, pair->stream, pair->texts + 2);
+    }
+}
+
+static void *work(void *context)
+{
+    struct query *query = context;
+    for (size_t at = query->next++; at < query->count; at = query->next++) {
+        query_pair(query->api, &query->pairs[at]);
+    }
+    return NULL;
+}
+
+void move_pairs_query(struct api *api, struct move_pair *pairs, size_t count)
+{
+    struct query query = {.api = api, .pairs = pairs, .count = count};
+    pthread_t threads[THREADS_MOST];
+    size_t started = 0;
+    for (size_t i = 0; i < 4 * count; i++) {
+        strbuf_init(&pairs[i / 4].texts[i % 4], alloc_heap());
+    }
+    while (started + 1 < count && started < THREADS_MOST &&
+           thread_start(&threads[started], work, &query, NULL) == ST_OK) {
+        started++;
+    }
+    (void)work(&query);
+    while (started > 0) {
+        pthread_join(threads[--started], NULL);
+    }
+}
+
+void move_pairs_end(struct move_pair *pairs, size_t count)
+{
+    for (size_t i = 0; i < 4 * count; i++) {
+        strbuf_destroy(&pairs[i / 4].texts[i % 4]);
+    }
+}

@@ -1,0 +1,181 @@
+/*
+ * move_store.c - read and write the records of unfinished moves.
+ *
+ * How:   the last message of one subject has all of them. A larger value is cut into parts, which are
+ *        written first; that message then lists their sequences, so a reader never sees half of a value.
+ * See:   include/farshore/actions/move_store.h; tests/unit/actions/executor/test_run_moves.c
+ */
+#include "farshore/actions/move_store.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "actions/client/api_impl.h"
+#include "farshore/actions/shared_value.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
+#include "journal_stream.h"
+
+#define FORMAT 1
+#define SUBJECT TOLD_JOURNAL "moves"
+#define PART_SUBJECT TOLD_JOURNAL "moves-part"
+#define PART_BYTES ((size_t)128 << 10)
+#define ANSWER_NS (2 * NS_PER_S)
+#define SUMMARY_MOST 500
+
+/* ---- reading ---- */
+
+static enum fs_status read_parts(struct api *api, const char *region, struct json_span value,
+                                 struct strbuf *out, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (struct json_list parts = json_list(value, "parts");
+         status == ST_OK && json_list_next(&parts);) {
+        uint64_t wanted = json_u64(parts.item, ""), seq = wanted;
+        status = journal_stream_next(api, region, PART_SUBJECT, &seq, out, err);
+        if (status == ST_END || (status == ST_OK && seq != wanted)) {
+            status = err_set(err, ST_CORRUPT,
+                             "FARSHORE_JOURNAL has dropped message %" PRIu64
+                             ", a part of the records of unfinished moves",
+                             wanted);
+        }
+    }
+    return status;
+}
+
+static enum fs_status put_moves(struct api *api, const char *region, struct json_span value,
+                                struct strbuf *out, struct err *err)
+{
+    struct json_span moves = json_get(value, "moves");
+    size_t before = out->length;
+    if (json_u64(value, "format") > FORMAT) {
+        return err_set(err, ST_UNSUPPORTED,
+                       "a newer farshore has stored the records of unfinished moves");
+    }
+    strbuf_put_bytes(out, moves.length > 0 ? moves.text : "", moves.length);
+    enum fs_status status = read_parts(api, region, value, out, err);
+    moves = json_span(out->text + before, out->length - before);
+    if (status == ST_OK && (json_type(moves, "") != JSON_ARRAY || !json_is_valid(moves))) {
+        status = err_set(err, ST_CORRUPT, "the last message on " SUBJECT " is malformed");
+    }
+    return status;
+}
+
+enum fs_status move_store_read(struct api *api, const char *region, struct strbuf *out,
+                               struct err *err)
+{
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    enum fs_status status = journal_stream_last(api, region, SUBJECT, &value, err);
+    if (status == ST_END) {
+        strbuf_put(out, "[]");
+        status = ST_OK;
+    } else if (status == ST_OK) {
+        status = put_moves(api, region, json_span_buf(&value), out, err);
+    }
+    strbuf_destroy(&value);
+    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+}
+
+/* ---- writing ---- */
+
+struct writer {
+    struct api *api;
+    const struct permit *permit;
+    const char *region;
+};
+
+/* seq may be NULL. */
+static enum fs_status publish(const struct writer *writer, const char *subject,
+                              const struct strbuf *body, uint64_t *seq, struct err *err)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = api_way_to(writer->api, writer->region),
+                                        .subject = subject,
+                                        .body = body->text,
+                                        .wait_ns = ANSWER_NS};
+    enum fs_status status = body->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : api_tell(writer->api, writer->permit, &request, &reply, err);
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                         "cannot publish to %s: %.300s", subject, reply.text);
+    }
+    if (seq != NULL) {
+        *seq = json_u64(json_span_buf(&reply.body), "seq");
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status write_parts(const struct writer *writer, struct json_span moves,
+                                  struct json_out *out, struct err *err)
+{
+    struct strbuf part;
+    enum fs_status status = ST_OK;
+    strbuf_init(&part, alloc_heap());
+    json_open(out, "parts", '[');
+    for (size_t at = 0; status == ST_OK && at < moves.length; at += PART_BYTES) {
+        uint64_t seq = 0;
+        size_t left = moves.length - at;
+        strbuf_reset(&part);
+        strbuf_put_bytes(&part, moves.text + at, left < PART_BYTES ? left : PART_BYTES);
+        status = publish(writer, PART_SUBJECT, &part, &seq, err);
+        json_uint(out, NULL, seq);
+    }
+    json_close(out, ']');
+    strbuf_destroy(&part);
+    return status;
+}
+
+static void put_summary(struct json_span moves, struct strbuf *text)
+{
+    struct json_out out = json_out_object(text);
+    struct move_head head;
+    uint64_t count = 0;
+    json_int(&out, "format", FORMAT);
+    json_open(&out, "moves", '[');
+    for (struct json_list rows = json_list(moves, ""); json_list_object(&rows);) {
+        if (move_read_head(json_get(rows.item, "move"), &head) && count++ < SUMMARY_MOST) {
+            json_open(&out, NULL, '{');
+            json_text(&out, "verb", name_of(&names_plan_verb, head.verb));
+            json_text(&out, "from", head.from);
+            json_text(&out, "to", head.to);
+            json_text(&out, "account", head.account);
+            json_text(&out, "account_key", head.account_key);
+            json_text(&out, "stream", head.stream);
+            json_close(&out, '}');
+        }
+    }
+    json_close(&out, ']');
+    json_uint(&out, "count", count);
+    json_close(&out, '}');
+}
+
+enum fs_status move_store_write(struct api *api, const struct permit *permit, const char *region,
+                                struct json_span moves, struct err *err)
+{
+    const struct writer writer = {api, permit, region};
+    struct strbuf value;
+    enum fs_status status = ST_OK;
+    strbuf_init(&value, alloc_heap());
+    struct json_out out = json_out_object(&value);
+    json_int(&out, "format", FORMAT);
+    if (moves.length > PART_BYTES) {
+        status = write_parts(&writer, moves, &out, err);
+    } else {
+        json_raw_span(&out, "moves", moves);
+    }
+    json_close(&out, '}');
+    status = status == ST_OK ? publish(&writer, SUBJECT, &value, NULL, err) : status;
+    strbuf_reset(&value);
+    put_summary(moves, &value);
+    /* Only the alarm depends on it, and the login of an older set-up may not write that key. */
+    for (int i = 0; status == ST_OK && i < 3; i++) {
+        if (publish(&writer, told_subject(TOLD_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
+            break;
+        }
+    }
+    strbuf_destroy(&value);
+    return status;
+}

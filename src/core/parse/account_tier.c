@@ -1,0 +1,32 @@
+/*
+ * account_tier.c - see include/farshore/core/account_tier.h.
+ *
+ * Facts: a tier reports its usage for all replicas, and its limit for one.
+ */
+#include "farshore/core/account_tier.h"
+
+#include "core/util/wide.h"
+
+static int64_t free_bytes_of(struct json_span usage, bool is_in_memory, int64_t factor)
+{
+    int64_t limit =
+        wide_signed(json_u64(usage, is_in_memory ? "limits.max_memory" : "limits.max_storage"));
+    int64_t used = wide_signed(json_u64(usage, is_in_memory ? "memory" : "storage"));
+    return limit > 0 ? wide_count(wide_scale(limit, factor, 1) - used) : -1;
+}
+
+struct account_tier account_tier_of(struct json_span info, int64_t replicas)
+{
+    char name[] = "R1";
+    replicas = wide_clamp(replicas, 1, 9);
+    name[1] = (char)('0' + replicas);
+    struct json_span tiers = json_get(info, "tiers");
+    bool is_tiered = tiers.length > sizeof("null");
+    struct json_span usage = is_tiered ? json_get(tiers, name) : info;
+    int64_t factor = is_tiered ? replicas : 1;
+    return (struct account_tier){
+        .is_tiered = is_tiered,
+        .is_missing = usage.length == 0 && is_tiered,
+        .needs_max_bytes = json_is_true(usage, "limits.max_bytes_required"),
+        .free_bytes = {free_bytes_of(usage, false, factor), free_bytes_of(usage, true, factor)}};
+}

@@ -1,0 +1,107 @@
+/*
+ * move.c - read a move's record, and recognize the stage of a move from its two streams.
+ *
+ * See: include/farshore/core/move.h; tests/unit/core/parse/test_move.c
+ */
+#include "farshore/core/move.h"
+
+#include <string.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/plan_step.h"
+
+static const char *const kind_names[] = {
+    [MOVE_RECLAIM] = "reclaim", [MOVE_RELOCATE] = "relocate", [MOVE_SWAP] = "swap"};
+const struct name_table names_move_kind = {kind_names, sizeof(kind_names) / sizeof(kind_names[0])};
+
+void move_trial_name(const char *stream, char out[STREAM_NAME_BYTES])
+{
+    size_t at = strlen(MOVE_TRIAL_PREFIX);
+    uint64_t hash = 0;
+    text_copy(out, STREAM_NAME_BYTES, MOVE_TRIAL_PREFIX);
+    if (at + strlen(stream) < STREAM_NAME_BYTES) {
+        text_copy(out + at, STREAM_NAME_BYTES - at, stream);
+        return;
+    }
+    for (; *stream != '\0'; stream++) {
+        hash = hash % (UINT64_MAX / 512) * 257 + (unsigned char)*stream;
+    }
+    number_print_u64(out + at, hash);
+}
+
+bool move_is_trial(const char *stream)
+{
+    return stream != NULL && strncmp(stream, MOVE_TRIAL_PREFIX, strlen(MOVE_TRIAL_PREFIX)) == 0;
+}
+
+static bool read_name(struct json_span record, const char *member, char out[STREAM_NAME_BYTES])
+{
+    return json_get_text(record, member, out, STREAM_NAME_BYTES) && out[0] != '\0';
+}
+
+bool move_read_head(struct json_span record, struct move_head *out)
+{
+    char kind[STREAM_NAME_BYTES], verb[STREAM_NAME_BYTES];
+    unsigned kind_value = 0, verb_value = 0;
+    bool is_read =
+        read_name(record, "kind", kind) && name_value(&names_move_kind, kind, &kind_value) &&
+        read_name(record, "verb", verb) && name_value(&names_plan_verb, verb, &verb_value) &&
+        read_name(record, "from", out->from) && read_name(record, "to", out->to) &&
+        read_name(record, "account", out->account) &&
+        read_name(record, "account_key", out->account_key) &&
+        read_name(record, "stream", out->stream) && read_name(record, "mirror", out->mirror) &&
+        json_type(record, "config") == JSON_OBJECT &&
+        json_type(record, "mirror_config") == JSON_OBJECT;
+    out->kind = (enum move_kind)kind_value;
+    out->verb = (enum plan_verb)verb_value;
+    return is_read;
+}
+
+static bool is_mirror(const struct move_side *side)
+{
+    return json_has(json_span_text(side->config), "mirror");
+}
+
+bool move_is_half_restored(struct json_span config)
+{
+    char start[sizeof(PLAN_RESTORED)] = "";
+    struct json_list subjects = json_list(config, "subjects");
+    if (json_list_string(&subjects)) {
+        (void)json_get_text(subjects.item, "", start, sizeof(start));
+    }
+    return strcmp(start, PLAN_RESTORED) == 0;
+}
+
+static bool is_lost(const struct move_side *side)
+{
+    return side->presence == MOVE_ABSENT || move_is_half_restored(json_span_text(side->config));
+}
+
+enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,
+                              const char *source_name, const char *region)
+{
+    if (source->presence == MOVE_SILENT) {
+        return MOVE_UNKNOWN;
+    }
+    bool is_writing = !is_lost(source) && !is_mirror(source); /* or fenced for the swap */
+    if (target->presence == MOVE_FENCED) {
+        return is_writing ? MOVE_PROMOTED : is_mirror(source) ? MOVE_NOT_BEGUN : MOVE_IN_SNAPSHOT;
+    }
+    if (target->presence == MOVE_SILENT) {
+        return MOVE_UNKNOWN;
+    }
+    if (is_lost(target)) {
+        return is_writing ? MOVE_ERASED : MOVE_FOREIGN;
+    }
+    if (is_mirror(target)) {
+        bool is_copy = json_is_text(json_span_text(target->config), "mirror.name", source_name);
+        return is_copy && is_writing ? MOVE_COPYING : MOVE_FOREIGN;
+    }
+    if (!text_equal(target->region, region)) {
+        return is_mirror(source) ? MOVE_NOT_BEGUN : MOVE_FOREIGN;
+    }
+    return !is_writing                       ? MOVE_REMOVED
+           : source->presence == MOVE_FENCED ? MOVE_SWAPPED
+                                             : MOVE_FOREIGN;
+}

@@ -1,0 +1,312 @@
+/*
+ * plan_unfinished.c - plan what remains of the moves that earlier runs left unfinished.
+ *
+ * Why:   in the middle of a move a stream or its mirror does not exist, so the model cannot tell what is
+ *        missing. The machine that began the move may be gone.
+ * How:   each stored record, with the present state of its two streams, gives a stage. Such a stream is
+ *        planned from its record alone, by the same functions as a new one, which leave out the steps of
+ *        the stages that it has passed.
+ * Rules: while nothing is destroyed and the model knows the stream, the model counts: it is newer.
+ * See:   include/farshore/core/move.h; tests/unit/core/plan/test_plan_unfinished.c
+ */
+#include "plan_unfinished.h"
+
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
+#include "plan_accounts.h"
+#include "plan_select.h"
+
+/* ---- records ---- */
+
+struct json_out plan_begin_record(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  enum move_kind kind, struct strbuf *text)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    strbuf_init(text, plan->alloc);
+    struct json_out out = json_out_object(text);
+    json_text(&out, "kind", name_of(&names_move_kind, kind));
+    json_text(&out, "verb", name_of(&names_plan_verb, plan->verb));
+    json_text(&out, "from", plan->from);
+    json_text(&out, "to", plan->to);
+    json_text(&out, "account", stream->account);
+    json_text(&out, "account_key", stream->account_key);
+    json_text(&out, "stream", stream->origin);
+    json_text(&out, "mirror", stream->mirror);
+    json_raw(&out, "config", raws.own != NULL ? raws.own : raws.now);
+    json_raw(&out, "mirror_config", raws.copy);
+    return out;
+}
+
+void plan_end_record(struct plan *plan, struct plan_stream *stream, struct json_out *out)
+{
+    json_close(out, '}');
+    stream->record = plan_keep_end(plan, out->buf);
+}
+
+const char *plan_read_name(struct plan *plan, struct json_span record, const char *member)
+{
+    char name[STREAM_NAME_BYTES];
+    return json_get_text(record, member, name, sizeof(name)) ? plan_keep(plan, name) : "";
+}
+
+const char *plan_read_object(struct plan *plan, struct json_span record, const char *member)
+{
+    const char *object = json_type(record, member) == JSON_OBJECT
+                             ? plan_keep_json(plan, json_get(record, member))
+                             : NULL;
+    return object != NULL ? object : "{}";
+}
+
+const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_moves *moves = &ctx->facts->moves;
+    for (size_t i = 0; i < moves->count; i++) {
+        const struct plan_move *move = &moves->rows[i];
+        if (move->stream.presence == MOVE_FENCED && text_equal(move->head.stream, stream->origin) &&
+            text_equal(move->head.account_key, stream->account_key)) {
+            const char *config =
+                plan_read_object(ctx->plan, json_span_text(move->record), "config");
+            return config_is_parked(config) ? NULL : config;
+        }
+    }
+    return NULL;
+}
+
+/* ---- stages ---- */
+
+bool plan_continues(const struct plan_stream *stream)
+{
+    return stream->earlier.stage != MOVE_NEW;
+}
+
+bool plan_is_past_origin(const struct plan_stream *stream)
+{
+    return stream->earlier.stage >= MOVE_ERASED || stream->earlier.stage == MOVE_FOREIGN;
+}
+
+bool plan_is_past_origins(const struct plan *plan)
+{
+    uint32_t at = 0;
+    while (at < plan->stream_count && plan_is_past_origin(&plan->streams[at])) {
+        at++;
+    }
+    return at == plan->stream_count && at > 0;
+}
+
+static enum move_stage stage_of(const struct plan_move *move)
+{
+    const struct move_head *head = &move->head;
+    if (head->kind == MOVE_RELOCATE) { /* each of its steps finds out what is left to do */
+        bool is_silent =
+            move->stream.presence == MOVE_SILENT || move->mirror.presence == MOVE_SILENT;
+        return is_silent                               ? MOVE_UNKNOWN
+               : move->stream.presence == MOVE_PRESENT ? MOVE_COPYING
+                                                       : MOVE_FOREIGN;
+    }
+    if (head->verb == VERB_SWITCHOVER) {
+        return move_stage_of(&move->mirror, &move->stream, head->stream, head->to);
+    }
+    return move_stage_of(&move->stream, &move->mirror, head->mirror,
+                         head->kind == MOVE_RECLAIM ? head->to : head->from);
+}
+
+/* Both streams were deleted by hand. A plan then has no step for them, and its run drops the record. */
+static bool is_abandoned(const struct plan_move *move)
+{
+    return move->stream.presence == MOVE_ABSENT &&
+           (move->mirror.presence == MOVE_ABSENT ||
+            json_has(json_span_text(move->mirror.config), "mirror"));
+}
+
+static const char *account_of(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    const char *name = view_account_name(ctx->model, move->head.account_key);
+    return name != NULL && !text_equal(name, move->head.account_key) ? name : move->head.account;
+}
+
+static bool is_asked(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    return plan_is_named(ctx, account_of(ctx, move), move->head.account_key, move->head.stream);
+}
+
+static bool knows_origin(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    struct kept_config config = {0};
+    return view_kept_config(ctx->model, account_of(ctx, move), move->head.stream, &config) &&
+           config.raw != NULL && (!config_is_parked(config.raw) || config.before != NULL);
+}
+
+static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    enum plan_verb verb = ctx->request->verb;
+    bool keeps_names = ctx->plan->keeps_names;
+    if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
+        return false;
+    }
+    switch (stage_of(move)) {
+    case MOVE_NEW:
+        break;
+    case MOVE_UNKNOWN: /* a dead origin that is not fenced yet never responds */
+        return !json_has(json_span_text(move->mirror.config), "mirror");
+    case MOVE_FOREIGN:
+        return !text_equal(move->stream.region, move->head.from); /* else the region has returned */
+    case MOVE_NOT_BEGUN:
+        return keeps_names && verb == VERB_FAILOVER && move->stream.presence == MOVE_FENCED &&
+               !knows_origin(ctx, move);
+    case MOVE_PROMOTED:
+        return keeps_names;
+    case MOVE_IN_SNAPSHOT:
+    case MOVE_ERASED:
+    case MOVE_COPYING:
+    case MOVE_SWAPPED:
+    case MOVE_REMOVED:
+        return true;
+    }
+    return false;
+}
+
+/* Is the stream planned from this record? */
+static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    enum move_stage stage = stage_of(move);
+    if (!is_asked(ctx, move)) {
+        return false;
+    }
+    if (move->head.kind == MOVE_RECLAIM) {
+        return continues_reclaim(ctx, move);
+    }
+    bool is_new_swap =
+        move->head.kind == MOVE_SWAP && move->head.verb == VERB_SWITCHOVER && stage == MOVE_COPYING;
+    return move->head.verb == ctx->request->verb &&
+           ((stage >= MOVE_ERASED && !is_new_swap) || stage == MOVE_UNKNOWN || is_abandoned(move));
+}
+
+void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *way)
+{
+    const struct plan_moves *moves = &ctx->facts->moves;
+    for (size_t i = 0; i < moves->count; i++) {
+        const struct plan_move *move = &moves->rows[i];
+        uint32_t from = model_find_region(ctx->model, move->head.from);
+        uint32_t to = model_find_region(ctx->model, move->head.to);
+        if (from != ROW_NONE && to != ROW_NONE && judge_answers(ctx->model, to) &&
+            continues(ctx, move)) {
+            *way = (struct role_pair){.primary = from, .standby = to};
+            return;
+        }
+    }
+}
+
+/* ---- streams ---- */
+
+static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const struct plan_move *move)
+{
+    struct plan *plan = ctx->plan;
+    const char *no_login = plan_lack_of_login(ctx, stream->account);
+    if (no_login != NULL || is_abandoned(move)) {
+        return no_login;
+    }
+    if (stream->earlier.stage == MOVE_UNKNOWN) {
+        return JOIN(plan, "its move is unfinished, and ",
+                    move->mirror.presence == MOVE_SILENT ? stream->mirror : stream->origin,
+                    " does not respond: plan again when that stream has a leader");
+    }
+    if (stream->earlier.stage == MOVE_FOREIGN) {
+        return JOIN(plan, "another client has created a stream ", stream->origin, " beside ",
+                    stream->mirror, ", which has the messages: delete the new ", stream->origin,
+                    ", and plan again");
+    }
+    if (stream->earlier.stage == MOVE_IN_SNAPSHOT) {
+        return JOIN(plan, "its mirror ", stream->mirror,
+                    " exists only as a snapshot on the machine ",
+                    "that began the failover: resume the run there, or unfence the stream when ",
+                    plan->from, " is back");
+    }
+    return stream->recipe == RECIPE_BY_VERSION && !stream->is_relocated
+               ? "cannot choose a promotion recipe: the lowest server version is unknown"
+               : NULL;
+}
+
+static struct move_side keep_side(struct plan *plan, const struct move_side *side)
+{
+    return (struct move_side){side->presence,
+                              side->config != NULL ? plan_keep(plan, side->config) : NULL,
+                              side->region != NULL ? plan_keep(plan, side->region) : NULL};
+}
+
+static void take_configs(struct plan *plan, struct plan_stream *stream,
+                         const struct plan_move *move)
+{
+    struct plan_earlier *earlier = &stream->earlier;
+    struct json_span record = json_span_text(stream->record);
+    earlier->stream = keep_side(plan, &move->stream);
+    earlier->mirror = keep_side(plan, &move->mirror);
+    earlier->config = stream->is_relocated && earlier->stream.config != NULL
+                          ? earlier->stream.config
+                          : plan_read_object(plan, record, "config");
+    earlier->mirror_config = stream->is_relocated && earlier->mirror.config != NULL
+                                 ? earlier->mirror.config
+                                 : plan_read_object(plan, record, "mirror_config");
+    bool is_home = move->head.kind == MOVE_SWAP && move->head.verb != VERB_SWITCHOVER;
+    stream->subjects = plan_read_subjects(plan, is_home ? earlier->mirror_config : earlier->config);
+    stream->retention = plan_read_name(plan, json_span_text(earlier->config), "retention");
+}
+
+static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_stream *stream = plan_new_stream(plan);
+    if (stream == NULL) {
+        return;
+    }
+    stream->account = plan_keep(plan, account_of(ctx, move));
+    stream->account_key = plan_keep(plan, move->head.account_key);
+    stream->origin = plan_keep_clean(plan, move->head.stream);
+    stream->mirror = plan_keep_clean(plan, move->head.mirror);
+    stream->record = plan_keep(plan, move->record);
+    stream->earlier.stage = stage_of(move);
+    stream->recipe = plan_recipe_of(ctx);
+    stream->is_relocated = move->head.kind == MOVE_RELOCATE;
+    stream->is_promoted = !stream->is_relocated && stream->earlier.stage != MOVE_NOT_BEGUN;
+    stream->heir = stream->is_relocated ? stream->origin : stream->mirror;
+    stream->holes = -1;
+    stream->loss = move->head.kind == MOVE_RECLAIM
+                       ? (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1}
+                       : (struct loss_view){.is_known = true, .sample_age_ns = -1};
+    take_configs(plan, stream, move);
+    stream->lack = find_lack(ctx, stream, move);
+    if (stream->lack != NULL || stream->earlier.stage == MOVE_FOREIGN) {
+        return;
+    }
+    if (move->head.kind == MOVE_RECLAIM) {
+        plan_recall_naming(stream);
+    } else {
+        plan_continue_move(ctx, stream);
+    }
+}
+
+/* A stream that is in the middle of a failover is neither a renamed one nor one that has its name. */
+static bool blocks(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    enum move_stage stage = stage_of(move);
+    return move->head.kind == MOVE_RECLAIM && is_asked(ctx, move) &&
+           verb_has(ctx->request->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER) &&
+           stage >= MOVE_ERASED && (stage < MOVE_REMOVED || move->mirror.presence == MOVE_ABSENT);
+}
+
+void plan_take_unfinished(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_moves *moves = &ctx->facts->moves;
+    for (size_t i = 0; i < moves->count; i++) {
+        const struct plan_move *move = &moves->rows[i];
+        if (text_equal(move->head.from, plan->from) && text_equal(move->head.to, plan->to) &&
+            continues(ctx, move)) {
+            add_stream(ctx, move);
+        } else if (plan->lack == NULL && blocks(ctx, move)) {
+            plan->lack = JOIN(plan, "the failover of ", plan_keep_clean(plan, move->head.stream),
+                              " is unfinished: run `farshore plan reclaim` first");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+/*
+ * plan_moves.c - read the moves that earlier runs left unfinished, and query their streams.
+ *
+ * See: plan_query.h; core/plan/plan_unfinished.c plans from them
+ */
+#include <stdlib.h>
+
+#include "farshore/actions/move_store.h"
+#include "plan_query.h"
+
+static bool keep_side(struct plan_heard *heard, const struct move_side *side, struct move_side *out)
+{
+    *out = *side;
+    if (side->config == NULL) {
+        return true;
+    }
+    out->config = ready_text(&heard->texts, side->config);
+    out->region = ready_text(&heard->texts, side->region);
+    return out->config != NULL && out->region != NULL;
+}
+
+static bool query_streams(struct api *api, struct plan_heard *heard, size_t count)
+{
+    struct move_pair *pairs = calloc(count + 1, sizeof(*pairs));
+    bool is_whole = true;
+    if (pairs == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct move_head *head = &heard->move_rows[i].head;
+        pairs[i] = (struct move_pair){.region = head->to,
+                                      .account_key = head->account_key,
+                                      .stream = head->stream,
+                                      .mirror = head->mirror};
+    }
+    move_pairs_query(api, pairs, count);
+    for (size_t i = 0; i < count && is_whole; i++) {
+        struct plan_move *move = &heard->move_rows[i];
+        is_whole = keep_side(heard, &pairs[i].stream_now, &move->stream) &&
+                   keep_side(heard, &pairs[i].mirror_now, &move->mirror);
+    }
+    move_pairs_end(pairs, count);
+    free(pairs);
+    return is_whole;
+}
+
+static enum fs_status take_records(struct api *api, struct json_span stored,
+                                   struct plan_heard *heard, struct err *err)
+{
+    struct strbuf record;
+    size_t count = 0;
+    for (struct json_list rows = json_list(stored, ""); json_list_object(&rows);) {
+        count++;
+    }
+    heard->move_rows = calloc(count + 1, sizeof(*heard->move_rows));
+    bool is_whole = heard->move_rows != NULL;
+    strbuf_init(&record, alloc_heap());
+    count = 0;
+    for (struct json_list rows = json_list(stored, ""); is_whole && json_list_object(&rows);) {
+        struct json_span text = json_get(rows.item, "move");
+        struct plan_move *move = &heard->move_rows[count];
+        if (move_read_head(text, &move->head)) {
+            strbuf_reset(&record);
+            strbuf_put_bytes(&record, text.text, text.length);
+            move->record = ready_text(&heard->texts, record.text);
+            is_whole = !record.has_failed && move->record != NULL;
+            count++;
+        }
+    }
+    strbuf_destroy(&record);
+    if (!is_whole || !query_streams(api, heard, count)) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    heard->moves = (struct plan_moves){.rows = heard->move_rows, .count = count};
+    return ST_OK;
+}
+
+void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
+                     struct plan_heard *heard)
+{
+    struct strbuf stored;
+    struct err err = {0};
+    if (!verb_has(verb, VERB_CHANGES_ROLES)) {
+        return;
+    }
+    strbuf_init(&stored, alloc_heap());
+    enum fs_status status = move_store_read(api, lock_region, &stored, &err);
+    status = status == ST_OK ? take_records(api, json_span_buf(&stored), heard, &err) : status;
+    if (status != ST_OK) {
+        const char *why = ready_text(&heard->texts, err.text);
+        heard->moves.error = why != NULL ? why : "out of memory";
+    }
+    strbuf_destroy(&stored);
+}

@@ -1,0 +1,147 @@
+/*
+ * live_run_resume.c - find the journal of an interrupted run, on this machine or on the servers.
+ *
+ * See: live_run.h; actions/run_takeover.h
+ */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "config/state_folder.h"
+#include "farshore/actions/run_takeover.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "live_run_impl.h"
+
+#define PATH_BYTES (PLACE_BYTES + 512)
+#define FETCH_NS (15 * NS_PER_S) /* for new connections, and for an election */
+#define AGAIN_NS (200 * NS_PER_MS)
+
+/* Where its journal is; false: that is no run's name, or nothing names a home. */
+static bool path_of(const char *run, char *out, size_t out_bytes)
+{
+    char folder[PLACE_BYTES];
+    if (strchr(run, '/') != NULL || !state_folder("runs", folder, sizeof(folder))) {
+        return false;
+    }
+    (void)snprintf(out, out_bytes, "%s/%.400s.jsonl", folder, run);
+    return true;
+}
+
+static bool is_keeping_names(const struct journal_story *story)
+{
+    for (size_t i = 0; i < story->step_count; i++) {
+        if (step_kind_has(story->steps[i].plan.kind, STEP_KEEPS_NAMES)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
+                             struct err *err)
+{
+    char path[PATH_BYTES];
+    unsigned verb = 0;
+    *out = NULL;
+    if (!path_of(run, path, sizeof(path))) {
+        return err_set(err, ST_NOT_FOUND, "there is no run %s", run);
+    }
+    struct err why = {0};
+    enum fs_status status = journal_read(path, out, &why);
+    if (status != ST_OK) {
+        return err_set(err, status, "cannot read run %s: %s", run, why.text);
+    }
+    const struct journal_head *head = &(*out)->head;
+    if (head->sentence == NULL || !name_value(&names_plan_verb, head->verb, &verb)) {
+        journal_story_free(*out);
+        *out = NULL;
+        return err_set(
+            err, ST_INVALID,
+            "%s is not a farshore run: its journal has no known verb or confirmation phrase", run);
+    }
+    asked->request.verb = (enum plan_verb)verb;
+    asked->request.keeps_names = is_keeping_names(*out);
+    asked->request.from = head->from;
+    asked->request.to = head->to;
+    return ST_OK;
+}
+
+enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
+                                struct journal_story **out, struct err *err)
+{
+    char path[PATH_BYTES];
+    struct journal *journal = NULL;
+    *out = NULL;
+    enum fs_status status = path_of(run, path, sizeof(path))
+                                ? journal_read(path, out, err)
+                                : err_set(err, ST_NOT_FOUND, "there is no run %s", run);
+    if (status != ST_OK) {
+        return status;
+    }
+    const struct journal_head head = {
+        .operator_ = who->operator_, .host = who->host, .reason = "given up"};
+    status = journal_resume(&journal, path, &head, err);
+    status =
+        status == ST_OK ? journal_end(journal, false, "given up by its operator", err) : status;
+    journal_close(journal);
+    if (status != ST_OK) {
+        journal_story_free(*out);
+        *out = NULL;
+    }
+    return status;
+}
+
+/* ---- the copy on the servers ---- */
+
+enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err)
+{
+    static const struct timespec pause = {0, AGAIN_NS};
+    char path[PATH_BYTES];
+    struct operator_link *link = NULL;
+    struct err why = {0};
+    if (!path_of(run, path, sizeof(path)) || access(path, F_OK) == 0) {
+        return ST_OK;
+    }
+    const struct operator_options options = {
+        .config = config, .name = "-", .run = "resume", .cancel_fd = -1};
+    enum fs_status status = operator_open(&link, &options, &why);
+    if (status == ST_OK) {
+        const struct run_source source = {operator_api(link), config->lock.region, run, path};
+        int64_t until_ns = clock_mono_ns() + FETCH_NS;
+        while ((status = run_fetch_journal(&source, &why)) == ST_TIMEOUT &&
+               clock_mono_ns() < until_ns) {
+            (void)nanosleep(&pause, NULL);
+        }
+    }
+    operator_close(link);
+    return status == ST_OK
+               ? ST_OK
+               : err_set(err, status,
+                         "this machine has no journal of run %.100s, and %.250s; `farshore plan "
+                         "VERB` needs none, and plans what remains",
+                         run, why.text);
+}
+
+enum fs_status live_run_update_journal(const struct live_run *live, struct err *err)
+{
+    char path[PATH_BYTES];
+    const struct run_source source = {live->api, live->lock_region, live->run, path};
+    enum fs_status status =
+        path_of(live->run, path, sizeof(path)) ? run_fetch_journal(&source, err) : ST_OK;
+    /* Without the copy, this machine's journal counts, and the servers correct it. */
+    return status == ST_IO || status == ST_NO_MEMORY ? status : ST_OK;
+}
+
+enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,
+                               struct err *err)
+{
+    const struct run_source source = {live->api, live->lock_region, live->run,
+                                      journal_path(journal)};
+    if (run_is_outdated(&source)) {
+        return err_set(err, ST_REFUSED,
+                       "another machine has continued the run just now: resume it again");
+    }
+    return run_settle(live->api, journal, live->judged.steps, err);
+}
