@@ -1,11 +1,12 @@
 /*
- * fuzz_feeds_run.c - the keys `run`, `ends` and `lock`, as somebody else wrote them, into a console's model.
+ * fuzz_feeds_run.c - the keys `run`, `ends`, `moves` and `lock`, as somebody else wrote them, into a console's model.
  */
 #include <stddef.h>
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_run.h"
 #include "feeds/kv/run_watch_impl.h"
 
@@ -15,7 +16,7 @@ static void put(void *context, const struct event *event)
 {
     struct event stamped = *event;
     FS_ASSERT(event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_LOCK ||
-              event->type == EVT_STREAM_END);
+              event->type == EVT_STREAM_END || event->type == EVT_MOVE);
     stamped.mono_ns = 1000000000;
     model_apply(context, &stamped);
 }
@@ -25,12 +26,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct model *model = model_create(alloc_heap(), NULL);
     struct event_sink sink = {model, put};
     struct acting_view acting;
+    struct alarms_view alarms;
     struct run_view run;
     struct run_step_view step;
     if (model != NULL) {
         run_watch_read_lock((const char *)data, size, 5, INT64_MAX, &sink);
         run_watch_read_run((const char *)data, size, 5, INT64_MAX, &sink);
         run_watch_read_ends((const char *)data, size, 5, INT64_MAX, &sink);
+        run_watch_read_moves((const char *)data, size, 5, INT64_MAX, &sink);
+        view_alarms(model, &alarms);
         view_acting(model, &acting);
         if (view_run(model, RUN_ELSEWHERE, &run)) {
             FS_ASSERT(run.known <= RUN_STEPS_MOST && run.current <= run.known);

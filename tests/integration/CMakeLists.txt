@@ -119,7 +119,10 @@ fs_lab_test(reconcile failback/reconcile.py 110 RUNS farshore stop_at PARTS TIME
 fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan HEAVY loaded-* 200-streams-* TIMEOUT 3600)
 fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release HEAVY load-* TIMEOUT 9000)
 
-fs_lab_test(keep_names keep_names/reclaim.py 150 RUNS farshore PARTS DEFAULT release:tail TIMEOUT 3600)
+fs_lab_test(keep_names keep_names/reclaim.py 150 RUNS farshore PARTS DEFAULT release:applications release:tail TIMEOUT 3600)
+fs_lab_test(keep_names_matrix keep_names/matrix.py 200 RUNS farshore PARTS DEFAULT release:quick HEAVY seed-* TIMEOUT 9000)
+fs_lab_test(keep_names_second_faults keep_names/second_faults.py 150 RUNS farshore stop_at PARTS DEFAULT release:quick TIMEOUT 9000)
+fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at PARTS TIMEOUT 9000)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 90 RUNS farshore PARTS)

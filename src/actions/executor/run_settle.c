@@ -5,7 +5,7 @@
  *        exists again, and the mirror that was promoted is a mirror again. A journal that is behind
  *        would repeat such a step on the wrong stream.
  * How:   the stage of each pair (core/move.h) says which steps it has passed, as it does for a new plan.
- * See:   include/farshore/actions/run_takeover.h; tests/unit/actions/executor/test_run_settle.c
+ * See:   include/farshore/actions/run_takeover.h; tests/integration/keep_names/takeover.py
  */
 #include <stdlib.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
  *
  * Rules: a line counts if it continues the chain. Only a `resume` line may continue it from an earlier
  *        point, and then replaces what followed there: its process had the lock, and had not seen those lines.
- * See:   tests/unit/actions/journal/test_journal_pieces.c
+ * See:   tests/unit/actions/journal/test_journal.c
  */
 #include "farshore/actions/journal_pieces.h"
 

@@ -4,7 +4,7 @@
  * Facts: an update that lowers max_msgs or max_bytes deletes the oldest messages at once, also from a stream
  *        that would refuse new messages instead. Servers check an account's usage only at each write.
  * Rules: such a stream keeps a higher limit rather than lose a message, and the step says so.
- * See:   core/plan_step.h; tests/unit/actions/steps/test_limits.c
+ * See:   core/plan_step.h; tests/integration/keep_names/matrix.py
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  *        The dead origin still has its reservation in the account. If the servers refuse for the
  *        account's limits, the trial therefore reserves only what the replacement needs beyond that.
  * Rules: if the proof fails, the origin's consumers are created on the promoted mirror, which stays.
- * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/unit/actions/steps/test_trial.c
+ * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/integration/keep_names/proof.py
  */
 #include <stdio.h>
 #include <string.h>

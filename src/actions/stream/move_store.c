@@ -3,7 +3,7 @@
  *
  * How:   the last message of one subject has all of them. A larger value is cut into parts, which are
  *        written first; that message then lists their sequences, so a reader never sees half of a value.
- * See:   include/farshore/actions/move_store.h; tests/unit/actions/executor/test_run_moves.c
+ * See:   include/farshore/actions/move_store.h; tests/integration/keep_names/takeover.py
  */
 #include "farshore/actions/move_store.h"
 

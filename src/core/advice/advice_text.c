@@ -501,7 +501,8 @@ void step_say_move(const struct situation *now, const struct step_region *region
     text(out, region->name);
     text(out, ": losing the primary would also force an election");
     out->plan = "leader";
-    cost(out, "that pauses JetStream changes for under 1s, and saves about 5s in "
+    cost(out, "the move (`farshore plan leader`) pauses JetStream changes for under 1s, and saves "
+              "about 5s in "
               "an outage");
 }
 

@@ -185,11 +185,11 @@ void step_say_unfinished(const struct situation *now, const struct step_region *
         TEXT(out, "run ");
         TEXT(out, out->verb);
         TEXT(out, text_equal(out->verb, alarm->verb) ? " again" : "");
+        TEXT(out, ", which plans only what remains");
     }
     alarm_print(text, alarm, now->alarms.counts[ALARM_UNFINISHED] - 1);
-    TEXT(out, ": ");
-    TEXT(out, text);
-    COST(out, "until then such a stream may reject writes, or lack its name or its mirror");
+    COST(out, text);
+    COST(out, ", so it may reject writes, or lack its name or its mirror");
 }
 
 void step_say_unserved(const struct situation *now, const struct step_region *region,

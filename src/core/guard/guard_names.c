@@ -31,18 +31,15 @@ static int64_t count_reclaimed(const struct plan *plan)
 
 static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    static const char *const reasons[] = {
-        [PLAN_TAIL_MISSING] = " has no tail mirror: ",
-        [PLAN_TAIL_UNKNOWN] = "'s tail mirror was never observed: ",
-        [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
-        [PLAN_TAIL_SMALL] = "'s tail mirror is too small: ",
-        [PLAN_TAIL_GAPS] =
-            "'s mirror has skipped messages, which its tail mirror cannot restore: "};
+    static const char *const reasons[] = {[PLAN_TAIL_MISSING] = " has no tail mirror: ",
+                                          [PLAN_TAIL_UNKNOWN] =
+                                              "'s tail mirror was never observed: ",
+                                          [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
+                                          [PLAN_TAIL_SMALL] = "'s tail mirror is too small: "};
     static const char *const kinds[] = {[PLAN_TAIL_MISSING] = "no-tail",
                                         [PLAN_TAIL_UNKNOWN] = "tail-unknown",
                                         [PLAN_TAIL_LAGGING] = "tail-lagging",
-                                        [PLAN_TAIL_SMALL] = "tail-small",
-                                        [PLAN_TAIL_GAPS] = "tail-gaps"};
+                                        [PLAN_TAIL_SMALL] = "tail-small"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
     FIND_BY_STREAM(
@@ -51,6 +48,20 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted");
+}
+
+/* The tail mirror is healthy, so a standing waiver of G33:STREAM for its lag must not cover this. */
+static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_naming *naming = &stream->naming;
+    struct ready_number count;
+    FIND_REASON(ctx, "skipped", stream->account, stream->origin, GUARD_WARN, 0, stream->origin,
+                "'s mirror has skipped messages, which no tail mirror can restore: ",
+                naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
+                naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
+                " acknowledged messages may be permanently deleted");
+    SET_REMEDY(ctx, "Accept the loss with --waive G33. Or fail over with --no-keep-names, "
+                    "which keeps the origins, and copy those messages once the region is back.");
 }
 
 static void check_tails(struct guard_ctx *ctx)
@@ -68,7 +79,8 @@ static void check_tails(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (is_judged(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
-            find_unrecoverable(ctx, stream);
+            (stream->naming.tail == PLAN_TAIL_GAPS ? find_skipped : find_unrecoverable)(ctx,
+                                                                                        stream);
         }
     }
     if (!guard_has_found(ctx)) {
@@ -89,9 +101,9 @@ const struct guard guard_tails = {
               "clients that name the stream stay down until then.",
     .go = "Each origin that is deleted has a tail mirror that was following it, or its region is "
           "back and it is reconciled first.",
-    .warn = "A tail mirror is missing, lagging, too small or was never observed; or the mirror has "
-            "skipped messages. The finding "
-            "counts the messages, and is waived for each stream.",
+    .warn = "A tail mirror is missing, lagging, too small or was never observed. The finding "
+            "counts the messages, and is waived for each stream. Or a mirror has skipped messages, "
+            "for example because its origin restarted its sequences; that is waived as G33.",
 };
 
 /* ---- room ---- */

@@ -1,7 +1,7 @@
 /*
  * move.c - read a move's record, and recognize the stage of a move from its two streams.
  *
- * See: include/farshore/core/move.h; tests/unit/core/parse/test_move.c
+ * See: include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
  */
 #include "farshore/core/move.h"
 

@@ -7,7 +7,7 @@
  *        planned from its record alone, by the same functions as a new one, which leave out the steps of
  *        the stages that it has passed.
  * Rules: while nothing is destroyed and the model knows the stream, the model counts: it is newer.
- * See:   include/farshore/core/move.h; tests/unit/core/plan/test_plan_unfinished.c
+ * See:   include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
  */
 #include "plan_unfinished.h"
 

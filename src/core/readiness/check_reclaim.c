@@ -10,6 +10,8 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"
 
@@ -41,13 +43,15 @@ static int64_t count_servers(const struct ready_ctx *ctx)
 
 /* What the second copies take of one kind of storage. */
 struct need {
+    int64_t streams;
     int64_t total_bytes; /* on all servers together, with reservations */
     int64_t each_bytes;  /* on each server, by the streams that have a replica on all of them */
     int64_t used_bytes;  /* on all servers together, without reservations */
 };
 
-/* account: NULL for all. */
-static struct need need_of(const struct ready_ctx *ctx, const char *account, bool is_memory)
+/* account: NULL for all. tier: only the copies with so many replicas; 0 all. */
+static struct need need_of(const struct ready_ctx *ctx, const char *account, bool is_memory,
+                           int64_t tier)
 {
     struct need need = {0};
     int64_t servers = count_servers(ctx);
@@ -61,7 +65,13 @@ static struct need need_of(const struct ready_ctx *ctx, const char *account, boo
         }
         int64_t replicas = origin->replicas < servers ? larger(origin->replicas, 1) : servers;
         int64_t limit = origin->limits.bytes;
-        int64_t used = wide_count(limit > 0 && limit < mirror->bytes ? limit : mirror->bytes);
+        if (tier > 0 && replicas != tier) {
+            continue;
+        }
+        /* The mirror of a bucket has values and chunks that its origin has replaced, and they are copied. */
+        bool is_capped = limit > 0 && limit < mirror->bytes && !stream_is_bucket(origin->name);
+        int64_t used = wide_count(is_capped ? limit : mirror->bytes);
+        need.streams++;
         int64_t taken = larger(used, limit);
         need.total_bytes = wide_add(need.total_bytes, wide_scale(taken, replicas, 1));
         need.each_bytes = wide_add(need.each_bytes, replicas == servers ? taken : 0);
@@ -98,7 +108,7 @@ static void put_space(struct ready_ctx *ctx, const char *name, const char *kind,
 static int64_t judge_servers(struct ready_ctx *ctx, bool is_memory)
 {
     const char *kind = is_memory ? "memory" : "file storage";
-    struct need need = need_of(ctx, NULL, is_memory);
+    struct need need = need_of(ctx, NULL, is_memory, 0);
     int64_t free_bytes = 0;
     bool is_known = true;
     if (!view_has_system_account(ctx->model)) {
@@ -122,19 +132,35 @@ static int64_t judge_servers(struct ready_ctx *ctx, bool is_memory)
     return need.total_bytes;
 }
 
+/* replicas: of the tier; 0 if the account has one set of limits. */
+static void judge_tier(struct ready_ctx *ctx, const char *key, struct json_span info,
+                       int64_t replicas)
+{
+    static const char *const kinds[] = {"file storage", "memory"};
+    const struct account_tier tier = account_tier_of(info, replicas);
+    char name[READY_NAME_BYTES], label[] = "tier R0 of account";
+    label[sizeof("tier R") - 1] = (char)('0' + replicas);
+    (void)ready_stream_name(name, replicas > 0 ? label : "account", ready_account_name(ctx, key));
+    for (int is_memory = 0; is_memory < 2; is_memory++) {
+        const struct need need = need_of(ctx, key, is_memory, replicas);
+        ctx->item_account = key;
+        if (need.streams > 0 && tier.is_missing) {
+            ITEM(ctx, READY_WARN, name,
+                 "does not exist, and a stream would get that many replicas");
+        } else if (need.used_bytes > 0 && (info.length == 0 || tier.free_bytes[is_memory] >= 0)) {
+            put_space(ctx, name, kinds[is_memory], need.used_bytes, tier.free_bytes[is_memory]);
+        }
+    }
+}
+
 static void judge_account(struct ready_ctx *ctx, const char *key)
 {
-    char name[READY_NAME_BYTES];
-    int64_t need_bytes = need_of(ctx, key, false).used_bytes;
     const struct ready_account *account = ready_find_account(ctx, ready_acting_region(ctx), key);
-    if (need_bytes == 0 || (account != NULL && account->storage_limit_bytes <= 0)) {
-        return;
+    struct json_span info = json_span_text(account != NULL ? account->info : NULL);
+    bool is_tiered = account_tier_of(info, 1).is_tiered;
+    for (int64_t replicas = is_tiered ? 1 : 0; replicas <= (is_tiered ? 5 : 0); replicas++) {
+        judge_tier(ctx, key, info, replicas);
     }
-    bool is_known = account != NULL && account->storage_bytes >= 0;
-    ctx->item_account = key;
-    put_space(ctx, ready_stream_name(name, "account", ready_account_name(ctx, key)), "file storage",
-              need_bytes,
-              is_known ? wide_count(account->storage_limit_bytes - account->storage_bytes) : -1);
 }
 
 static void check_reclaim(struct ready_ctx *ctx)

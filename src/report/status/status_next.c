@@ -42,23 +42,38 @@ static void put_advice(const struct status_input *in, const char *text, struct s
     strbuf_put(out, text);
 }
 
+static void put_step(const struct status_input *in, const struct step_view *step,
+                     struct strbuf *out)
+{
+    put_advice(in, step->text, out);
+    if (step->run != NULL) { /* the console has a key for it instead */
+        strbuf_put(out, ": `");
+        (void)put_command(in, step, out);
+        strbuf_put_char(out, '`');
+    }
+}
+
 static void json_next_step(const struct status_input *in, struct json_out *out)
 {
     struct step_view step;
-    struct strbuf command;
+    struct strbuf text;
     view_step(in->model, &step);
-    strbuf_init(&command, alloc_heap());
+    strbuf_init(&text, alloc_heap());
     bool is_known = step.text[0] != '\0';
     json_open(out, "next", '{');
     json_text(out, "step", is_known ? name_of(&names_step_kind, step.kind) : NULL);
     json_text(out, "region", step.region);
-    json_text(out, "text", is_known ? step.text : NULL);
-    json_text(out, "cost", step.cost[0] != '\0' ? step.cost : NULL);
+    put_step(in, &step, &text);
+    json_text(out, "text", is_known ? text.text : NULL);
+    strbuf_reset(&text);
+    put_advice(in, step.cost, &text);
+    json_text(out, "cost", text.length > 0 ? text.text : NULL);
     json_age(out, "left_ms", step.left_ns);
     json_text(out, "severity", name_of(&names_severity, step.severity));
-    json_text(out, "command", put_command(in, &step, &command) ? command.text : NULL);
-    strbuf_destroy(&command);
+    strbuf_reset(&text);
+    json_text(out, "command", put_command(in, &step, &text) ? text.text : NULL);
     json_close(out, '}');
+    strbuf_destroy(&text);
 }
 
 static void print_loss(const struct model *model, struct strbuf *out)
@@ -106,16 +121,15 @@ static void text_next(const struct status_input *in, struct strbuf *out)
     struct step_view step;
     struct quorum_advice advice;
     view_step(model, &step);
-    strbuf_put(out, "next: ");
-    put_advice(in, step.text[0] != '\0' ? step.text : "unknown", out);
+    strbuf_put(out, step.text[0] != '\0' ? "next: " : "next: unknown");
+    put_step(in, &step, out);
     strbuf_put(out, step.cost[0] != '\0' ? "; " : "");
     put_advice(in, step.cost, out);
     strbuf_put_char(out, '\n');
-    if (step.run != NULL || step.verb != NULL || step.plan != NULL) {
+    if (step.verb != NULL) {
         strbuf_put(out, "how: `");
         (void)put_command(in, &step, out);
-        strbuf_put(out, step.run != NULL ? "`, on any machine\n"
-                                         : "` shows the plan, and how to run it\n");
+        strbuf_put(out, "` previews it, and prints the command that does it\n");
     }
     print_loss(model, out);
     view_quorum_advice(model, &advice);

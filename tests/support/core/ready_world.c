@@ -150,7 +150,8 @@ void ready_world_begin(unsigned servers)
     add_login("rg1", READY_LOGIN_SYS, READY_LOGIN_WORKS);
     add_login("rg2", READY_LOGIN_APP, READY_LOGIN_WORKS);
     struct ready_account *account = ready_add_account(&facts);
-    *account = (struct ready_account){"APP", "rg2", 10, 100, NULL};
+    *account = (struct ready_account){"APP", "rg2", 10, 100,
+                                      "{\"storage\":10,\"limits\":{\"max_storage\":100}}"};
     struct ready_place *place = ready_add_place(&facts);
     place->purpose = "journal";
     place->path = "/state";

@@ -11,7 +11,9 @@
 #include <unistd.h>
 
 #include "actions/journal/journal_line.h"
+#include "farshore/actions/journal_pieces.h"
 #include "farshore/actions/journal_story.h"
+#include "farshore/base/file.h"
 #include "support/cmocka_all.h"
 
 #define CONFIG                                                                                     \
@@ -372,9 +374,75 @@ static void answers_to_parallel_requests_find_their_own_steps(void **state)
     journal_close(journal);
 }
 
+static void a_copy_is_whole_however_it_was_cut_and_repeated(void **state)
+{
+    char *text = NULL;
+    size_t length = write_file(&text);
+    (void)state;
+    for (size_t cut = 1; cut < length; cut++) {
+        struct journal_pieces pieces;
+        journal_pieces_begin(&pieces);
+        journal_pieces_add(&pieces, text, cut); /* its sender died, and the next one began anew */
+        journal_pieces_add(&pieces, text, length / 2);
+        journal_pieces_add(&pieces, text + length / 2, length - length / 2);
+        journal_pieces_add(&pieces, text, length);
+        assert_int_equal(pieces.text.length, length);
+        assert_memory_equal(pieces.text.text, text, length);
+        journal_pieces_end(&pieces);
+    }
+    free(text);
+}
+
+static void read_journal(struct strbuf *out)
+{
+    char path[128];
+    path_of(path, sizeof(path));
+    strbuf_init(out, alloc_heap());
+    assert_int_equal(file_read(path, FILE_ANY, 1 << 20, out, NULL), ST_OK);
+}
+
+static void the_lines_of_a_process_that_lost_its_lock_do_not_count(void **state)
+{
+    struct journal *journal = NULL;
+    struct strbuf first, stale, resumed;
+    char path[128];
+    uint64_t number = 0;
+    (void)state;
+    path_of(path, sizeof(path));
+    assert_int_equal(journal_begin(&journal, folder, &head, steps, 3, NULL), ST_OK);
+    read_journal(&first);
+    ask(journal, "fence.A", &number);
+    read_journal(&stale);
+    journal_close(journal);
+    assert_int_equal(truncate(path, (off_t)first.length), 0);
+    assert_int_equal(journal_resume(&journal, path, &head, NULL), ST_OK);
+    write_run(journal);
+    journal_close(journal);
+    read_journal(&resumed);
+    for (int is_late = 0; is_late < 2; is_late++) {
+        const struct strbuf *order[] = {is_late ? &resumed : &stale, is_late ? &stale : &resumed};
+        struct journal_pieces pieces;
+        journal_pieces_begin(&pieces);
+        journal_pieces_add(&pieces, first.text, first.length);
+        for (size_t i = 0; i < 2; i++) {
+            journal_pieces_add(&pieces, order[i]->text + first.length,
+                               order[i]->length - first.length);
+        }
+        assert_string_equal(pieces.text.text, resumed.text);
+        journal_pieces_end(&pieces);
+    }
+    strbuf_destroy(&first);
+    strbuf_destroy(&stale);
+    strbuf_destroy(&resumed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_copy_is_whole_however_it_was_cut_and_repeated,
+                                        make_folder, drop_folder),
+        cmocka_unit_test_setup_teardown(the_lines_of_a_process_that_lost_its_lock_do_not_count,
+                                        make_folder, drop_folder),
         cmocka_unit_test_setup_teardown(a_run_is_read_back_as_it_was_written, make_folder,
                                         drop_folder),
         cmocka_unit_test_setup_teardown(a_file_cut_at_any_byte_tells_the_truth, make_folder,

@@ -448,7 +448,7 @@ static const struct row rows[] = {
     {ROW(stalled), STEP_WATCH, SEV_WARN, "check mirror AGENTESE_MIRROR: stalled; is its disk full?",
      "a failover now would lose 1,204-1,814 messages"},
     {ROW(asleep), STEP_NUDGE, SEV_WARN,
-     "reconnect mirror AGENTESE_MIRROR and 1 more with `farshore run nudge`: the origin is back, "
+     "reconnect mirror AGENTESE_MIRROR and 1 more with `farshore plan nudge`: the origin is back, "
      "but the mirror is in back-off",
      "or wait: a mirror retries by itself within about a minute"},
     {ROW(mirror_deleted), STEP_WATCH, SEV_WARN,
@@ -459,7 +459,8 @@ static const struct row rows[] = {
      ""},
     {ROW(leader_in_primary), STEP_MOVE_LEADER, SEV_INFO,
      "move the meta leader out of rg1: losing the primary would also force an election",
-     "`farshore run leader` pauses JetStream changes for under 1s, and saves about 5s in an "
+     "the move (`farshore plan leader`) pauses JetStream changes for under 1s, and saves about 5s "
+     "in an "
      "outage"},
     {ROW(leader_in_primary_without_arbiter), STEP_NOTHING, SEV_OK, "nothing to do", ""},
 };

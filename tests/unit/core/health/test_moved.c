@@ -74,12 +74,12 @@ static void fenced_and_not_promoted_it_is_to_be_unfenced(void **state)
                                       .verb = "switchover",
                                       .state = ACT_STOPPED}};
     world_post(&world, &stopped);
-    assert_non_null(strstr(step().text, "--resume 20261123T031244Z-switchover-9f3a"));
+    assert_string_equal(step().run, "20261123T031244Z-switchover-9f3a");
     stopped.u.run.run = "20261123T041244Z-failback-1c2d";
     stopped.u.run.verb = "failback";
     stopped.u.run.is_here = true;
     world_post(&world, &stopped);
-    assert_non_null(strstr(step().text, "--resume 20261123T041244Z-failback-1c2d")); /* the newer */
+    assert_string_equal(step().run, "20261123T041244Z-failback-1c2d"); /* the newer */
     list_all(OWN, OWN, OWN);
     assert_int_equal(moved().state, MOVED_NOTHING);
 }
@@ -109,8 +109,7 @@ static void what_a_run_is_about_is_no_other_advice(void **state)
     assert_int_equal(step().kind, STEP_WAIT);
     run.u.run.state = ACT_STOPPED;
     world_post(&world, &run);
-    assert_string_equal(step().text, "resume the stopped run: `farshore run --resume "
-                                     "20261123T031244Z-failback-1c2d --reason TEXT`");
+    assert_string_equal(step().run, "20261123T031244Z-failback-1c2d");
 }
 
 /* Its lock has a heartbeat every 3 s, and expires after 15 s. */
@@ -140,7 +139,7 @@ static void a_killed_failback_hides_its_fence_for_two_heartbeats_only(void **sta
     assert_string_equal(step().text, "wait 7s: the failback has stopped reporting, and can be "
                                      "resumed once its lock expires");
     world_seconds(&world, 8);
-    assert_non_null(strstr(step().text, "--resume 20261123T031244Z-failback-1c2d"));
+    assert_string_equal(step().run, "20261123T031244Z-failback-1c2d");
 }
 
 static void a_split_brain_names_the_fence_watchdog(void **state)

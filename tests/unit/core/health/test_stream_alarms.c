@@ -203,6 +203,48 @@ static void clients_that_wait_through_a_switchover_are_no_alarm(void **state)
     assert_int_equal(alarms().worst, ALARM_WAITING);
 }
 
+static void post_move(const char *verb, const char *stream)
+{
+    struct event move = {.type = EVT_MOVE, .u.move = {0, verb, "rg1", "rg2", "APP", "APP", stream}};
+    world_post(&world, &move);
+}
+
+static void expect_command(const char *expected)
+{
+    char command[ADVICE_BYTES];
+    const struct step_view next = step();
+    step_command(&next, command);
+    assert_string_equal(command, expected);
+}
+
+static void an_unfinished_move_is_an_alarm_while_no_run_is_at_work(void **state)
+{
+    (void)state;
+    post_move("switchover", "ORDERS");
+    assert_int_equal(alarms().counts[ALARM_UNFINISHED], 1);
+    expect_command("plan switchover");
+    post_run("switchover", ACT_RUNNING, moves_orders);
+    assert_int_equal(alarms().all, 0);
+    pass(8); /* its process was killed */
+    assert_int_equal(alarms().counts[ALARM_UNFINISHED], 1);
+    expect_command("");
+    post_run("switchover", ACT_STOPPED, moves_orders);
+    expect_command("run --resume 20261123T031244Z-switchover-9f3a --reason TEXT");
+    post_move(NULL, NULL);
+    assert_int_equal(alarms().all, 0);
+}
+
+static void an_unfinished_failover_is_finished_by_what_works_now(void **state)
+{
+    (void)state;
+    post_move("failover", "ORDERS");
+    assert_int_equal(alarms().all, 0); /* its region is back, and nothing was changed */
+    kill_rg1();
+    promote_mirror(2);
+    assert_int_equal(alarms().worst, ALARM_UNFINISHED);
+    expect_command("plan failover");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +264,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader, names_begin,
             names_end),
+        cmocka_unit_test_setup_teardown(an_unfinished_move_is_an_alarm_while_no_run_is_at_work,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(an_unfinished_failover_is_finished_by_what_works_now,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(an_observer_hands_the_move_over, names_begin, names_end),
         cmocka_unit_test_setup_teardown(clients_of_a_fenced_stream_are_an_alarm_while_they_wait,
                                         names_begin, names_end),

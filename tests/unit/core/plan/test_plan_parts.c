@@ -120,8 +120,7 @@ static void a_restored_stream_that_is_not_opened_took_nothing_over(void **state)
     assert_null(plan->streams[1].lack);
     plan_destroy(plan);
     run("20261123T031244Z-failover-9f3a", "failover", ACT_STOPPED);
-    assert_string_equal(step().text, "resume the stopped run: `farshore run --resume "
-                                     "20261123T031244Z-failover-9f3a --reason TEXT`");
+    assert_string_equal(step().run, "20261123T031244Z-failover-9f3a");
     run("20261123T041244Z-failover-1111", "failover", ACT_DONE); /* a later one did */
     assert_null(strstr(step().text, "--resume"));
 }

@@ -160,9 +160,9 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     make(VERB_FAILOVER, true);
     assert_string_equal(phrase.text, "failover rg2 1 delete-origins");
     assert_string_equal(
-        plan_world_ids(plan),
-        FENCE_X " keep promote.X verify.X hold.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
-                "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
+        plan_world_ids(plan), FENCE_X
+        " keep promote.X verify.X hold.X trial.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
+        "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
     struct json_span config = body_of("promote.X_M");
     assert_true(json_u64(config, "max_age") == 9007199254740993 &&
                 json_u64(config, "num_replicas") == 3);
@@ -197,7 +197,8 @@ static void dns_does_not_wait_for_a_copy(void **state)
     put_x(ORIGIN("X", LIMITS), 1);
     kill_primary();
     make(VERB_FAILOVER, true);
-    assert_non_null(strstr(plan_world_ids(plan), "promote.X verify.X flip.main erase.X mirror.X"));
+    assert_non_null(
+        strstr(plan_world_ids(plan), "promote.X verify.X flip.main trial.X erase.X mirror.X"));
 }
 
 static void a_name_is_never_left_without_a_stream_and_buckets_come_first(void **state)
@@ -445,6 +446,111 @@ static void the_swap_goes_on_when_the_region_returns(void **state)
     assert_true(finding("G1") == NULL && finding("G3") == NULL && finding("G21") != NULL);
 }
 
+static void an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned(void **state)
+{
+    (void)state;
+    put_pair("OBJ_X", ORIGIN("OBJ_X", LIMITS), "OBJ_X_M", MIRROR("OBJ_X", ""), 1);
+    put_pair("T", ORIGIN("T", LIMITS ",\"allow_msg_ttl\":true"), "T_M", MIRROR("T", ""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(plan_world_ids(plan), "mirror.OBJ_X prune.OBJ_X fence.OBJ_X_M drain."));
+    assert_non_null(strstr(plan_world_ids(plan), "mirror.T fence.T_M align.T_M drain.T_M"));
+}
+
+static void the_copy_has_room_and_the_origins_limits_come_last(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS ",\"max_msgs\":50,\"discard\":\"new\""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_true(json_u64(body_of("mirror.X"), "max_msgs") != 50);
+    assert_true(json_u64(body_of("configure.X"), "max_msgs") == 50);
+    assert_true(json_u64(body_of("trial.X"), "final.max_msgs") == 50);
+}
+
+static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    for (uint64_t last_seq = 10; last_seq <= 100; last_seq += 10) {
+        world_second(&world);
+        put_stream("X", 0, 1, last_seq);
+        put_stream("X_M", 3, 1, 90);
+    }
+    put_tail(1, 100, TAIL);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G33", GUARD_WARN, "has skipped messages");
+}
+
+/* ---- what an earlier run has left ---- */
+
+#define AS_MIRROR(origin) "{\"mirror\":{\"name\":\"" origin "\"}}"
+#define WRITABLE "{\"subjects\":[\"s.X\"]}"
+#define PARKED "{\"subjects\":[\"_FENCED.X_M.>\"]}"
+#define AFTER_SWAP "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M"
+#define AFTER_ERASE "mirror.X fence.X_M drain.X_M promote.X_M " AFTER_SWAP
+
+/* The record of X's failover; then the model is that of a machine that never saw X. */
+static void record_and_forget(struct plan_move *move, struct strbuf *record)
+{
+    put_x(ORIGIN("X", LIMITS ",\"max_age\":9007199254740993"), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    strbuf_init(record, alloc_heap());
+    strbuf_put(record, plan->streams[0].record);
+    *move = (struct plan_move){.record = record->text};
+    assert_true(move_read_head(json_span_buf(record), &move->head));
+    end(NULL);
+    begin(NULL);
+    kill_primary();
+    facts.moves = (struct plan_moves){.rows = move, .count = 1};
+}
+
+static void each_stage_is_finished_from_the_record_alone(void **state)
+{
+    static const struct {
+        struct move_side stream, mirror;
+        const char *ids;
+    } rows[] = {
+        {{MOVE_ABSENT, NULL, NULL}, {MOVE_PRESENT, WRITABLE, "rg2"}, AFTER_ERASE},
+        {{MOVE_PRESENT, AS_MIRROR("X_M"), "rg2"}, {MOVE_PRESENT, WRITABLE, "rg2"}, AFTER_ERASE},
+        {{MOVE_PRESENT, AS_MIRROR("X_M"), "rg2"}, {MOVE_FENCED, PARKED, "rg2"}, AFTER_ERASE},
+        {{MOVE_PRESENT, WRITABLE, "rg2"}, {MOVE_FENCED, PARKED, "rg2"}, AFTER_SWAP},
+        {{MOVE_PRESENT, WRITABLE, "rg2"}, {MOVE_ABSENT, NULL, NULL}, "verify.X_M mirror.X_M"},
+    };
+    struct plan_move move;
+    struct strbuf record;
+    (void)state;
+    record_and_forget(&move, &record);
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        move.stream = rows[i].stream;
+        move.mirror = rows[i].mirror;
+        make(VERB_FAILOVER, true);
+        assert_null(plan->lack);
+        assert_string_equal(plan_world_ids(plan), rows[i].ids);
+        if (i == 0) {
+            assert_true(json_u64(body_of("promote.X_M"), "max_age") == 9007199254740993);
+            assert_string_equal(value_of("consumer.X.w", "ack_seq"), "90");
+        }
+    }
+    strbuf_destroy(&record);
+}
+
+static void a_stream_that_somebody_else_created_is_never_taken_for_the_copy(void **state)
+{
+    struct plan_move move;
+    struct strbuf record;
+    (void)state;
+    record_and_forget(&move, &record);
+    move.stream = (struct move_side){MOVE_PRESENT, "{\"subjects\":[\"other\"]}", "rg2"};
+    move.mirror = (struct move_side){MOVE_PRESENT, WRITABLE, "rg2"};
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(plan->streams[0].lack, "another client has created a stream X"));
+    assert_int_equal(plan_find_step(plan, "remove.X_M"), SIZE_MAX);
+    strbuf_destroy(&record);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -452,6 +558,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(dns_does_not_wait_for_a_copy),
+        TEST(an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned),
+        TEST(the_copy_has_room_and_the_origins_limits_come_last),
+        TEST(a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences),
+        TEST(each_stage_is_finished_from_the_record_alone),
+        TEST(a_stream_that_somebody_else_created_is_never_taken_for_the_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),

@@ -190,7 +190,14 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     expect_text("reclaim", READY_GO, "second copies need 90 B in rg2, which fits");
     MIRROR->bytes = 31;
     expect_text("reclaim", READY_WARN, "93 B of file storage needed, 90 B free");
-    facts.accounts[0].storage_limit_bytes = -1;
+    facts.accounts[0].info = "{\"tiers\":{\"R1\":{\"storage\":9,\"limits\":{\"max_storage\":9}},"
+                             "\"R3\":{\"storage\":27,\"limits\":{\"max_storage\":40}}}}";
+    expect("reclaim", READY_GO); /* the full tier is not this stream's */
+    MIRROR->bytes = 32;
+    expect_text("reclaim", READY_WARN, "96 B of file storage needed, 93 B free");
+    facts.accounts[0].info = "{\"tiers\":{\"R1\":{\"limits\":{\"max_storage\":-1}}}}";
+    expect_text("reclaim", READY_WARN, "does not exist");
+    facts.accounts[0].info = "{\"limits\":{\"max_storage\":-1}}";
     ORIGIN->limits.bytes = 900;
     expect("reclaim", READY_GO);
     facts.servers[3].store_reserved_bytes = 101;
@@ -200,6 +207,7 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     expect("reclaim", READY_GO);
     facts.account_count = 0;
     expect("reclaim", READY_UNKNOWN);
+    facts.account_count = 1;
     ORIGIN->storage = "memory";
     for (size_t i = 0; i < facts.server_count; i++) {
         facts.servers[i].memory_limit_bytes = 200;

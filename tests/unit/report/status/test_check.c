@@ -146,7 +146,8 @@ static void fill(struct ready_facts *facts)
         static const char *const orphans[] = {"A", "B", "C", "D", "E", "F", "G", "H", "I", "J"};
         add_stream(facts, orphans[i], "rg1", orphans[i], NULL);
     }
-    *ready_add_account(facts) = (struct ready_account){"APP", "rg2", 10, 100, NULL};
+    *ready_add_account(facts) = (struct ready_account){
+        "APP", "rg2", 10, 100, "{\"storage\":10,\"limits\":{\"max_storage\":100}}"};
     *ready_add_place(facts) = (struct ready_place){
         .purpose = "journal", .path = "/state/farshore/runs", .free_bytes = INT64_C(1) << 40};
     facts->lag_warn_ns = 180 * NS_PER_S;
