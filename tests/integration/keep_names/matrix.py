@@ -56,6 +56,7 @@ class Trial:
         self.findings = collections.defaultdict(list)  # by stream
         self.excused = collections.defaultdict(set)  # streams, by kind of difference and reason
         self.announced = None
+        self.left_out = set()  # of the latest plan, by --streams
 
     def keep(self, name, report):
         if folder := os.environ.get("FARSHORE_MATRIX_KEEP"):
@@ -82,7 +83,8 @@ class Trial:
     def plan(self, verb):
         """Returns a plan that can run and its options, or None. What should not have been in its way is a failure."""
         options, until = [], time.monotonic() + PLAN_SECONDS
-        names, left_out = {case.name for case in self.cases}, set()
+        names, left_out = {case.name for case in self.cases if not self.announced.is_left_out(case.name)}, set()
+        self.left_out = left_out
         while True:
             chosen = ["--streams", ",".join(sorted(names - left_out | set(self.lab.origins)))] if left_out else []
             plan = self.lab.json("plan", verb, *options, *chosen)
@@ -97,6 +99,11 @@ class Trial:
                     options += ["--waive", guard["id"]]  # such as G23:JOBS
                     if not self.announced.warnings(stream):
                         self.judge(verb, stream, [Difference("plan-stop", f"{guard['id']}: {guard['text']}")])
+            elif announced := {stream for guard, stream in stops if stream not in left_out and guard["id"] == "G7"
+                               and self.announced.excuse(stream, Difference(f"left-out-of-{verb}", ""))}:
+                for stream in announced:
+                    self.judge(verb, stream, [Difference(f"left-out-of-{verb}", "")])
+                left_out |= announced
             elif is_late:
                 self.fail(f"no plan for the {verb}: {plan.get('lack') or plan['stderr']}"
                           + "".join(f"\n    {guard['id']}: {guard['text']}" for guard, _ in stops))
@@ -148,7 +155,8 @@ class Trial:
 
     def compare_all(self, verb, cases, expected, region):
         """Returns the states of the streams that have their names."""
-        states = self.lab.read(cases, region)
+        renamed = [case.name for case in cases if verb == "failover" and self.announced.excuse(case.name, Difference("name", ""))]
+        states = self.lab.read(cases, region, may_be_offline=renamed)
         without_name = [case for case in cases if not isinstance(states[case.name], State) or (
             expected[case.name].config.get("subjects") and "mirror" in states[case.name].config)]
         successors = self.lab.read(without_name, region, "_MIRROR", seconds=5)
@@ -222,6 +230,7 @@ class Trial:
         self.return_east()
         if not self.run("failback"):
             return
+        cases = [case for case in cases if case.name not in self.left_out]
         named = self.compare_all("failback", cases, before, "east")
         for name, now in lab.copies(cases).items():
             self.judge("failback", name, [Difference(kind, f"it was in {region}, and is {'in ' + now[kind] if kind in now else 'missing'}")

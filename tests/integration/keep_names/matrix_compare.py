@@ -23,6 +23,7 @@ EXCUSES = {
     "name": (RENAMED, *LEFT_OUT),
     "region": (RENAMED, *LEFT_OUT),
     "mirror": (RENAMED, *LEFT_OUT),
+    "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"),),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
     "messages-missing": INCOMPLETE,
     "last-seq": INCOMPLETE,
@@ -169,6 +170,9 @@ class Announcements:
 
     def warnings(self, stream):
         return [item for item in self.items[stream] if item["result"] != "GO"]
+
+    def is_left_out(self, stream):
+        return self.excuse(stream, Difference("name", "")) in LEFT_OUT
 
     def excuse(self, stream, difference):
         """The check and the pattern by which this difference was announced, or None."""

@@ -105,6 +105,8 @@ class Lab(Deployment):
         """Some mirrors never catch up. That is for `check` to report."""
         def is_current(connection, case):
             state, mirror = (connection.api("STREAM.INFO." + name) for name in (case.name, case.name + "_MIRROR"))
+            if "error" in mirror.get("mirror", {}):
+                return True
             return mirror.get("mirror", {}).get("active", -1) >= 0 and (
                 state["state"]["messages"] == 0 or mirror["state"]["last_seq"] >= state["state"]["last_seq"])
 
@@ -170,7 +172,7 @@ class Lab(Deployment):
 
     # ---- observing ----
 
-    def read(self, cases, region, suffix="", seconds=20):
+    def read(self, cases, region, suffix="", seconds=20, may_be_offline=()):
         """Maps each name to its State, or to why there is none. Waits until two readings are equal and nothing is about to expire."""
         def read_one(connection, case):
             try:
@@ -178,9 +180,9 @@ class Lab(Deployment):
             except ApiError as error:
                 return error.args[0]["description"]
 
-        def is_settled(old, new):
+        def is_settled(name, old, new):
             if not isinstance(new, State):
-                return old == new == "stream not found"
+                return name in may_be_offline or old == new == "stream not found"
             return old == new and not new.is_expiring() and all(position.config for position in new.consumers.values())
 
         states = self.each(region, read_one, cases)
@@ -188,7 +190,7 @@ class Lab(Deployment):
         while cases and time.monotonic() < until:
             time.sleep(1.2)
             again = self.each(region, read_one, cases)
-            cases = [case for case in cases if not is_settled(states[case.name], again[case.name])]
+            cases = [case for case in cases if not is_settled(case.name, states[case.name], again[case.name])]
             states |= again
         return states
 
