@@ -287,6 +287,9 @@ enum fs_status discovery_read_options(struct discovery *found, const struct opti
     struct config_login in_url = {0};
     struct discovery_urls urls = {0};
     bool has_no_context = contexts.count == 0;
+    if (contexts.count > DISCOVERY_CONTEXTS) {
+        return err_set(err, ST_INVALID, "--context is given too often");
+    }
     enum fs_status status = take_tls(found, options, has_no_context, err);
     status = status == ST_OK ? take_credentials(login, options, has_no_context, err) : status;
     if (status == ST_OK && options->url != NULL) {

@@ -12,7 +12,8 @@
 #include "config/options.h"
 #include "farshore/core/account.h"
 
-#define DISCOVERY_LOGINS (OPTIONS_LIST + 1) /* the contexts, and the login of the options */
+#define DISCOVERY_CONTEXTS 32
+#define DISCOVERY_LOGINS (DISCOVERY_CONTEXTS + 1) /* the contexts, and the login of the options */
 #define DISCOVERY_URLS 16
 #define DISCOVERY_URL_BYTES 288
 #define DISCOVERY_NAME_BYTES 65

@@ -22,6 +22,7 @@
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
@@ -36,7 +37,8 @@
 #define CODE_SERVER_FULL 10023
 #define CODE_ACCOUNT_FULL 10047
 #define CODE_STREAM_TOO_LARGE 10122
-#define CODE_NO_TIER 10120 /* the account has no limits for this number of replicas */
+#define CODE_NEEDS_MAX_BYTES 10113 /* the account allows no stream without that limit */
+#define CODE_NO_TIER 10120         /* the account has no limits for this number of replicas */
 
 struct step_texts {
     char id[32];
@@ -133,9 +135,21 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *verb, const cha
 {
     char subject[SUBJECT_MOST_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, ctx->mirror->name);
-    const struct api_request request = {
-        .region = ctx->mirror->region, .subject = subject, .body = body};
-    return api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
+    struct api_request request = {.region = ctx->mirror->region, .subject = subject, .body = body};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
+    if (status == ST_OK && ctx->reply.code == CODE_NEEDS_MAX_BYTES) {
+        char limit[NUMBER_TEXT_BYTES];
+        struct strbuf limited;
+        number_print_u64(limit, json_u64(json_span_text(ctx->mirror->origin->config), "max_bytes"));
+        strbuf_init(&limited, alloc_heap());
+        status =
+            edit_object(body, strlen(body), &(struct edit){"max_bytes", limit}, 1, &limited, err);
+        request.body = limited.text;
+        status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &ctx->reply, err)
+                                 : status;
+        strbuf_destroy(&limited);
+    }
+    return status;
 }
 
 /* Create it with one replica, and add the others once it has its first message. */

@@ -22,13 +22,8 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
-
-static bool is_bucket(const struct setup_stream *stream)
-{
-    return strncmp(stream->name, "KV_", strlen("KV_")) == 0 ||
-           strncmp(stream->name, "OBJ_", strlen("OBJ_")) == 0;
-}
 
 const char *setup_mirror_obstacle(const struct setup_stream *origin)
 {
@@ -85,15 +80,19 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     struct json_out json = json_out_object(&placement);
     json_text(&json, "cluster", facts->standby);
     json_close(&json, '}');
-    const struct edit edits[] = {{"name", name.text},
-                                 {"placement", placement.text},
-                                 {"num_replicas", replicas},
-                                 {"sealed", NULL},
-                                 {"template_owner", NULL},
-                                 /* the last two are for buckets only */
-                                 {"allow_rollup_hdrs", "true"},
-                                 {"deny_purge", "false"}};
-    size_t edit_count = sizeof(edits) / sizeof(edits[0]) - (is_bucket(origin) ? 0 : 2);
+    const struct edit edits[] = {
+        {"name", name.text},
+        {"placement", placement.text},
+        {"num_replicas", replicas},
+        {"sealed", NULL},
+        {"template_owner", NULL},
+        /* for buckets only */
+        {"allow_rollup_hdrs", "true"},
+        {"deny_purge", "false"},
+        /* for object stores only: the mirror keeps the chunks of replaced objects */
+        {"max_bytes", "-1"}};
+    size_t unused = !stream_is_bucket(origin->name) ? 3 : stream_is_kv(origin->name) ? 1 : 0;
+    size_t edit_count = sizeof(edits) / sizeof(edits[0]) - unused;
     enum fs_status status = name.has_failed || placement.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : as_mirror(origin, &mirror, err);

@@ -18,7 +18,7 @@
 
 #include "farshore/base/err.h"
 
-#define OPTIONS_LIST 32
+#define OPTIONS_LIST 256
 
 /* The values of an option that may be repeated. */
 struct option_list {

@@ -84,7 +84,8 @@
     STEP_KIND(DO_APPROVAL, approval, "APPROVAL")                                                   \
     STEP_KIND(DO_TRIAL, trial, "TRIAL")                                                            \
     STEP_KIND(DO_PRUNE, prune, "PRUNE")                                                            \
-    STEP_KIND(DO_ALIGN, align, "ALIGN")
+    STEP_KIND(DO_ALIGN, align, "ALIGN")                                                            \
+    STEP_KIND(DO_RETAIN, retain, "RETAIN")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -73,8 +73,9 @@ struct plan_value {
 #define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
 
 #define PLAN_NO_ACK "no_ack" /* of a VERIFY that reads the config, as its stream never replies */
-#define PLAN_ALWAYS "always" /* of a WAKE: also if the mirror still seems to be connected */
-#define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
+#define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
+#define PLAN_ALWAYS "always"         /* of a WAKE: also if the mirror still seems to be connected */
+#define PLAN_SOURCE "source"         /* of a MOVE: the region that the stream leaves */
 
 /* The system account's request that cancels a move; the account's key and the stream follow. */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
@@ -167,7 +168,9 @@ enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *
                                size_t config_bytes, struct strbuf *out, struct err *err);
 struct json_span plan_find_home(struct json_span config);
 
-/* The same for a stream that moves to another region: only `placement` changes. */
+/* The same for a stream that moves to another region: only `retention`, or only `placement`, changes. */
+enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
+                                    size_t config_bytes, struct strbuf *out, struct err *err);
 enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,
                                 size_t config_bytes, struct strbuf *out, struct err *err);
 

@@ -29,11 +29,11 @@ static const struct {
     {10026, "the stream has reached its consumer limit: raise max_consumers, or the server's "
             "default_max_consumers"},
     {10027, "the account has reached its stream limit"},
-    {10028, "the account has no memory storage left"},
+    {10028, "the account, or the meta leader, has no memory storage left"},
     {10034, "a mirror cannot have subjects of its own: the request still contains mirror"},
     {10039, "JetStream is not enabled for the account"},
     {10044, "that server is not a member of the meta group"},
-    {10047, "the account has no file storage left"},
+    {10047, "the account, or the meta leader, has no file storage left"},
     {10049, "the servers could not create the stream"},
     {10052, "the stream's configuration was rejected"},
     {10055, "cannot change the mirror setting: the server is older than 2.12, or the stream is not "

@@ -6,11 +6,16 @@
 #include "step.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "actions/stream/stored_message.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+
+#define MIRROR_MSG_SIZE_TOO_SMALL 10030
+#define INVALID_CONFIG 10052
 
 #define STEP_KIND(constant, id, name) &step_ops_##id,
 static const struct step_ops *const all_ops[PLAN_KINDS] = {STEP_KIND_LIST};
@@ -27,7 +32,8 @@ static bool is_seen(void *context)
     return step_ops_of(ctx->step->kind)->check(ctx) == TRUTH_YES;
 }
 
-enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status send_body(struct step_ctx *ctx, const char *body, struct api_reply *reply,
+                                struct err *err)
 {
     const struct plan_step *step = ctx->step;
     bool may_be_dead =
@@ -41,9 +47,37 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
                                         .is_seen = may_be_dead ? is_seen : NULL,
                                         .context = ctx,
                                         .subject = step->subject,
-                                        .body = ctx->body,
+                                        .body = body,
                                         .is_unanswered = step_kind_has(step->kind, STEP_ANNOUNCES)};
     return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+/* Servers refuse every update of some valid configs. The edit that makes one acceptable; no name: none. */
+static struct edit find_repair(const struct step_ctx *ctx, const struct api_reply *reply)
+{
+    struct json_span config = json_span_text(ctx->body);
+    if (reply->code == MIRROR_MSG_SIZE_TOO_SMALL) { /* its origin enforces its own, higher limit */
+        return (struct edit){"max_msg_size", "-1"};
+    }
+    bool has_markers = json_u64(config, "subject_delete_marker_ttl") > 0;
+    if (reply->code == INVALID_CONFIG && has_markers && json_is_true(config, "sealed")) {
+        return (struct edit){"subject_delete_marker_ttl", NULL}; /* a sealed stream writes none */
+    }
+    return (struct edit){NULL, NULL};
+}
+
+enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = send_body(ctx, ctx->body, reply, err);
+    const struct edit repair = find_repair(ctx, reply);
+    if (status == ST_OK && repair.name != NULL) {
+        struct strbuf body;
+        strbuf_init(&body, alloc_heap());
+        status = edit_object(ctx->body, strlen(ctx->body), &repair, 1, &body, err);
+        status = status == ST_OK ? send_body(ctx, body.text, reply, err) : status;
+        strbuf_destroy(&body);
+    }
+    return status;
 }
 
 enum step_truth step_ask_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)

@@ -45,6 +45,7 @@ struct step_clone {
     int64_t begun_ns, reported_ns; /* 0: it was not looked at yet */
     uint64_t goal;                 /* its origin's last message at the look before */
     uint64_t first_bytes;
+    int64_t max_bytes;    /* that it is created with; 0 as planned */
     double first_missing; /* bytes */
 };
 
@@ -180,6 +181,8 @@ bool step_is_over_limit(const struct api_reply *reply);
 enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, int64_t bytes,
                                         bool is_in_memory, struct account_tier *tier,
                                         struct err *err);
+/* The max_bytes that the step's copy needs beyond its config's; 0: that one. held_bytes: of its source, or 0. */
+int64_t step_copy_room(const struct plan_step *step, struct json_span config, uint64_t held_bytes);
 /* Send the step's config, with max_msgs and max_bytes raised where they would delete messages that the stream
  * must not drop. info: its STREAM.INFO. */
 enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,

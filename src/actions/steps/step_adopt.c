@@ -222,14 +222,17 @@ static enum fs_status move_to_floor(const struct adoption *adoption)
     return status == ST_REFUSED && adoption->reply->outcome == OUTCOME_REFUSED ? ST_END : status;
 }
 
-/* The others choose their first message when they are created, and would miss those since the floor. */
+/*
+ * The others choose their first message when they are created, and would miss those since the floor. So would
+ * one that starts after the stream's end, whose sequences may be those of lost messages.
+ */
 static bool has_fixed_start(const struct adoption *adoption)
 {
     return !json_has(adoption->config, "deliver_policy") ||
            json_is_text(adoption->config, "deliver_policy", "all") ||
            json_is_text(adoption->config, "deliver_policy", "by_start_time") ||
            (json_is_text(adoption->config, "deliver_policy", "by_start_sequence") &&
-            json_u64(adoption->config, "opt_start_seq") <= adoption->floor + 1);
+            json_u64(adoption->config, "opt_start_seq") <= adoption->state.last_seq + 1);
 }
 
 /* is_begun: an interrupted run left it closed, perhaps with messages that it fetched and never acknowledged. */
@@ -239,7 +242,8 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     if (status != ST_OK || !has_fixed_start(adoption)) {
         return status == ST_OK ? put_by_sequence(adoption) : status;
     }
-    if (adoption->floor < adoption->state.first_seq || adoption->floor == 0) {
+    if (adoption->floor < adoption->state.first_seq || adoption->floor == 0 ||
+        adoption->floor < json_u64(adoption->config, "opt_start_seq")) {
         return put(adoption, NULL, 0);
     }
     status = put_closed(adoption);

@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/permission.h"
 #include "step.h"
 
 #define COPIED_NS (3 * NS_PER_S)
@@ -53,6 +54,14 @@ static enum fs_status purge(struct step_ctx *ctx, const char *parking, struct ap
     return status;
 }
 
+/* A transform or a republish would turn the marker into a message that clients see. */
+static bool applies_to(struct json_span rule, const char *parking)
+{
+    char source[STEP_SUBJECT_BYTES];
+    return rule.length > 0 && (!json_get_text(rule, "src", source, sizeof(source)) ||
+                               source[0] == '\0' || permission_covers(source, parking));
+}
+
 /* The source's last sequence, and whether a marker can and must be published, or is there already. */
 struct ending {
     uint64_t last_seq;
@@ -71,9 +80,8 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     }
     struct json_span info = json_span_buf(&reply->body);
     out->last_seq = json_u64(info, "state.last_seq");
-    /* Either would turn the marker into a message that clients see. */
-    out->can_publish =
-        !json_has(info, "config.subject_transform") && !json_has(info, "config.republish");
+    out->can_publish = !applies_to(json_get(info, "config.subject_transform"), parking) &&
+                       !applies_to(json_get(info, "config.republish"), parking);
     enum fs_status status =
         stored_message_ask(ctx->api, step->region, step->stream,
                            out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);

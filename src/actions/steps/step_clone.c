@@ -63,9 +63,18 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
         json_uint(&json, "opt_start_seq", first_seq);
     }
     json_close(&json, '}');
-    const struct edit edits[] = {{"mirror", mirror.text}, {"num_replicas", "1"}};
+    char max_bytes[NUMBER_TEXT_BYTES];
+    struct edit edits[3] = {{"mirror", mirror.text}};
+    size_t count = 1;
+    if (is_single) {
+        edits[count++] = (struct edit){"num_replicas", "1"};
+    }
+    if (ctx->clone.max_bytes != 0) {
+        number_print_i64(max_bytes, ctx->clone.max_bytes);
+        edits[count++] = (struct edit){"max_bytes", max_bytes};
+    }
     enum fs_status status =
-        edit_object(ctx->step->body, strlen(ctx->step->body), edits, is_single ? 2 : 1, out, err);
+        edit_object(ctx->step->body, strlen(ctx->step->body), edits, count, out, err);
     strbuf_destroy(&mirror);
     return status;
 }
@@ -309,6 +318,8 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
+    ctx->clone.max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
+                                          first_seq <= origin.first_seq ? origin.bytes : 0);
     if ((first_seq > 1 || origin.first_seq > 1) &&
         json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
         enum fs_status status = send_create(ctx, first_seq, true, reply, err);
@@ -317,6 +328,15 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
         }
     }
     return create_whole(ctx, first_seq, reply, err);
+}
+
+/* Its source has grown beyond the room that it was given, so it refuses further messages. */
+static bool is_full(const struct step_ctx *ctx, struct json_span info)
+{
+    uint64_t most = json_u64(info, "config.max_bytes");
+    return plan_step_value(ctx->step, PLAN_NEEDS_ROOM) != NULL && most > 0 &&
+           json_is_text(info, "config.discard", "new") &&
+           json_u64(info, "state.bytes") > most - most / 12;
 }
 
 /* An interrupted run may have created it, perhaps with one replica. */
@@ -329,7 +349,10 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
     enum fs_status status = ST_OK;
     if (truth != TRUTH_YES) {
         status = create(ctx, reply, err);
-    } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL && move_is_half_restored(config)) {
+    } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL &&
+               (move_is_half_restored(config) ||
+                (json_is_text(config, "mirror.name", step->expect) &&
+                 is_full(ctx, json_span_buf(&found.body))))) {
         status = delete_copy(ctx, reply, err);
         status = status == ST_OK ? create(ctx, reply, err) : status;
     } else if (!json_is_text(config, "mirror.name", step->expect)) {
@@ -338,6 +361,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
                          step->stream);
     } else if (json_u64(config, "num_replicas") <
                json_u64(json_span_text(step->body), "num_replicas")) {
+        (void)json_get_i64(config, "max_bytes", &ctx->clone.max_bytes);
         status = grow(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
     } else {
         reply->outcome = OUTCOME_OK;

@@ -1,14 +1,18 @@
 /*
- * step_limits.c - the limits of an account and of a stream, and CONFIGURE, which sets the latter last.
+ * step_limits.c - the limits of an account and of a stream, CONFIGURE, which sets the latter last, and RETAIN.
  *
  * Facts: an update that lowers max_msgs or max_bytes deletes the oldest messages at once, also from a stream
  *        that would refuse new messages instead. Servers check an account's usage only at each write.
+ *        An update that raises max_bytes, also from unlimited, must fit into the meta leader's own store, which
+ *        an arbiter lacks. So a copy is created with the room that it needs, and its limit is only lowered.
  * Rules: such a stream keeps a higher limit rather than lose a message, and the step says so.
  * See:   core/plan_step.h; tests/integration/keep_names/matrix.py
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
@@ -16,6 +20,9 @@
 #include "step.h"
 
 #define LIMITS 2
+#define SPARE_BYTES 65536
+#define CLEANUP_NS (5 * NS_PER_S)
+#define AGAIN_NS (50 * NS_PER_MS)
 
 static const struct {
     const char *name, *config, *state;
@@ -61,36 +68,52 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
 
 /* ---- the stream ---- */
 
+int64_t step_copy_room(const struct plan_step *step, struct json_span config, uint64_t held_bytes)
+{
+    uint64_t own = json_u64(config, "max_bytes");
+    uint64_t bytes = json_u64(json_span_text(plan_step_value(step, "bytes")), "");
+    bytes = held_bytes > bytes ? held_bytes : bytes;
+    bool may_stall = json_is_text(config, "discard", "new");
+    if (own == 0 || plan_step_value(step, PLAN_NEEDS_ROOM) == NULL || bytes > INT64_MAX / 2) {
+        return 0;
+    }
+    uint64_t room = bytes + bytes / 10 + SPARE_BYTES; /* publishers add to it meanwhile */
+    return room > own && (may_stall || bytes > own) ? (int64_t)room : 0;
+}
+
 static bool is_exceeded(struct json_span wanted, struct json_span info, size_t limit)
 {
     uint64_t most = json_u64(wanted, limits[limit].name);
     return most > 0 && json_u64(info, limits[limit].state) > most;
 }
 
-/* A work queue that drops its oldest jobs may do so only after its consumers have skipped the finished ones. */
-static bool must_keep_all(const struct step_ctx *ctx, struct json_span wanted)
-{
-    return json_is_text(wanted, "discard", "new") ||
-           (ctx->step->kind != DO_CONFIGURE && json_is_text(wanted, "retention", "workqueue"));
-}
+/* How the limits of a config are adapted to the stream that gets it. */
+enum fit {
+    FIT_PRESENT, /* they stay as they are */
+    FIT_HELD,    /* those that the stream exceeds are raised to what it holds */
+    FIT_WRITING, /* the same while it takes writes: only its present limit is safe */
+};
 
-enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
-                                struct api_reply *reply, struct err *err)
+static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, enum fit fit,
+                                  struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
     struct json_span wanted = json_span_text(planned);
     char numbers[LIMITS][NUMBER_TEXT_BYTES];
-    struct edit edits[LIMITS];
+    struct edit edits[LIMITS + 1];
     struct strbuf body;
     size_t count = 0;
-    for (size_t i = 0; i < LIMITS && must_keep_all(ctx, wanted); i++) {
-        if (is_exceeded(wanted, info,
-                        i)) { /* once it takes writes, only its present limit is safe */
-            uint64_t held = json_u64(info, limits[i].state), now = json_u64(info, limits[i].config);
-            number_print_u64(numbers[i],
-                             ctx->step->kind == DO_CONFIGURE && now > held ? now : held);
-            edits[count++] = (struct edit){limits[i].name, numbers[i]};
+    for (size_t i = 0; i < LIMITS; i++) {
+        uint64_t held = json_u64(info, limits[i].state), now = json_u64(info, limits[i].config);
+        if (fit == FIT_PRESENT ||
+            (is_exceeded(wanted, info, i) && json_is_text(wanted, "discard", "new"))) {
+            uint64_t limit = fit == FIT_PRESENT || (fit == FIT_WRITING && now > held) ? now : held;
+            number_print_u64(numbers[i], limit);
+            edits[count++] = (struct edit){limits[i].name, limit > 0 ? numbers[i] : "-1"};
         }
+    }
+    if (fit == FIT_PRESENT) {
+        edits[count++] = (struct edit){"sealed", NULL};
     }
     strbuf_init(&body, alloc_heap());
     enum fs_status status = edit_object(wanted.text, wanted.length, edits, count, &body, err);
@@ -100,6 +123,18 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
     ctx->is_answered = count > 0;
     strbuf_destroy(&body);
     return status;
+}
+
+/* A queue that drops its oldest messages may do so only after its consumers have skipped the finished ones. */
+enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
+                                struct api_reply *reply, struct err *err)
+{
+    bool discards_new = json_is_text(json_span_text(ctx->body), "discard", "new");
+    enum fs_status status =
+        send_limits(ctx, info, discards_new ? FIT_HELD : FIT_PRESENT, reply, err);
+    return status == ST_OK && discards_new && step_is_over_limit(reply)
+               ? send_limits(ctx, info, FIT_PRESENT, reply, err)
+               : status;
 }
 
 /* ---- CONFIGURE ---- */
@@ -116,7 +151,7 @@ static enum step_truth judge_config(struct step_ctx *ctx, struct json_span info)
     text_copy(ctx->text, sizeof(ctx->text), "the stream has its origin's config");
     for (size_t i = 0; i < LIMITS; i++) {
         uint64_t has = json_u64(info, limits[i].config), most = json_u64(wanted, limits[i].name);
-        bool is_raised = has > most && most > 0 && must_keep_all(ctx, wanted) &&
+        bool is_raised = has > most && most > 0 && json_is_text(wanted, "discard", "new") &&
                          (ctx->is_answered || is_exceeded(wanted, info, i));
         if (is_raised) {
             (void)snprintf(ctx->text, sizeof(ctx->text),
@@ -139,10 +174,44 @@ static enum step_truth check_configured(struct step_ctx *ctx)
     return truth == TRUTH_YES ? judge_config(ctx, json_span_buf(&ctx->seen.body)) : truth;
 }
 
+static bool is_any_exceeded(struct json_span wanted, struct json_span info)
+{
+    return is_exceeded(wanted, info, 0) || is_exceeded(wanted, info, 1);
+}
+
+/* The retention by interest removes the acknowledged messages, which the limits must not count. */
+static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply *reply,
+                                          struct err *err)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    enum fs_status status =
+        send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_PRESENT, reply, err);
+    int64_t until_ns = clock_mono_ns() + CLEANUP_NS;
+    while (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        if (step_ask_stream(ctx, ctx->step->stream, &ctx->seen) != TRUTH_YES) {
+            return err_set(err, ST_TIMEOUT, "%s", ctx->text);
+        }
+        if (!is_any_exceeded(json_span_text(ctx->body), json_span_buf(&ctx->seen.body)) ||
+            clock_mono_ns() >= until_ns) {
+            break;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return status;
+}
+
 static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *reply,
                                         struct err *err)
 {
-    return step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err);
+    struct json_span wanted = json_span_text(ctx->body);
+    if (json_is_text(wanted, "retention", "interest") &&
+        is_any_exceeded(wanted, json_span_buf(&ctx->seen.body))) {
+        enum fs_status status = remove_acknowledged(ctx, reply, err);
+        if (status != ST_OK || reply->outcome != OUTCOME_OK) {
+            return status;
+        }
+    }
+    return send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_WRITING, reply, err);
 }
 
 static void drop_info(struct step_ctx *ctx)
@@ -154,3 +223,29 @@ const struct step_ops step_ops_configure = {.check = check_configured,
                                             .execute = execute_configure,
                                             .cleanup = drop_info,
                                             .timeout_ns = 20 * NS_PER_S};
+
+/* ---- RETAIN ---- */
+
+static enum step_truth check_retention(struct step_ctx *ctx)
+{
+    char wanted[32] = "";
+    struct api_reply reply = {0};
+    (void)json_get_text(json_span_text(ctx->body), "retention", wanted, sizeof(wanted));
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    if (truth == TRUTH_YES) {
+        truth = json_is_text(json_span_buf(&reply.body), "config.retention", wanted) ? TRUTH_YES
+                                                                                     : TRUTH_NO;
+        (void)snprintf(ctx->text, sizeof(ctx->text), "the stream's retention is %s%s",
+                       truth == TRUTH_YES ? "" : "not ", wanted);
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+static enum fs_status execute_retain(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    return step_update(ctx, plan_renew_retention, reply, err);
+}
+
+const struct step_ops step_ops_retain = {
+    .check = check_retention, .execute = execute_retain, .timeout_ns = 20 * NS_PER_S};

@@ -181,15 +181,12 @@ static enum fs_status prune_page(struct pruning *pruning, uint64_t *offset, bool
 static enum fs_status execute_prune(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct pruning pruning = {.ctx = ctx, .reply = reply, .err = err};
-    struct stream_state state = {0};
     uint64_t offset = 0;
     (void)snprintf(pruning.prefix, sizeof(pruning.prefix), "$O.%s.",
                    ctx->step->stream + strlen("OBJ_"));
-    enum fs_status status = step_ask_state(ctx, ctx->step->stream, &state) == TRUTH_YES
-                                ? ST_OK
-                                : err_set(err, ST_TIMEOUT, "%s", ctx->text);
-    status =
-        status == ST_OK && state.messages > 0 ? read_objects(&pruning, state.last_seq) : status;
+    enum fs_status status = request(&pruning, "MSG.GET", "last_by_subj", "M.>", 0, reply);
+    uint64_t last_seq = json_u64(json_span_buf(&reply->body), "message.seq");
+    status = status == ST_OK && last_seq > 0 ? read_objects(&pruning, last_seq) : status;
     for (bool is_last = pruning.last_seq == 0; status == ST_OK && !is_last;) {
         status = prune_page(&pruning, &offset, &is_last);
     }

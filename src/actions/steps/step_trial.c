@@ -32,8 +32,9 @@ struct trial {
     char name[STREAM_NAME_BYTES];
     int64_t replicas, bytes;
     int64_t freed_bytes; /* reservation of the origin's that its deletion frees for each replica */
-    bool frees_stream;   /* the origin counts against the same limits as its replacement */
-    bool is_computed;    /* only the origin's own reservation kept the servers from accepting it */
+    int64_t reduced_bytes; /* that it reserves instead of its size; 0: its size */
+    bool frees_stream;     /* the origin counts against the same limits as its replacement */
+    bool is_computed; /* only the origin's own reservation kept the servers from accepting it */
     struct api_reply *reply;
     struct err *err;
 };
@@ -93,11 +94,19 @@ static enum fs_status send_config(const struct trial *trial, const char *verb,
 static enum fs_status try_once(struct trial *trial, const char *verb, struct json_span config,
                                bool is_sized)
 {
-    int64_t reserved = read_number(config, "max_bytes"), more = reserved - trial->freed_bytes;
-    enum fs_status status =
-        send_config(trial, verb, config, is_sized && trial->bytes > reserved ? trial->bytes : 0);
+    /* After a smaller reservation, an update to the full one would be judged by the meta leader's store. */
+    if (trial->reduced_bytes > 0 && strcmp(verb, "UPDATE") == 0) {
+        return send_config(trial, verb, config, trial->reduced_bytes);
+    }
+    int64_t own = read_number(config, "max_bytes");
+    int64_t size = !is_sized ? 0
+                   : own > 0 ? step_copy_room(trial->ctx->step, config, 0)
+                             : trial->bytes;
+    int64_t more = (own > 0 && size > 0 ? size : own) - trial->freed_bytes;
+    enum fs_status status = send_config(trial, verb, config, size);
     if (status == ST_OK && step_is_over_limit(trial->reply)) {
         status = send_config(trial, verb, config, more > 0 ? more : 1);
+        trial->reduced_bytes = trial->reply->outcome != OUTCOME_OK ? 0 : more > 0 ? more : 1;
     }
     trial->is_computed =
         status == ST_OK && step_is_over_limit(trial->reply) && trial->frees_stream &&

@@ -149,6 +149,7 @@ DECLARE(adopt,
         .reclaim = ORIGIN);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(home, LIST(UPDATES));
+DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(UPDATES, APP(SOMETIMES, "$JS.API.INFO"), JSZ(SOMETIMES),
                    SYS(SOMETIMES, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.{account}.{stream}")));
 DECLARE(renew_tail,

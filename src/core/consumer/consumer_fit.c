@@ -220,6 +220,10 @@ static const char *policy_obstacle(const struct consumer_target *target,
         !json_is_text(config, "deliver_policy", "by_start_time")) {
         return "that policy cannot resume at the ack floor";
     }
+    uint64_t start = json_u64(config, "opt_start_seq");
+    if (start > 0 && start - 1 > target->last_seq) {
+        return "its start sequence is after the mirror's last message";
+    }
     int64_t below = row->has_position ? count_up_to(target, row->done_seq) : 0;
     if (target->can_reset || target->is_origin_queue || below == 0) {
         return NULL;

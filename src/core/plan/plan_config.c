@@ -175,16 +175,16 @@ enum fs_status plan_renew_subjects(const char *told, size_t told_bytes, const ch
     return renew(told, told_bytes, config, config_bytes, &edit, 1, out, err);
 }
 
-enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,
-                                size_t config_bytes, struct strbuf *out, struct err *err)
+static enum fs_status renew_member(const char *told, size_t told_bytes, struct json_span config,
+                                   const char *name, struct strbuf *out, struct err *err)
 {
-    struct edit edit = {"placement", NULL};
-    struct json_span placement = json_get(json_span(config, config_bytes), edit.name);
+    struct edit edit = {name, NULL};
+    struct json_span member = json_get(config, name);
     struct strbuf value, fresh;
     strbuf_init(&value, out->alloc);
     strbuf_init(&fresh, out->alloc);
-    if (placement.length > 0) {
-        strbuf_put_bytes(&value, placement.text, placement.length);
+    if (member.length > 0) {
+        strbuf_put_bytes(&value, member.text, member.length);
         edit.value = value.text;
     }
     enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
@@ -193,6 +193,19 @@ enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char 
     strbuf_destroy(&fresh);
     strbuf_destroy(&value);
     return status;
+}
+
+enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,
+                                size_t config_bytes, struct strbuf *out, struct err *err)
+{
+    return renew_member(told, told_bytes, json_span(config, config_bytes), "placement", out, err);
+}
+
+enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
+                                    size_t config_bytes, struct strbuf *out, struct err *err)
+{
+    return renew_member(current, current_bytes, json_span(config, config_bytes), "retention", out,
+                        err);
 }
 
 struct json_span plan_find_home(struct json_span config)

@@ -19,7 +19,6 @@
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_tier.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "plan_relocate.h"
@@ -67,18 +66,6 @@ static const char *sole_consumer(const struct model *model, const struct stream_
                : row->name;
 }
 
-static bool needs_max_bytes(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const struct plan_room *room = &ctx->facts->room;
-    for (size_t i = 0; i < room->usage_count; i++) {
-        if (text_equal(room->usages[i].account, stream->account)) {
-            struct json_span info = json_span_text(room->usages[i].raw);
-            return account_tier_of(info, stream->naming.replicas).needs_max_bytes;
-        }
-    }
-    return false;
-}
-
 static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct json_out *out)
 {
@@ -109,7 +96,6 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     put_positions(ctx, stream, &out);
     json_int(&out, "replicas", naming->replicas);
     json_int(&out, "bytes", naming->bytes);
-    json_bool(&out, "needs_max_bytes", needs_max_bytes(ctx, stream));
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     if (plan_tail_mirror(ctx, stream, &tail_config) != NULL && tail_config != NULL) {
         json_raw(&out, "tail_config", tail_config);
@@ -254,20 +240,13 @@ static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws
 
 /*
  * The same with room for whatever the mirror holds: that one has kept what the origin deleted, and may have
- * stored messages under older limits.
+ * stored messages under older limits. Its max_bytes is raised when it is created (step_copy_room()).
  */
 static const char *roomy_config(struct plan *plan, const struct plan_stream *stream,
                                 const struct plan_raws *raws, const char *config)
 {
     struct edit edits[5];
     size_t count = 0;
-    if (may_outgrow(stream, raws, "max_bytes")) {
-        int64_t most = wide_later(plan_read_number(raws->own, "max_bytes"),
-                                  plan_read_number(raws->copy, "max_bytes"));
-        bool is_limited = json_is_true(json_span_text(stream->record), "needs_max_bytes");
-        edits[count++] =
-            (struct edit){"max_bytes", is_limited ? print_number(plan, (uint64_t)most) : "-1"};
-    }
     if (may_outgrow(stream, raws, "max_msgs")) {
         edits[count++] = (struct edit){"max_msgs", "-1"};
     }
@@ -325,6 +304,15 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
 
 /* ---- the new stream ---- */
 
+static void add_size(struct plan_ctx *ctx, const struct plan_stream *stream, struct plan_step *step)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    plan_add_number(ctx->plan, step, "bytes", recorded(stream, "bytes"));
+    if (may_outgrow(stream, &raws, "max_bytes")) {
+        add_value(step, PLAN_NEEDS_ROOM, "true");
+    }
+}
+
 /* STREAM.CREATE and STREAM.UPDATE of a short-lived, empty stream with each config of the new one. */
 DEFINE_STEP_KIND(trial, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
 
@@ -342,7 +330,7 @@ static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = JOIN(plan, "{\"copying\":", configs->copying, ",\"open\":", configs->open,
                       ",\"final\":", configs->final, "}");
     step->undo = "not needed: the step deletes its trial stream";
-    plan_add_number(plan, step, "bytes", recorded(stream, "bytes"));
+    add_size(ctx, stream, step);
     plan_add_number(plan, step, "origin_replicas", json_u64(json_span_text(own), "num_replicas"));
     add_value(step, "in_place", stream->recipe == RECIPE_IN_PLACE ? "true" : "false");
     const char *consumers =
@@ -379,6 +367,7 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
                                             ", and copy ", stream->mirror, " into it"));
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
     add_value(step, PLAN_CATCH_UP, "true");
+    add_size(ctx, stream, step);
     if (recorded(stream, "first_seq") > 0) {
         plan_add_number(plan, step, PLAN_FIRST_SEQ, recorded(stream, "first_seq"));
     }
@@ -546,7 +535,10 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
                                 stream->mirror, " to ", stream->origin));
     }
     if (!json_is_true(json_span_text(configs.final), "sealed")) {
+        ctx->raws =
+            &(struct plan_raws){.now = configs.open, .own = configs.open, .copy = configs.open};
         plan_add_check(ctx, &pair);
+        ctx->raws = NULL;
     }
     if (stage < MOVE_REMOVED) {
         add_configure(ctx, stream, configs.final);

@@ -500,6 +500,27 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
     step->expect = stream->origin;
 }
 
+/* STREAM.UPDATE of an interest stream: the retention limits while it moves, and its own afterwards. */
+DEFINE_STEP_KIND(retain, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
+
+/* A new replica may apply messages before it has the stream's consumers, and then drops them as unwanted. */
+static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_before)
+{
+    struct plan *plan = ctx->plan;
+    if (!json_is_text(json_span_text(stream->record), "config.retention", "interest")) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_RETAIN, is_before ? "retain" : "release",
+        is_before ? JOIN(plan, "give ", stream->origin, " the retention limits while it moves")
+                  : JOIN(plan, "give ", stream->origin, " its retention by interest back"));
+    step->stream = stream->origin;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
+    step->body = is_before ? "{\"retention\":\"limits\"}" : "{\"retention\":\"interest\"}";
+    step->undo = "set the other retention again";
+}
+
 /* Move the origin while nothing copies from it, and create its mirror again in the standby. */
 static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct pair *pair, const char *primary, const char *standby)
@@ -512,7 +533,11 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     if (stream->is_detached) {
         add_detach(ctx, stream, "delete-mirror", stream->mirror);
     }
+    if (!is_settled_in(pair->origin, primary)) {
+        add_retention(ctx, stream, true);
+    }
     add_move(ctx, stream, pair, false, primary);
+    add_retention(ctx, stream, false);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
                          JOIN(plan, "create ", stream->mirror, " again in ", standby));

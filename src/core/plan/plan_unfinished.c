@@ -250,7 +250,9 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
                                  : plan_read_object(plan, record, "mirror_config");
     bool is_home = move->head.kind == MOVE_SWAP && move->head.verb != VERB_SWITCHOVER;
     stream->subjects = plan_read_subjects(plan, is_home ? earlier->mirror_config : earlier->config);
-    stream->retention = plan_read_name(plan, json_span_text(earlier->config), "retention");
+    if (!stream->is_relocated) {
+        stream->retention = plan_read_name(plan, json_span_text(earlier->config), "retention");
+    }
 }
 
 static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)

@@ -4,8 +4,13 @@
  *
  * See: include/farshore/core/fate.h; tests/unit/core/readiness/test_readiness_complete.c
  */
+#include "core/util/wide.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "readiness_impl.h"
+
+#define COPIED_NS (10 * NS_PER_S) /* after which a mirror that is in contact has a message */
 
 static enum ready_result result_of(const struct stream_fate *fate, enum fate_reason reason,
                                    const struct ready_contact_of *contact)
@@ -38,13 +43,92 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
     return worst;
 }
 
+static int64_t count_gaps(const struct ready_stream *stream)
+{
+    return stream->msgs > 0
+               ? wide_count(wide_signed(stream->last_seq - stream->first_seq + 1) - stream->msgs)
+               : 0;
+}
+
+/*
+ * A mirror copies no delete and no purge. How many messages does it still have at least that its origin has
+ * removed after its first one? Not those that the origin's own config removes again from the copy.
+ */
+static int64_t count_removed(const struct ready_stream *origin, const struct ready_stream *mirror)
+{
+    int64_t per_subject = origin->limits.msgs_per_subject;
+    bool is_replacing = per_subject > 0 && per_subject != mirror->limits.msgs_per_subject &&
+                        per_subject <= wide_signed(origin->last_seq - origin->first_seq);
+    if (is_replacing || mirror->is_filtered || mirror->msgs == 0 ||
+        (stream_is_bucket(origin->name) && !stream_is_kv(origin->name))) {
+        return 0;
+    }
+    int64_t lag = wide_count(wide_signed(origin->last_seq) - wide_signed(mirror->last_seq));
+    /* The mirror's gaps before the origin's first message say nothing, and cannot be told from the others. */
+    return wide_count(count_gaps(origin) - count_gaps(mirror) - 2 * lag);
+}
+
+/* In a queue they are mostly jobs that were finished out of order, which is no fault. */
+static enum ready_result explain_removed(const struct ready_ctx *ctx,
+                                         const struct ready_stream *mirror, struct strbuf *text)
+{
+    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+    int64_t removed = origin != NULL && origin->has_config ? count_removed(origin, mirror) : 0;
+    struct ready_number count;
+    if (removed == 0) {
+        return READY_GO;
+    }
+    SAY(text, text->length > 0 ? "; " : "", "still has ", ready_print(&count, removed),
+        removed == 1 ? " message" : " messages", " that ", origin->name,
+        " has removed, which a failover would bring back");
+    return text_equal(origin->retention, "limits") ? READY_WARN : READY_GO;
+}
+
+static const char *guess_cause(const struct ready_stream *mirror)
+{
+    const struct ready_limits *limits = &mirror->limits;
+    int64_t next_bytes = mirror->msgs > 0 ? 2 * (mirror->bytes / mirror->msgs) : 0;
+    bool is_full = (limits->msgs > 0 && mirror->msgs >= limits->msgs) ||
+                   (limits->bytes > 0 && wide_add(mirror->bytes, next_bytes) > limits->bytes);
+    return is_full && limits->discards_new ? "it is full"
+                                           : "it refuses a message, such as a roll-up that it does "
+                                             "not allow, or the origin has removed them";
+}
+
+/* A mirror that refuses a message stays in contact, and only seems to be a few messages behind. */
+static bool explain_stall(const struct ready_ctx *ctx, const struct ready_stream *mirror,
+                          struct strbuf *text)
+{
+    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+    struct ready_number count, age;
+    if (origin == NULL || mirror->is_filtered || origin->msgs == 0 || origin->last_ns == 0 ||
+        origin->last_seq <= mirror->last_seq) {
+        return false;
+    }
+    int64_t age_ns = model_at_ns(ctx->model) - wide_count(ctx->facts_age_ns) - origin->last_ns;
+    if (age_ns > COPIED_NS) {
+        SAY(text, text->length > 0 ? "; " : "", "lacks the last ",
+            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)), " sequences of ",
+            origin->name, " after ", ready_print_time(&age, age_ns), ": ", guess_cause(mirror));
+    }
+    return age_ns > COPIED_NS;
+}
+
 static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
-                          const struct ready_contact_of *contact, const char *name)
+                          const struct ready_stream *mirror, const struct ready_contact_of *contact,
+                          const char *name)
 {
     struct ready_number count;
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
     enum ready_result result = explain(ctx, fate, contact, &text);
+    if (explain_removed(ctx, mirror, &text) == READY_WARN) {
+        result = result > READY_WARN ? result : READY_WARN;
+        ctx->has_removed = true;
+    }
+    if (contact->state == MIRROR_BEHIND && explain_stall(ctx, mirror, &text)) {
+        result = result > READY_WARN ? result : READY_WARN;
+    }
     enum ready_result doubt = ready_of_mirror(contact->state);
     const char *then = text.length > 0 ? "; " : "";
     if (contact->origin_break == ORIGIN_THROWN_BACK && contact->rewritten > 0) {
@@ -83,7 +167,7 @@ static void judge_complete(struct ready_ctx *ctx, const struct ready_stream *mir
     } else if (!text_equal(fate.mirror, mirror->name)) {
         ITEM(ctx, READY_GO, name, "a failover does not promote it");
     } else {
-        judge_content(ctx, &fate, &contact, name);
+        judge_content(ctx, &fate, mirror, &contact, name);
     }
 }
 
@@ -92,6 +176,10 @@ static void check_complete(struct ready_ctx *ctx)
     if (ready_each_mirror(ctx, judge_complete)) {
         ready_say_counts(ctx, "mirrors have every message up to their last one");
         ready_add_fate_remedies(ctx);
+        if (ctx->has_removed) {
+            ADD_REMEDY(ctx, "repeat each delete and purge of an origin on its mirror, or create "
+                            "the mirror again");
+        }
         ready_contact_remedy(ctx);
     }
 }

@@ -8,6 +8,7 @@
 #include "check_consumers.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/view_coverage.h"
 
 static uint32_t count_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
@@ -56,6 +57,7 @@ struct name_counts {
     uint32_t streams, renamed;
     uint32_t buckets, consumers; /* of renamed streams */
     uint32_t changed_consumers;  /* of the others: their deliver policy changes */
+    uint32_t sourced;            /* of the others: another stream sources them */
 };
 
 /* ---- consumers ---- */
@@ -103,6 +105,9 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     }
     counts->consumers += consumers;
     ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
+         origin->has_counters || origin->sources != NULL
+             ? "; not even a failback restores that setting"
+             : "",
          consumers > 0 ? "; consumers bound by name stay down (" : "",
          consumers > 0 ? ready_print(&number, consumers) : "",
          consumers > 0 ? " durable), and an application's CreateOrUpdateConsumer would be refused"
@@ -123,6 +128,27 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
          ctx->has_lowest ? "keeps its name"
                          : "whether it keeps its name depends on server versions that are unknown");
     judge_consumers(ctx, origin, mirror, counts);
+}
+
+/* After a crash nobody knows whether such a stream has more than the mirror, so G35 stops the plan. */
+static uint32_t judge_sourced(struct ready_ctx *ctx, const struct ready_stream *sourcing)
+{
+    char name[READY_NAME_BYTES];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *mirror = &ctx->facts->streams[i];
+        bool is_copy = mirror->origin != NULL && text_equal(mirror->account, sourcing->account) &&
+                       coverage_lists(sourcing->sources, mirror->origin);
+        const struct ready_stream *origin = is_copy ? ready_failed_over_by(ctx, mirror) : NULL;
+        if (origin != NULL && ready_keeps_name(ctx, origin, mirror)) {
+            ITEM(ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
+                 "is sourced by ", sourcing->name,
+                 ", which may skip messages after a failover; the plan will need --waive G35:",
+                 origin->name);
+            count++;
+        }
+    }
+    return count;
 }
 
 static void report_without(struct ready_ctx *ctx, const struct name_counts *counts)
@@ -158,6 +184,10 @@ static void report_with(struct ready_ctx *ctx, const struct name_counts *counts)
         REMEDY(ctx, "if a stream cannot keep its name, remove the cause, or have its clients look "
                     "it up by subject");
     }
+    if (counts->sourced > 0) {
+        EVIDENCE(ctx, "; sourced by other streams: ", ready_print(&good, counts->sourced));
+        ADD_REMEDY(ctx, "after a failover, compare each sourcing stream with its source");
+    }
     if (counts->changed_consumers > 0) {
         EVIDENCE(ctx, "; consumers whose deliver policy changes: ",
                  ready_print(&good, counts->changed_consumers));
@@ -182,6 +212,9 @@ static void check_names(struct ready_ctx *ctx)
         const struct ready_stream *origin = ready_failed_over_by(ctx, mirror);
         if (origin != NULL) {
             judge_stream(ctx, origin, mirror, &counts);
+        }
+        if (mirror->sources != NULL && !coverage_is_own(mirror->name)) {
+            counts.sourced += judge_sourced(ctx, mirror);
         }
     }
     if (ctx->facts->keeps_names) {

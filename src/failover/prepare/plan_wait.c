@@ -141,7 +141,10 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     if (reasons == 0 && kube_plan_is_pending(model, wait->plan, now_ns - wait->begin_ns)) {
         reasons = FOR_KUBERNETES;
     }
-    wait->is_over = reasons == 0;
+    /* In the middle of a move the model may know no stream, but the records do. */
+    bool lacks_moves = wait->polls == 0 && wait->api != NULL && wait->plan->lack != NULL &&
+                       verb_has(wait->request->verb, VERB_CHANGES_ROLES);
+    wait->is_over = reasons == 0 && !lacks_moves;
     /* Before the first poll it is not known whether the servers list the configs already. */
     if (reasons != 0 && wait->polls > 0 &&
         (reasons != wait->printed || now_ns - wait->printed_ns >= REPEAT_NS)) {

@@ -16,6 +16,7 @@ Position = collections.namedtuple("Position", "config waiting")  # waiting: the 
 RENAMED = ("names", r"^becomes \S+, because")
 LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"))
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
+BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
 NEW_POLICY = ("names", r"cannot keep its deliver policy")
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
@@ -26,8 +27,10 @@ EXCUSES = {
     "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"),),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
     "messages-missing": INCOMPLETE,
-    "last-seq": INCOMPLETE,
-    "messages-extra": (("complete", r"still has"), ("coverage", r"still has")),
+    "last-seq": (*INCOMPLETE, ("lag", r"behind")),  # the newest messages were gone before the mirror was created
+    "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
+    "plan-stop": (("names", r"will need --waive"),),
+    "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),
     "consumer-policy": (NEW_POLICY, RENAMED),
     "consumer-gets-replaced-values": (NEW_POLICY,),
@@ -58,7 +61,8 @@ class State:
 def own_config(config):
     """Without the placement, and what the answering server adds."""
     metadata = {key: value for key, value in config.get("metadata", {}).items() if not key.startswith("_nats")}
-    return {**config, "placement": None, "metadata": metadata}
+    inert = {"subject_delete_marker_ttl": None} if config.get("sealed") else {}  # with it, servers refuse every update
+    return {**config, "placement": None, "metadata": metadata, **inert}
 
 
 def matches(config, subject):
@@ -138,7 +142,7 @@ def compare(before, after, region):
     if after.region != region:
         yield Difference("region", f"it is in {after.region}")
     if fields := changed_fields(before.config, after.config):
-        yield Difference("config", describe(fields))
+        yield Difference("config-of-renamed" if set(fields) <= {"sources", "allow_msg_counter"} else "config", describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:
         yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}")
@@ -180,6 +184,7 @@ class Announcements:
             for item in self.items[stream]:
                 is_about_it = (difference.consumer is None or excuse == RENAMED or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                if item["id"] == excuse[0] and item["result"] != "GO" and re.search(excuse[1], item["evidence"]) and is_about_it:
+                is_noticed = item["result"] != "GO" or excuse == BROUGHT_BACK
+                if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
                     return excuse
         return None

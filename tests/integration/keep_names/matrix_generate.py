@@ -1,7 +1,7 @@
 """The cases of matrix.py: from a seed, streams with their configs, updates, histories and consumers. Nothing here talks to a server.
 
 Every field of StreamConfig and ConsumerConfig up to nats-server 2.15 is varied, apart from the deprecated template_owner, and
-direct and sourcing, which only the servers' own consumers have. A stream depends on the seed, its number and the server version alone.
+direct, sourcing and the ack policy flow_control, which only the consumers of mirrors and sources have. A stream depends on the seed, its number and the server version alone.
 
 A duration is either a few seconds, and has run out before the first comparison, or an hour and more.
 """
@@ -80,7 +80,8 @@ def stream_options(version, root):
                             {"src": f"{root}.a.>", "dest": f"copy.{root}.>", "headers_only": True}]),
         "subject_transform": (.12, [{"src": f"{root}.*.>", "dest": root + ".{{wildcard(1)}}.t.>"},  # changes a subject each time
                                     {"src": f"{root}.b.>", "dest": f"{root}.a.>"}]),
-        "consumer_limits": (.12, [{"inactive_threshold": 2 * HOUR}, {"max_ack_pending": 500},
+        # Few have max_ack_pending, because on most servers the mirror of such a stream stays empty.
+        "consumer_limits": (.1, [*[{"inactive_threshold": 2 * HOUR}] * 8, {"max_ack_pending": 500},
                                   {"inactive_threshold": 2 * HOUR, "max_ack_pending": 500}]),
         "storage": (.12, ["memory"]),
         "first_seq": (.15, [2, 500, 2**32 + 5]),
@@ -282,9 +283,6 @@ def make_consumer(rng, name, case, filters, version):
         consumer.update = {field: rng.choice(changeable[field][1]) for field in rng.sample(sorted(changeable), 2)}
     if version >= (2, 11) and rng.random() < .08:
         consumer.update["pause_until"] = FUTURE
-    if version >= (2, 14) and is_push and case.kind == "limits" and rng.random() < .1:
-        return Consumer({"durable_name": name, "deliver_subject": config["deliver_subject"], "ack_policy": "flow_control",
-                         "flow_control": True, "idle_heartbeat": SECOND, "max_ack_pending": 100})
     return consumer
 
 

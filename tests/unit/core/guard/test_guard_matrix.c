@@ -82,6 +82,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_RENEW_TAIL] = "6 15 21 22 26",
     [DO_TRIAL] = "6 15 21 22",
     [DO_PRUNE] = "6 15 21 22",
+    [DO_RETAIN] = "6 15 21 22",
     [DO_ALIGN] = "6 15 21 22",
     [DO_KUBE_FREEZE] = "6 15 22",
     [DO_KUBE_UNFREEZE] = "6 15 22",

@@ -93,6 +93,16 @@ static void a_switchover_swaps_the_placements_origin_first(void **state)
     }
 }
 
+static void an_interest_stream_moves_under_the_retention_limits(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS("\"retention\":\"interest\"," IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan_world_ids(plan),
+                           "delete-mirror.JOBS retain.JOBS move.JOBS release.JOBS mirror.JOBS"));
+    assert_string_equal(body_of("retain.JOBS"), "{\"retention\":\"limits\"}");
+}
+
 static void a_replicated_mirror_is_reconnected_after_its_origin_has_moved(void **state)
 {
     (void)state;
@@ -340,6 +350,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_switchover_swaps_the_placements_origin_first),
+        TEST(an_interest_stream_moves_under_the_retention_limits),
         TEST(a_replicated_mirror_is_reconnected_after_its_origin_has_moved),
         TEST(a_held_tail_mirror_is_reconciled_first_and_renewed_last),
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
