@@ -73,9 +73,10 @@ struct plan_value {
 #define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
 
 #define PLAN_NO_ACK "no_ack" /* of a VERIFY that reads the config, as its stream never replies */
-#define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
-#define PLAN_ALWAYS "always"         /* of a WAKE: also if the mirror still seems to be connected */
-#define PLAN_SOURCE "source"         /* of a MOVE: the region that the stream leaves */
+#define PLAN_CONFIGURED_NS "configured_ns" /* UTC: a failover changed the config of the stream */
+#define PLAN_NEEDS_ROOM "needs_room"       /* the copy may exceed the max_bytes of its origin */
+#define PLAN_ALWAYS "always" /* of a WAKE: also if the mirror still seems to be connected */
+#define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
 
 /* The system account's request that cancels a move; the account's key and the stream follow. */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."

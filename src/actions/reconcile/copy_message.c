@@ -93,6 +93,11 @@ bool copy_is_by_server(const struct stream_message *message)
            stream_message_header(message, "Nats-Scheduler") != NULL;
 }
 
+bool copy_is_sourced(const struct stream_message *message)
+{
+    return stream_message_header(message, "Nats-Stream-Source") != NULL;
+}
+
 /* ---- JSON ---- */
 
 static void put_base64(struct strbuf *out, const char *bytes, size_t count)

@@ -32,6 +32,8 @@ void copy_put_headers(const struct stream_message *message, const char *stream, 
  * The successor has its own servers for that.
  */
 bool copy_is_by_server(const struct stream_message *message);
+/* In a stream with sources: did it come from one of them? Published again, it would land in that source. */
+bool copy_is_sourced(const struct stream_message *message);
 
 /* Append it as one line of JSON (docs/OPERATIONS.md "Reconcile"), with all of its headers. */
 void copy_put_line(const struct stream_message *message, struct strbuf *out);

@@ -96,7 +96,7 @@ bool copying_is_stopping(const struct copying *copying)
 
 struct told {
     struct stream_state state;
-    bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest, is_full;
+    bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest, is_full, has_sources;
     int64_t created_ns;
 };
 
@@ -114,6 +114,7 @@ static bool read_told(const struct strbuf *body, struct told *out)
                    out->state.bytes >= json_u64(config, "max_bytes") / 2;
     (void)json_get_time(info, "created", &out->created_ns);
     out->is_mirror = json_type(config, "mirror") == JSON_OBJECT;
+    out->has_sources = json_has(config, "sources");
     out->keeps_all = json_is_text(config, "retention", "limits");
     out->keeps_newest = config_is_bucket(config.text, config.length);
     return true;
@@ -198,7 +199,7 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
         return status == ST_AGAIN ? ST_OK : status;
     }
     if ((!copying->options.is_tail_mirror && replayed_take(copying->replayed, message)) ||
-        copy_is_by_server(message)) {
+        copy_is_by_server(message) || (copying->has_sources && copy_is_sourced(message))) {
         copying->by_server++;
         return ST_OK;
     }
@@ -284,6 +285,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
     copying->most_bytes = bulk_payload(options->api, options->heir_region);
     copying->by_server = 0;
     copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->heir_seq : 0;
+    copying->has_sources = own->has_sources && !options->is_tail_mirror;
     copying->is_queue = !own->keeps_all;
     copying->is_heir_queue = !heirs->keeps_all;
     copying->is_full = options->is_tail_mirror && own->is_full;

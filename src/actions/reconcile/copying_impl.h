@@ -24,6 +24,7 @@ struct copying {
     bool is_queue;             /* the fenced stream: no consumer can read it */
     bool is_heir_queue;        /* the successor: it does not show what it has had */
     bool is_full;              /* a tail mirror that has dropped its oldest messages */
+    bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
 };
 

@@ -180,7 +180,7 @@ enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_
     enum fs_status status = stream_reader_open(&reader, ctx->api, &range, &err);
     while (status == ST_OK && is_untouched) {
         status = stream_reader_next(reader, &message, &err);
-        is_untouched = status != ST_OK || copy_is_by_server(&message);
+        is_untouched = status != ST_OK || copy_is_by_server(&message) || copy_is_sourced(&message);
         *count += status == ST_OK ? 1 : 0;
     }
     stream_reader_close(reader);

@@ -26,6 +26,7 @@
 #define GATHER_NS NS_PER_S
 #define REPORT_NS (2 * NS_PER_S)
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
+#define COMPACTED_NS (135 * NS_PER_S) /* a stream compacts its Raft log at least every 130 s */
 #define STALLED_NS (180 * NS_PER_S)
 
 /* ---- where a stream is ---- */
@@ -277,6 +278,37 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
 
 /* ---- the move ---- */
 
+/*
+ * A new replica replays the Raft log under the stream's present config. It would drop or transform messages
+ * that were copied under an earlier one (seen on 2.12.15 and 2.15.3), and no request compacts the log.
+ */
+static enum fs_status await_compaction(struct step_ctx *ctx, const struct position *at,
+                                       struct err *err)
+{
+    const struct timespec pause = {0, POLL_NS};
+    char text[ERR_TEXT_BYTES];
+    int64_t configured_ns = 0;
+    (void)json_get_i64(json_span_text(plan_step_value(ctx->step, PLAN_CONFIGURED_NS)), "",
+                       &configured_ns);
+    int64_t age_ns = configured_ns > 0 ? clock_wall_ns() - configured_ns : COMPACTED_NS;
+    int64_t left_ns = at->replicas > 1 ? COMPACTED_NS - (age_ns > 0 ? age_ns : 0) : 0;
+    if (left_ns > 0 && ctx->tell != NULL) {
+        (void)snprintf(
+            text, sizeof(text),
+            "waiting %d s until the servers have compacted the Raft log of the failover's copy",
+            (int)(left_ns / NS_PER_S) + 1);
+        ctx->tell(ctx->listener, text);
+    }
+    for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
+        if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
+            return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
+                           ctx->step->stream);
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return ST_OK;
+}
+
 /* Start the move, unless the servers are already making it. */
 static enum fs_status start_move(struct step_ctx *ctx, const struct position *at,
                                  struct api_reply *reply, struct err *err)
@@ -287,8 +319,11 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     }
     /* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
     struct account_tier tier;
-    enum fs_status status = step_check_account_space(ctx, (int64_t)at->replicas, (int64_t)at->bytes,
-                                                     at->is_in_memory, &tier, err);
+    enum fs_status status = await_compaction(ctx, at, err);
+    status = status == ST_OK
+                 ? step_check_account_space(ctx, (int64_t)at->replicas, (int64_t)at->bytes,
+                                            at->is_in_memory, &tier, err)
+                 : status;
     if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
         (ctx->options == NULL || !ctx->options->has_no_system_account)) {
         status = check_server_space(ctx, at, err);

@@ -329,7 +329,9 @@ static void add_demotions(struct plan_ctx *ctx)
         struct plan_stream old = *stream;
         old.mirror = stream->origin; /* which the snapshot is of */
         ctx->way = plan->from;       /* a snapshot over a gateway begins 2 s late */
-        plan_add_snapshot(ctx, &old);
+        if (!json_is_text(json_span_text(plan_raws_of(ctx, stream).now), "storage", "memory")) {
+            plan_add_snapshot(ctx, &old); /* the servers take none of a stream in memory */
+        }
         ctx->way = plan->to;
         const struct plan_value had = plan_heir_seq(ctx, stream);
         add_demotion(ctx, stream, plan_raws_of(ctx, stream).now, &had);

@@ -341,7 +341,8 @@ static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const ch
         naming->bytes = wide_scale(mirror->bytes, later, mirror->msgs);
     }
     if (!keeps_acked && !stream->is_promoted && !stream->unseen.is_unseen && origin != NULL) {
-        naming->bytes = origin->bytes; /* the mirror's finished jobs are not copied */
+        /* Finished jobs are copied only if an open one comes before them. */
+        naming->bytes = wide_later(origin->bytes, first > 0 ? naming->bytes : 0);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "plan_relocate.h"
 
 #include "core/util/versions.h"
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "plan_accounts.h"
@@ -416,6 +417,32 @@ DEFINE_STEP_KIND(move, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_MOVES_STREAM |
                            STEP_COPIES_DATA);
 
+/* Would the stream refuse or change a message that it has stored while it was a copy? */
+static bool depends_on_config(const struct pair *pair)
+{
+    struct json_span own = json_span_text(pair->origin.config);
+    bool is_limited = json_u64(own, "max_bytes") > 0 || json_u64(own, "max_msgs") > 0 ||
+                      json_is_true(own, "discard_new_per_subject");
+    return json_has(own, "subject_transform") || json_is_true(own, "sealed") ||
+           json_u64(own, "max_msg_size") > 0 ||
+           (is_limited && json_is_text(own, "discard", "new")) ||
+           (!json_is_true(own, "allow_rollup_hdrs") &&
+            json_is_true(json_span_text(pair->mirror.config), "allow_rollup_hdrs"));
+}
+
+/* A failover creates the mirror again right after the stream has got its config. */
+static void add_configured_time(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                struct plan_step *step)
+{
+    const char *const names[] = {stream->origin, stream->mirror};
+    int64_t latest_ns = 0;
+    for (size_t i = 0; i < 2; i++) {
+        uint32_t at = model_find_stream(ctx->model, stream->account, names[i]);
+        latest_ns = wide_later(latest_ns, at != ROW_NONE ? ctx->model->streams[at].created_ns : 0);
+    }
+    plan_add_number(ctx->plan, step, PLAN_CONFIGURED_NS, (uint64_t)latest_ns);
+}
+
 static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                      const struct pair *pair, bool is_mirror, const char *region)
 {
@@ -433,6 +460,9 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror), "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
+    if (!is_mirror && has_home(pair->mirror.config, region) && depends_on_config(pair)) {
+        add_configured_time(ctx, stream, step);
+    }
     step->undo = JOIN(plan, "move the stream back to ", other,
                       "; the run cancels a move that a region's failure leaves without a leader");
 }

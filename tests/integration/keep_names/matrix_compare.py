@@ -27,11 +27,12 @@ EXCUSES = {
     "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"),),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
     "messages-missing": INCOMPLETE,
-    "last-seq": (*INCOMPLETE, ("lag", r"behind")),  # the newest messages were gone before the mirror was created
+    "last-seq": (*INCOMPLETE, ("lag", r"behind"), RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
     "plan-stop": (("names", r"will need --waive"),),
     "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),
+    "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory
     "consumer-policy": (NEW_POLICY, RENAMED),
     "consumer-gets-replaced-values": (NEW_POLICY,),
 }
@@ -182,7 +183,7 @@ class Announcements:
         """The check and the pattern by which this difference was announced, or None."""
         for excuse in EXCUSES.get(difference.kind, ()):
             for item in self.items[stream]:
-                is_about_it = (difference.consumer is None or excuse == RENAMED or item["consumer"] == difference.consumer
+                is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
                 is_noticed = item["result"] != "GO" or excuse == BROUGHT_BACK
                 if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:

@@ -117,6 +117,9 @@ def conflicts(config):
         "allow_msg_schedules": is_new or get("allow_msg_counter") or get("sources") or not get("allow_rollup_hdrs"),
         "discard": is_new and get("allow_msg_counter"),
         "subject_transform": get("subject_delete_marker_ttl"),  # accepted, but an expiry then writes transformed markers without end
+        # Its mirror stays empty, so it can fail back only if it is sure to keep its name.
+        "consumer_limits": "max_ack_pending" in get("consumer_limits", {}) and (
+            get("allow_msg_schedules") or get("allow_msg_counter") or get("storage") == "memory" or get("retention") == "workqueue"),
         "persist_mode": get("storage") == "memory" or get("num_replicas") > 1 or get("allow_atomic"),
     }
     return [field for field, is_refused in rules.items() if is_refused and get(field)]
