@@ -60,8 +60,8 @@ static struct edit find_repair(const struct step_ctx *ctx, const struct api_repl
         return (struct edit){"max_msg_size", "-1"};
     }
     bool has_markers = json_u64(config, "subject_delete_marker_ttl") > 0;
-    if (reply->code == INVALID_CONFIG && has_markers && json_is_true(config, "sealed")) {
-        return (struct edit){"subject_delete_marker_ttl", NULL}; /* a sealed stream writes none */
+    if (reply->code == INVALID_CONFIG && has_markers && json_is_true(config, "deny_purge")) {
+        return (struct edit){"subject_delete_marker_ttl", NULL}; /* a seal has denied purges */
     }
     return (struct edit){NULL, NULL};
 }

@@ -102,6 +102,27 @@ static bool is_push(const struct adoption *adoption)
     return json_has(adoption->config, "deliver_subject");
 }
 
+/* A paused consumer does not deliver its old messages to farshore either. */
+static bool must_unpause(const struct adoption *adoption)
+{
+    int64_t until_ns = 0;
+    return !is_push(adoption) && plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) == NULL &&
+           json_get_time(adoption->config, "pause_until", &until_ns) && until_ns > clock_wall_ns();
+}
+
+/* No update changes the pause. */
+static enum fs_status pause_again(const struct adoption *adoption)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_raw_span(&out, "pause_until", json_get(adoption->config, "pause_until"));
+    json_close(&out, '}');
+    enum fs_status status = send_request(adoption, "PAUSE", body.text);
+    strbuf_destroy(&body);
+    return status == ST_REFUSED && adoption->reply->is_denied ? ST_END : status;
+}
+
 static enum fs_status put_closed(const struct adoption *adoption)
 {
     char expires[NUMBER_TEXT_BYTES];
@@ -111,8 +132,10 @@ static enum fs_status put_closed(const struct adoption *adoption)
     const struct edit pull[] = {{"description", "\"" MARK "\""},
                                 {"max_expires", expires},
                                 {"max_batch", NULL},
-                                {"max_bytes", NULL}};
-    return is_push(adoption) ? put(adoption, push, COUNT(push)) : put(adoption, pull, COUNT(pull));
+                                {"max_bytes", NULL},
+                                {"pause_until", NULL}};
+    return is_push(adoption) ? put(adoption, push, COUNT(push))
+                             : put(adoption, pull, COUNT(pull) - (must_unpause(adoption) ? 0 : 1));
 }
 
 static enum fs_status put_by_sequence(const struct adoption *adoption)
@@ -248,6 +271,7 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     }
     status = put_closed(adoption);
     status = status == ST_OK ? move_to_floor(adoption) : status;
+    status = status == ST_OK && must_unpause(adoption) ? pause_again(adoption) : status;
     if (status == ST_END &&
         !adoption->is_queue) { /* a work queue allows no other policy than "all" */
         status = send_request(adoption, "DELETE", NULL);

@@ -20,6 +20,7 @@
 #include "step.h"
 
 #define COPIED_NS (3 * NS_PER_S)
+#define NO_RESPONDERS 503
 #define AGAIN_NS (10 * NS_PER_MS)
 
 /* Has the mirror reached this sequence, within a moment? */
@@ -104,7 +105,11 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
                                        .wait_ns = NS_PER_S};
     enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     if (status == ST_OK && ending.has_expired && ending.can_publish) {
-        status = api_change(ctx->api, &ctx->right, &marker, reply, err);
+        int64_t until_ns = clock_mono_ns() + COPIED_NS;
+        do { /* the interest in the parking subject may not have reached this server yet */
+            status = api_change(ctx->api, &ctx->right, &marker, reply, err);
+        } while (status == ST_OK && reply->status == NO_RESPONDERS && clock_mono_ns() < until_ns &&
+                 nanosleep(&(struct timespec){0, 10 * AGAIN_NS}, NULL) == 0);
         ending.has_marker = reply->outcome != OUTCOME_REFUSED;
         ending.last_seq += ending.has_marker ? 1 : 0;
     }

@@ -20,7 +20,6 @@
 #include "farshore/core/listed.h"
 #include "step.h"
 
-#define NAME_IN_USE 10058
 #define BAD_CONFIG 10052
 #define AGAIN_NS (500 * NS_PER_MS)
 #define TRIED_NS (60 * NS_PER_S)   /* a server that just started is known after a minute */
@@ -128,7 +127,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     enum fs_status status = step_send(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
         bool is_cycle = reply->code == BAD_CONFIG && strstr(reply->text, "cycle") != NULL;
-        if (!is_cycle && reply->code != NAME_IN_USE && reply->code != API_NO_PEERS) {
+        if (!is_cycle && reply->code != API_NAME_IN_USE && reply->code != API_NO_PEERS) {
             break;
         }
         status = is_cycle ? tell_heir_again(ctx, err) : ST_OK;

@@ -8,10 +8,15 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 #include "step.h"
+
+#define RESTORED_NS (20 * NS_PER_S)
+#define AGAIN_NS (200 * NS_PER_MS)
 
 /* Each of these subjects among those? Both are JSON arrays. */
 static bool has_all(struct json_span array, struct json_span wanted)
@@ -165,15 +170,30 @@ static void drop_seen(struct step_ctx *ctx)
     api_reply_end(&ctx->seen);
 }
 
-static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_get(json_span_buf(&ctx->seen.body), "config");
     /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
-    enum fs_status status = plan_step_value(ctx->step, PLAN_INTERIM) != NULL
-                                ? step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err)
-                            : config.length > 0
-                                ? step_send_renewed(ctx, plan_renew, config, reply, err)
-                                : step_update(ctx, plan_renew, reply, err);
+    return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
+               ? step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err)
+           : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
+                               : step_update(ctx, plan_renew, reply, err);
+}
+
+/* The stream's own leader confirms a restore. A busy meta leader may deny for a while that the stream exists. */
+static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_OPEN ? RESTORED_NS : 0);
+    enum fs_status status = ST_OK;
+    do {
+        while (ctx->seen.code == API_NO_STREAM && clock_mono_ns() < until_ns) {
+            (void)nanosleep(&pause, NULL);
+            (void)step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
+        }
+        status = send_promotion(ctx, reply, err);
+    } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
+             nanosleep(&pause, NULL) == 0);
     drop_seen(ctx);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&

@@ -26,7 +26,6 @@
 #include "farshore/core/edit.h"
 #include "step_snapshot.h"
 
-#define NAME_IN_USE 10058
 #define NAME_TAKEN 10130
 #define FLYING_MOST 8                 /* parts that wait for their acknowledgement */
 #define PART_WAIT_NS (4 * NS_PER_S)   /* the server drops the restore after 5 s */
@@ -192,7 +191,7 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     enum fs_status status = bulk_open_writer(ctx->api, step->region, 1, &bulk, err);
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        *is_again = status == ST_OK && (reply->code == NAME_TAKEN || reply->code == NAME_IN_USE);
+        *is_again = status == ST_OK && (reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE);
         bulk_close(bulk);
         return status;
     }
@@ -262,7 +261,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         if (!is_again || clock_mono_ns() >= until_ns) {
             break;
         }
-        bool is_taken = reply->code == NAME_TAKEN || reply->code == NAME_IN_USE;
+        bool is_taken = reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
         (void)nanosleep(&pause, NULL);
         if (step_look_promoted(ctx) == TRUTH_YES) { /* by an earlier process */

@@ -7,7 +7,7 @@
  *        The dead origin still has its reservation in the account. If the servers refuse for the
  *        account's limits, the trial therefore reserves only what the replacement needs beyond that.
  * Rules: if the proof fails, the origin's consumers are created on the promoted mirror, which stays.
- * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/integration/keep_names/proof.py
+ * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/integration/keep_names/takeover.py
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,6 +25,7 @@
 #define LIMIT_NS (5 * NS_PER_S)     /* the trials of other streams release their reservations */
 #define NO_PEERS_NS (30 * NS_PER_S) /* a new meta leader has heard from every server */
 #define ANSWER_NS (10 * NS_PER_S)
+#define REPEATS 2 /* after a request without a response */
 #define TOO_MANY_STREAMS 10027
 
 struct trial {
@@ -126,9 +127,11 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
         if (status != ST_OK || reply->outcome == OUTCOME_OK || trial->is_computed) {
             return status;
         }
-        int64_t wait_ns = reply->code == API_NO_PEERS ? NO_PEERS_NS
-                          : step_is_over_limit(reply) ? LIMIT_NS
-                                                      : 0;
+        /* Before 2.12 a meta leader answers before it has applied the request that came before. */
+        bool is_early = reply->code == API_NO_STREAM || reply->code == API_NAME_IN_USE;
+        int64_t wait_ns = reply->code == API_NO_PEERS || is_early ? NO_PEERS_NS
+                          : step_is_over_limit(reply)             ? LIMIT_NS
+                                                                  : 0;
         if (clock_mono_ns() - begun_ns >= wait_ns) {
             return err_set(trial->err, ST_REFUSED, "the servers refuse %s: %.200s", stage,
                            reply->text);
@@ -179,6 +182,23 @@ static enum fs_status check_account(struct trial *trial)
     return status;
 }
 
+static enum fs_status prove(struct trial *trial)
+{
+    struct err *err = trial->err;
+    trial->reduced_bytes = 0;
+    enum fs_status status = step_await_record(trial->ctx, err);
+    status = status == ST_OK ? check_account(trial) : status;
+    status = status == ST_OK ? delete_stream(trial) : status;
+    if (status == ST_OK) {
+        status = try_stages(trial);
+        trial->err = status == ST_OK ? err : NULL;
+        enum fs_status deleted = delete_stream(trial);
+        status = status == ST_OK ? deleted : status;
+        trial->err = err;
+    }
+    return status;
+}
+
 /* The origin stays, so the promoted mirror is the stream for now. */
 static enum fs_status fall_back(struct step_ctx *ctx, const struct err *cause, struct err *err)
 {
@@ -205,14 +225,11 @@ static enum fs_status execute_trial(struct step_ctx *ctx, struct api_reply *repl
                           .reply = reply,
                           .err = &cause};
     move_trial_name(step->stream, trial.name);
-    enum fs_status status = step_await_record(ctx, &cause);
-    status = status == ST_OK ? check_account(&trial) : status;
-    status = status == ST_OK ? delete_stream(&trial) : status;
-    if (status == ST_OK) {
-        status = try_stages(&trial);
-        trial.err = status == ST_OK ? &cause : NULL;
-        enum fs_status deleted = delete_stream(&trial);
-        status = status == ST_OK ? deleted : status;
+    enum fs_status status = prove(&trial);
+    for (int again = 0; status == ST_TIMEOUT && again < REPEATS;
+         again++) { /* it changes nothing that lasts */
+        err_reset(&cause);
+        status = prove(&trial);
     }
     reply->code = 0;
     if (status != ST_OK) {

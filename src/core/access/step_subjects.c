@@ -144,6 +144,7 @@ DECLARE(adopt,
              CONSUMER(REQUIRED, "INFO.{stream}.{consumer}"), CREATES_CONSUMER,
              CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "PAUSE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
              COUNTS("{interim}"), STREAM(SOMETIMES, "MSG.GET.{interim}")),
         .reclaim = ORIGIN);

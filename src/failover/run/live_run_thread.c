@@ -20,6 +20,7 @@
 #include "keep.h"
 #include "live_run_impl.h"
 
+#define PARALLEL_RESTORES 8
 #define CLUSTER_NS (5 * NS_PER_S) /* a session that is as young knows all streams */
 #define CLUSTER_AGAIN_NS (100 * NS_PER_MS)
 #define GUARD_EXTRA_NS (15 * NS_PER_S) /* beyond the hold, which a stand-still begins anew */
@@ -236,6 +237,18 @@ static struct run_moves list_moves(const struct live_run *live)
     return moves;
 }
 
+/* Servers that need a restore apply each delete and create slowly, and meanwhile answer from an old state. */
+static size_t choose_parallel(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (plan->steps[i].kind == DO_RESTORE &&
+            plan_step_value(&plan->steps[i], PLAN_INTERIM) != NULL) {
+            return PARALLEL_RESTORES;
+        }
+    }
+    return RUN_PARALLEL_DEFAULT;
+}
+
 static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
                     struct journal *journal)
 {
@@ -250,7 +263,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .steps = live->judged.steps,
         .step_count = live->judged.step_count,
         .story = live->story,
-        .parallel = parallel->is_given ? (size_t)parallel->value : RUN_PARALLEL_DEFAULT,
+        .parallel = parallel->is_given ? (size_t)parallel->value : choose_parallel(&live->judged),
         .parallel_moves = (size_t)live->order.options->parallel_moves.value,
         .moves = list_moves(live),
         .skips = live->order.options->skip.rows,

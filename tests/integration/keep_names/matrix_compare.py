@@ -29,6 +29,7 @@ EXCUSES = {
     "messages-missing": INCOMPLETE,
     "last-seq": (*INCOMPLETE, ("lag", r"behind"), RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
+    "limit-raised": (BROUGHT_BACK,),  # to what it holds with those messages
     "plan-stop": (("names", r"will need --waive"),),
     "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),
@@ -143,7 +144,9 @@ def compare(before, after, region):
     if after.region != region:
         yield Difference("region", f"it is in {after.region}")
     if fields := changed_fields(before.config, after.config):
-        yield Difference("config-of-renamed" if set(fields) <= {"sources", "allow_msg_counter"} else "config", describe(fields))
+        is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
+        is_renamed = set(fields) <= {"sources", "allow_msg_counter"}
+        yield Difference("limit-raised" if is_raised else "config-of-renamed" if is_renamed else "config", describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:
         yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}")
