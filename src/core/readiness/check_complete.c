@@ -108,7 +108,7 @@ static bool explain_stall(const struct ready_ctx *ctx, const struct ready_stream
     int64_t age_ns = model_at_ns(ctx->model) - wide_count(ctx->facts_age_ns) - origin->last_ns;
     if (age_ns > COPIED_NS) {
         SAY(text, text->length > 0 ? "; " : "", "lacks the last ",
-            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)), " sequences of ",
+            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)), origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
             origin->name, " after ", ready_print_time(&age, age_ns), ": ", guess_cause(mirror));
     }
     return age_ns > COPIED_NS;

@@ -32,7 +32,8 @@ from operator_mode import ApiError
 
 QUICK_SEED, QUICK_STREAMS, STREAMS = 0, 30, 100
 PLAN_SECONDS = 60  # for the verdict, and for the elections after a loss or a return
-RUN_OPTIONS = {"failover": (), "failback": ("--parallel-moves", "32")}
+# Seven servers share a small machine: with 64 streams at a time they answer so late that steps time out.
+RUN_OPTIONS = {"failover": ("--parallel", "8"), "failback": ("--parallel", "32", "--parallel-moves", "32")}
 
 
 def log(*words):
@@ -222,6 +223,8 @@ class Trial:
             return
         named = self.compare_all("failover", cases, before, "west")
         self.write_all("failover", cases, before, named, "west")
+        if self.failures:  # no failback is planned while a failover is unfinished
+            return
         # The failback answers for what it changes itself. A stream that was left without its name must get its old state back.
         cases = [case for case in cases if case.name in named or not self.findings.get(case.name)]
         written = lab.read([case for case in cases if case.name in named], "west")
