@@ -21,6 +21,7 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
+#include "report/format/command_out.h"
 #include "report/format/plain_out.h"
 #include "session/session_first_look.h"
 
@@ -119,10 +120,7 @@ static void put_resume(const struct options *options, const char *run, struct st
     strbuf_put(out, "farshore run --resume ");
     strbuf_put_shell(out, run);
     strbuf_put(out, " --reason TEXT");
-    if (options->config != NULL) {
-        strbuf_put(out, " --config ");
-        strbuf_put_shell(out, options->config);
-    }
+    command_put_config(options->config, out);
 }
 
 /* gap: NULL where the run fenced no live stream. */
@@ -213,7 +211,11 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
     if (cmd->options->json) {
         put_end_json(end, gap, resume.length > 0 ? resume.text : NULL, &line);
     } else {
-        put_end_text(end, gap, verb_of(cmd->asked->request.verb), &line);
+        struct strbuf text;
+        strbuf_init(&text, alloc_heap());
+        put_end_text(end, gap, verb_of(cmd->asked->request.verb), &text);
+        command_put_advice(cmd->options->config, text.text, &line);
+        strbuf_destroy(&text);
         strbuf_printf(&line, "%s%s", resume.length > 0 ? "\nTo resume: " : "", resume.text);
     }
     strbuf_destroy(&resume);

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/step_subjects.h"
 
+#define RECLAIM_NS (20 * NS_PER_S)
 #define LOOK_NS (50 * NS_PER_MS)   /* between two looks; the first ones come sooner */
 #define ASK_NS (500 * NS_PER_MS)   /* the first look's questions; servers of 2.11 do not answer */
 #define ASK_MOST_NS (2 * NS_PER_S) /* for a stream that was just deleted */
@@ -114,6 +115,13 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
     }
 }
 
+/* A switchover that stops has changed nothing. A reclaim that stops leaves its stream without consumers. */
+static int64_t timeout_of(const struct step_ctx *ctx, const struct step_ops *ops)
+{
+    bool is_reclaim = plan_step_value(ctx->step, PLAN_INTERIM) != NULL;
+    return is_reclaim && ops->timeout_ns < RECLAIM_NS ? RECLAIM_NS : ops->timeout_ns;
+}
+
 /* Send, and read back. */
 static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journal_answer *outcome)
 {
@@ -139,7 +147,7 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
         text_copy(ctx->text, sizeof(ctx->text),
                   reply.text[0] != '\0' ? reply.text : "the servers accepted the request");
     } else {
-        enum step_truth truth = run_look_for(ctx, ops, ops->timeout_ns, false);
+        enum step_truth truth = run_look_for(ctx, ops, timeout_of(ctx, ops), false);
         outcome->outcome = truth == TRUTH_YES ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     ctx->was_sent =

@@ -42,6 +42,7 @@ struct adoption {
     uint64_t floor;            /* it is done with the messages up to this one */
     struct stream_state state; /* of its new stream */
     bool is_queue;
+    bool replaces;  /* it has a limit for each subject */
     bool may_reuse; /* the newest messages can have expired before they were copied */
     struct api_reply *reply;
     struct err *err;
@@ -150,13 +151,14 @@ static enum fs_status put_by_sequence(const struct adoption *adoption)
 
 /* ---- moving it ---- */
 
-/* Its messages from this one up to its floor. The interim stream has them, and no longer changes. */
-static enum fs_status count_old(const struct adoption *adoption, uint64_t first, uint64_t *out)
+/* Its messages from this one up to its floor, as that stream has them. */
+static enum fs_status count_in(const struct adoption *adoption, const char *stream, uint64_t first,
+                               uint64_t *out)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct stream_range range = {
         .region = ctx->step->region,
-        .stream = adoption->interim,
+        .stream = stream,
         .first = first > adoption->state.first_seq ? first : adoption->state.first_seq,
         .filters_of = adoption->config};
     uint64_t all = 0, later = 0;
@@ -169,6 +171,19 @@ static enum fs_status count_old(const struct adoption *adoption, uint64_t first,
     status =
         status == ST_OK ? stream_reader_count(ctx->api, &range, &later, adoption->err) : status;
     *out = all > later ? all - later : 0;
+    return status;
+}
+
+/* The interim stream no longer changes, so it counts exactly; but it has values that the new one has replaced. */
+static enum fs_status count_old(const struct adoption *adoption, uint64_t first, uint64_t *out)
+{
+    enum fs_status status = adoption->replaces && !adoption->is_queue
+                                ? count_in(adoption, adoption->ctx->step->stream, first, out)
+                                : ST_REFUSED;
+    if (status == ST_REFUSED) { /* also by its max_consumers */
+        err_reset(adoption->err);
+        status = count_in(adoption, adoption->interim, first, out);
+    }
     return status;
 }
 
@@ -328,6 +343,7 @@ static enum fs_status read_facts(struct adoption *adoption)
     bool is_known =
         truth == TRUTH_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
+    adoption->replaces = json_u64(info, "config.max_msgs_per_subject") > 0;
     adoption->may_reuse = json_is_true(info, "config.allow_msg_ttl");
     api_reply_end(&reply);
     return is_known ? ST_OK

@@ -259,7 +259,10 @@ static void logins_opened(void *context)
                   next == ACTION_NONE ? text : ""); /* else it hides the form's keys */
     forms->next = ACTION_NONE;
     if (next == ACTION_RUN) {
-        if (!approval_form_open(forms, forms->next_words[0], arming->reason)) {
+        if (forms->next_words[0] == RUN_KEY_TAKE_OVER) {
+            run_open_form(forms, '\0');
+            run_choose(forms, RUN_KEY_TAKE_OVER);
+        } else if (!approval_form_open(forms, forms->next_words[0], arming->reason)) {
             run_open_form(forms, forms->next_words[0]);
         }
         ui_say(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");

@@ -27,7 +27,7 @@
 void run_arm_first(struct forms *forms, char how)
 {
     forms->next = ACTION_RUN;
-    forms->next_words[0] = how == 'r' || how == RUN_KEY_TAKE_OVER ? '\0' : how;
+    forms->next_words[0] = how == 'r' ? '\0' : how;
     forms->next_words[1] = '\0';
     arm_open_form(forms, "");
 }

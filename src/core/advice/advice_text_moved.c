@@ -189,7 +189,7 @@ void step_say_unfinished(const struct situation *now, const struct step_region *
     }
     alarm_print(text, alarm, now->alarms.counts[ALARM_UNFINISHED] - 1);
     COST(out, text);
-    COST(out, ", so it may reject writes, or lack its name or its mirror");
+    COST(out, ": until then its writes, reads and consumers may fail");
 }
 
 void step_say_unserved(const struct situation *now, const struct step_region *region,

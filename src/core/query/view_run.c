@@ -258,7 +258,10 @@ void view_runs(const struct model *model, struct run_view runs[RUN_PLACES])
     struct run_view *there = &runs[RUN_ELSEWHERE];
     bool is_same = view_run(model, RUN_HERE, here);
     is_same = view_run(model, RUN_ELSEWHERE, there) && is_same && text_equal(here->run, there->run);
-    if (is_same && (here->state == ACT_RUNNING || there->heard_ns >= here->told_ns)) {
+    bool has_ended = there->state == ACT_DONE || there->state == ACT_GIVEN_UP;
+    bool is_outdated = is_same && has_ended && here->state == ACT_STOPPED;
+    if (is_same && !is_outdated &&
+        (here->state == ACT_RUNNING || there->heard_ns >= here->told_ns)) {
         there->run = NULL;
     } else if (is_same) {
         here->run = NULL;

@@ -73,15 +73,18 @@ static enum ready_result explain_removed(const struct ready_ctx *ctx,
                                          const struct ready_stream *mirror, struct strbuf *text)
 {
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
-    int64_t removed = origin != NULL && origin->has_config ? count_removed(origin, mirror) : 0;
+    bool is_queue = origin != NULL && !text_equal(origin->retention, "limits");
+    int64_t removed = origin == NULL || !origin->has_config ? 0
+                      : is_queue                            ? count_gaps(origin)
+                                                            : count_removed(origin, mirror);
     struct ready_number count;
     if (removed == 0) {
         return READY_GO;
     }
-    SAY(text, text->length > 0 ? "; " : "", "still has ", ready_print(&count, removed),
-        removed == 1 ? " message" : " messages", " that ", origin->name,
-        " has removed, which a failover would bring back");
-    return text_equal(origin->retention, "limits") ? READY_WARN : READY_GO;
+    SAY(text, text->length > 0 ? "; " : "", is_queue ? "still has up to " : "still has ",
+        ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
+        origin->name, " has removed, which a failover would bring back");
+    return is_queue ? READY_GO : READY_WARN;
 }
 
 static const char *guess_cause(const struct ready_stream *mirror)
@@ -108,7 +111,8 @@ static bool explain_stall(const struct ready_ctx *ctx, const struct ready_stream
     int64_t age_ns = model_at_ns(ctx->model) - wide_count(ctx->facts_age_ns) - origin->last_ns;
     if (age_ns > COPIED_NS) {
         SAY(text, text->length > 0 ? "; " : "", "lacks the last ",
-            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)), origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
+            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)),
+            origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
             origin->name, " after ", ready_print_time(&age, age_ns), ": ", guess_cause(mirror));
     }
     return age_ns > COPIED_NS;

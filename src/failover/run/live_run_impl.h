@@ -110,7 +110,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err);
 
 /* ---- live_run_resume.c: on the run's thread ---- */
 
-/* Before the journal is opened: take over what another machine has added to its copy. */
+/* Before the journal is opened: take over what another machine has added to its copy. ST_END: it has ended there. */
 enum fs_status live_run_update_journal(const struct live_run *live, struct err *err);
 /* Under the lock: correct the states of the journal's steps by what the servers show. */
 enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,

@@ -130,6 +130,15 @@ enum fs_status live_run_update_journal(const struct live_run *live, struct err *
     const struct run_source source = {live->api, live->lock_region, live->run, path};
     enum fs_status status =
         path_of(live->run, path, sizeof(path)) ? run_fetch_journal(&source, err) : ST_OK;
+    struct journal_story *story = NULL;
+    if (status == ST_OK && live->order.story->state == RUN_UNFINISHED &&
+        journal_read(path, &story, NULL) == ST_OK && story->state != RUN_UNFINISHED) {
+        bool is_done = story->state == RUN_DONE;
+        journal_story_free(story);
+        return err_set(err, ST_END, "the run was %s on another machine",
+                       is_done ? "finished" : "given up");
+    }
+    journal_story_free(story);
     /* Without the copy, this machine's journal counts, and the servers correct it. */
     return status == ST_IO || status == ST_NO_MEMORY ? status : ST_OK;
 }

@@ -441,6 +441,7 @@ void live_run_work(struct live_run *live)
         }
     } else {
         refuse(live, err.text);
+        live->report.result = status == ST_END ? RESULT_REFUSED : live->report.result;
     }
     say_created(live);
     live->story = NULL;

@@ -477,15 +477,48 @@ static void add_phases(struct summary *summary)
     end_row(summary, SUMMARY_STEPS, SEV_INFO, "Steps");
 }
 
+/* The rest of a reclaim whose origin is gone comes first in the plan, and looks like a fence and a promotion. */
+static void count_phases(const struct plan *plan, struct phases *phases)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        if (phases->steps[PHASE_NAMES] > 0 || plan_step_value(step, PLAN_INTERIM) == NULL ||
+            (step->kind == DO_ADOPT && step->consumer != NULL)) {
+            (void)phases_add(phases, step->id);
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan_reclaims(&plan->streams[i]) && plan_is_past_origin(&plan->streams[i])) {
+            (void)phases_add(phases, "erase");
+        }
+    }
+}
+
+static void add_continued(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan_continues(&plan->streams[i]) ? 1 : 0;
+    }
+    if (count > 0) {
+        strbuf_put(&summary->text, "an earlier run left ");
+        phase_put_count(count, "stream", &summary->text);
+        strbuf_put(
+            &summary->text,
+            " unfinished; this plan has only what remains, and what that run did cannot be undone");
+        end_row(summary, SUMMARY_FACT, SEV_WARN, "Earlier");
+    }
+}
+
 void plan_summarize(const struct plan *plan, const struct guard_report *report, summary_row_fn *add,
                     void *context)
 {
     struct summary summary = {.plan = plan, .add = add, .context = context};
     strbuf_init(&summary.text, alloc_heap());
-    for (uint32_t i = 0; i < plan->step_count; i++) {
-        (void)phases_add(&summary.phases, plan->steps[i].id);
-    }
+    count_phases(plan, &summary.phases);
     add_effects(&summary);
+    add_continued(&summary);
     if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         add_loss(&summary);
     }

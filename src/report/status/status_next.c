@@ -1,20 +1,11 @@
 /*
  * status_next.c - the recommended next step, its cost, and advice about the quorum, in `status`.
  */
-#include <string.h>
-
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
+#include "report/format/command_out.h"
 #include "section.h"
-
-static void put_config(const struct status_input *in, struct strbuf *out)
-{
-    if (in->config_path != NULL) {
-        strbuf_put(out, " --config ");
-        strbuf_put_shell(out, in->config_path);
-    }
-}
 
 /* False: no command begins the step. */
 static bool put_command(const struct status_input *in, const struct step_view *step,
@@ -24,28 +15,15 @@ static bool put_command(const struct status_input *in, const struct step_view *s
     step_command(step, arguments);
     if (arguments[0] != '\0') {
         strbuf_printf(out, "farshore %s", arguments);
-        put_config(in, out);
+        command_put_config(in->config_path, out);
     }
     return arguments[0] != '\0';
-}
-
-/* Each command in the advice gets the configuration that this one was given. */
-static void put_advice(const struct status_input *in, const char *text, struct strbuf *out)
-{
-    const char *begin = NULL, *end = NULL;
-    while ((begin = strstr(text, "`farshore ")) != NULL && (end = strchr(begin + 1, '`')) != NULL) {
-        strbuf_put_bytes(out, text, (size_t)(end - text));
-        put_config(in, out);
-        strbuf_put_char(out, '`');
-        text = end + 1;
-    }
-    strbuf_put(out, text);
 }
 
 static void put_step(const struct status_input *in, const struct step_view *step,
                      struct strbuf *out)
 {
-    put_advice(in, step->text, out);
+    command_put_advice(in->config_path, step->text, out);
     if (step->run != NULL) { /* the console has a key for it instead */
         strbuf_put(out, ": `");
         (void)put_command(in, step, out);
@@ -66,7 +44,7 @@ static void json_next_step(const struct status_input *in, struct json_out *out)
     put_step(in, &step, &text);
     json_text(out, "text", is_known ? text.text : NULL);
     strbuf_reset(&text);
-    put_advice(in, step.cost, &text);
+    command_put_advice(in->config_path, step.cost, &text);
     json_text(out, "cost", text.length > 0 ? text.text : NULL);
     json_age(out, "left_ms", step.left_ns);
     json_text(out, "severity", name_of(&names_severity, step.severity));
@@ -124,7 +102,7 @@ static void text_next(const struct status_input *in, struct strbuf *out)
     strbuf_put(out, step.text[0] != '\0' ? "next: " : "next: unknown");
     put_step(in, &step, out);
     strbuf_put(out, step.cost[0] != '\0' ? "; " : "");
-    put_advice(in, step.cost, out);
+    command_put_advice(in->config_path, step.cost, out);
     strbuf_put_char(out, '\n');
     if (step.verb != NULL) {
         strbuf_put(out, "how: `");

@@ -179,7 +179,12 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
                           "NO QUORUM");
     }
-    if (outage->failed_over_to != NULL) {
+    uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];
+    if (unfinished > 0) {
+        segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
+                              unfinished == 1 ? "" : "s"),
+                          RANK_DETAIL, "UNFINISHED");
+    } else if (outage->failed_over_to != NULL) {
         (void)add(out, outage->is_unprotected ? SEV_WARN : SEV_OK, RANK_LOSS,
                   "%sfailed over to %s%s", outage->is_partial ? "partly " : "",
                   outage->failed_over_to, outage->is_unprotected ? ", unprotected" : "");

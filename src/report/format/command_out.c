@@ -1,0 +1,30 @@
+/*
+ * command_out.c - see command_out.h.
+ */
+#include "command_out.h"
+
+#include <string.h>
+
+void command_put_config(const char *config_path, struct strbuf *out)
+{
+    if (config_path != NULL) {
+        strbuf_put(out, " --config ");
+        strbuf_put_shell(out, config_path);
+    }
+}
+
+void command_put_advice(const char *config_path, const char *text, struct strbuf *out)
+{
+    for (const char *begin = strstr(text, "`farshore "); begin != NULL;
+         begin = strstr(text, "`farshore ")) {
+        const char *end = strchr(begin + 1, '`');
+        if (end == NULL) {
+            break;
+        }
+        strbuf_put_bytes(out, text, (size_t)(end - text));
+        command_put_config(config_path, out);
+        strbuf_put_char(out, '`');
+        text = end + 1;
+    }
+    strbuf_put(out, text);
+}
