@@ -184,7 +184,7 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
-    int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_OPEN ? RESTORED_NS : 0);
+    int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_GIVE ? RESTORED_NS : 0);
     enum fs_status status = ST_OK;
     do {
         while (ctx->seen.code == API_NO_STREAM && clock_mono_ns() < until_ns) {

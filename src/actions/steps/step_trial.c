@@ -35,6 +35,7 @@ struct trial {
     int64_t freed_bytes; /* reservation of the origin's that its deletion frees for each replica */
     int64_t reduced_bytes; /* that it reserves instead of its size; 0: its size */
     bool frees_stream;     /* the origin counts against the same limits as its replacement */
+    bool exists;           /* the servers have confirmed its creation */
     bool is_computed; /* only the origin's own reservation kept the servers from accepting it */
     struct api_reply *reply;
     struct err *err;
@@ -124,6 +125,7 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
     struct json_span config = json_get(json_span_text(trial->ctx->body), member);
     for (int64_t begun_ns = clock_mono_ns();; (void)nanosleep(&pause, NULL)) {
         enum fs_status status = try_once(trial, verb, config, json_has(config, "mirror"));
+        trial->exists = trial->exists || (status == ST_OK && reply->outcome == OUTCOME_OK);
         if (status != ST_OK || reply->outcome == OUTCOME_OK || trial->is_computed) {
             return status;
         }
@@ -140,12 +142,22 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
 }
 
 /* Also what an interrupted run has left. */
-static enum fs_status delete_stream(const struct trial *trial)
+static enum fs_status delete_stream(struct trial *trial)
 {
-    enum step_truth truth = step_ask_stream(trial->ctx, trial->name, trial->reply);
-    return truth == TRUTH_NO && trial->reply->code == API_NO_STREAM
-               ? ST_OK
-               : send_request(trial, "DELETE", NULL);
+    const struct timespec pause = {0, AGAIN_NS};
+    const struct api_reply *reply = trial->reply;
+    if (!trial->exists && step_ask_stream(trial->ctx, trial->name, trial->reply) == TRUTH_NO &&
+        reply->code == API_NO_STREAM) {
+        return ST_OK;
+    }
+    int64_t until_ns = clock_mono_ns() + (trial->exists ? LIMIT_NS : 0);
+    enum fs_status status = send_request(trial, "DELETE", NULL);
+    while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns) {
+        (void)nanosleep(&pause, NULL); /* the meta leader has not applied the create yet */
+        status = send_request(trial, "DELETE", NULL);
+    }
+    trial->exists = false;
+    return status;
 }
 
 static enum fs_status try_stages(struct trial *trial)
