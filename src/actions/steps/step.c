@@ -7,15 +7,20 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "actions/stream/stored_message.h"
 #include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 
 #define MIRROR_MSG_SIZE_TOO_SMALL 10030
 #define INVALID_CONFIG 10052
+#define RECONFIGURING 10226
+#define BUSY_NS (30 * NS_PER_S)
+#define BUSY_AGAIN_NS (500 * NS_PER_MS)
 
 #define STEP_KIND(constant, id, name) &step_ops_##id,
 static const struct step_ops *const all_ops[PLAN_KINDS] = {STEP_KIND_LIST};
@@ -68,7 +73,14 @@ static struct edit find_repair(const struct step_ctx *ctx, const struct api_repl
 
 enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    const struct timespec pause = {0, BUSY_AGAIN_NS};
+    int64_t until_ns = clock_mono_ns() + BUSY_NS;
     enum fs_status status = send_body(ctx, ctx->body, reply, err);
+    while (status == ST_OK && reply->code == RECONFIGURING && clock_mono_ns() < until_ns) {
+        (void)nanosleep(&pause,
+                        NULL); /* from 2.15 on, the update before this one may still be applied */
+        status = send_body(ctx, ctx->body, reply, err);
+    }
     const struct edit repair = find_repair(ctx, reply);
     if (status == ST_OK && repair.name != NULL) {
         struct strbuf body;

@@ -33,7 +33,7 @@ from operator_mode import ApiError
 QUICK_SEED, QUICK_STREAMS, STREAMS = 0, 30, 100
 PLAN_SECONDS = 60  # for the verdict, and for the elections after a loss or a return
 # Seven servers share a small machine: with 64 streams at a time they answer so late that steps time out.
-RUN_OPTIONS = {"failover": ("--parallel", "8"), "failback": ("--parallel", "32", "--parallel-moves", "32")}
+RUN_OPTIONS = {"failover": ("--parallel", "8"), "failback": ("--parallel", "16", "--parallel-moves", "16")}
 
 
 def log(*words):

@@ -145,7 +145,7 @@ def compare(before, after, region):
         yield Difference("region", f"it is in {after.region}")
     if fields := changed_fields(before.config, after.config):
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
-        is_renamed = set(fields) <= {"sources", "allow_msg_counter"}
+        is_renamed = set(fields) <= {"sources", "allow_msg_counter", "duplicate_window", "max_msg_size"}  # it was a mirror in between
         yield Difference("limit-raised" if is_raised else "config-of-renamed" if is_renamed else "config", describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:
