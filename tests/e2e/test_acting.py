@@ -344,6 +344,10 @@ class Acting(unittest.TestCase):
             lines = file.readlines()
         with open(path, "wb") as file:
             file.writelines(lines[:-1])
+        client = self.client()  # the servers must not know of its end either
+        purged = client.request("$JS.API.STREAM.PURGE.KV_FARSHORE_STATE", {"filter": "$KV.FARSHORE_STATE.run"})
+        client.close()
+        self.assertEqual(purged.get("purged"), 1, purged)
         self.check_elsewhere(path)
         terminal = self.open()
         self.wait(terminal, rb"FAILOVER rg1 -> rg2 +STOPPED", 20)
