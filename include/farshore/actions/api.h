@@ -25,9 +25,9 @@
 #include "farshore/net/nats_conn.h"
 
 #define API_WAIT_NS (5 * INT64_C(1000000000)) /* for an answer, where a request names no time */
-#define API_LEADERLESS 10008 /* code of a server that knows no meta leader; there may be one */
-#define API_NO_PEERS 10005   /* code: the servers cannot place a stream */
-#define API_NO_STREAM 10059  /* code: there is no such stream */
+#define API_LEADERLESS 10008  /* code of a server that knows no meta leader; there may be one */
+#define API_NO_PEERS 10005    /* code: the servers cannot place a stream */
+#define API_NO_STREAM 10059   /* code: there is no such stream */
 #define API_NAME_IN_USE 10058 /* code: a stream of that name has another config */
 
 struct lock;

@@ -26,7 +26,7 @@
 #define GATHER_NS NS_PER_S
 #define REPORT_NS (2 * NS_PER_S)
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
-#define COMPACTED_NS (135 * NS_PER_S) /* a stream compacts its Raft log at least every 130 s */
+#define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
 #define STALLED_NS (180 * NS_PER_S)
 
 /* ---- where a stream is ---- */

@@ -191,7 +191,8 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     enum fs_status status = bulk_open_writer(ctx->api, step->region, 1, &bulk, err);
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        *is_again = status == ST_OK && (reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE);
+        *is_again =
+            status == ST_OK && (reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE);
         bulk_close(bulk);
         return status;
     }

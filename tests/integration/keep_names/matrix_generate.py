@@ -1,7 +1,8 @@
 """The cases of matrix.py: from a seed, streams with their configs, updates, histories and consumers. Nothing here talks to a server.
 
 Every field of StreamConfig and ConsumerConfig up to nats-server 2.15 is varied, apart from the deprecated template_owner, and
-direct, sourcing and the ack policy flow_control, which only the consumers of mirrors and sources have. A stream depends on the seed, its number and the server version alone.
+direct, sourcing and the ack policy flow_control, which only the consumers of mirrors and sources have.
+A stream depends on the seed, its number and the server version alone.
 
 A duration is either a few seconds, and has run out before the first comparison, or an hour and more.
 """
