@@ -103,6 +103,12 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
              " stays down after a failover, because ", why);
         return;
     }
+    if (text_equal(mirror->storage, "memory") && ready_is_before(ctx, 2, 12) && is_wanted) {
+        ITEM(ctx, READY_WARN, name,
+             "stays down after a failover, because its mirror is stored in memory, "
+             "and a server is older than 2.12; see the check `promotion`");
+        return;
+    }
     counts->consumers += consumers;
     ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
          origin->has_counters || origin->sources != NULL

@@ -135,8 +135,7 @@ def compare_waiting(name, before, after, now):
     if (set(old.waiting) - set(now)) & common:
         yield Difference("consumer-skips", text, name)
     if again := (set(now) - set(old.waiting)) & common:
-        newest = {subject: seq for seq, (subject, _, _) in before.messages.items()}.values()
-        is_replaced = old.config["deliver_policy"] == "last_per_subject" and again.isdisjoint(newest)
+        is_replaced = old.config["deliver_policy"] == "last_per_subject"  # what it passes over depends on the server version
         yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name)
 
 

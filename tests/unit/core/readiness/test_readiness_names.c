@@ -100,6 +100,9 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     expect_text("names", READY_WARN, "message schedules");
     post_version("rg1-n1", "rg1", "2.11.9");
     expect_text("names", READY_WARN, "becomes AGENTESE_MIRROR, because it is stored in memory");
+    MIRROR->storage = "memory";
+    expect_text("names", READY_WARN, "stays down after a failover");
+    MIRROR->storage = "file";
     MIRROR->is_filtered = true;
     expect_text("names", READY_WARN, "a filter");
     ORIGIN->has_counters = true;
