@@ -134,7 +134,7 @@ def compare_waiting(name, before, after, now):
     text = f"had yet to deliver {old.waiting}, now {now}"
     if (set(old.waiting) - set(now)) & common:
         yield Difference("consumer-skips", text, name)
-    if again := (set(now) - set(old.waiting)) & common:
+    if (set(now) - set(old.waiting)) & common:
         is_replaced = old.config["deliver_policy"] == "last_per_subject"  # what it passes over depends on the server version
         yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name)
 

@@ -54,6 +54,7 @@ class Lab(Deployment):
         self.wait_for_mirrors(early)
         self.each("east", lambda connection, case: self.play(connection, case, case.writes), cases)
         self.wait_for_mirrors(early)
+        retry("a meta leader with a store", self.leave_arbiter)
         self.each("east", self.change, cases)
         self.read(cases, "east")  # until what expires is gone, so that a late mirror never sees it
         self.each("east", self.use_consumers, cases)
@@ -61,6 +62,16 @@ class Lab(Deployment):
         self.add_mirrors(late)
         self.wait_for_mirrors(cases)
         time.sleep(max(changed + SAMPLING_SECONDS - time.monotonic(), 0))
+
+    def leave_arbiter(self):
+        """The meta leader refuses to raise a stream's max_bytes beyond its own store, and the arbiter has none."""
+        if self.wait_for_meta_leader() not in self.regions["arbiter"]:
+            return True
+        client = self.client("SYS", "west")
+        client.request("$JS.API.META.LEADER.STEPDOWN", {"placement": {"cluster": "east"}})
+        client.close()
+        time.sleep(2)
+        return None
 
     def attempt(self, connection, subject, body):
         try:
