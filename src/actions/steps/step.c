@@ -77,8 +77,8 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
     int64_t until_ns = clock_mono_ns() + BUSY_NS;
     enum fs_status status = send_body(ctx, ctx->body, reply, err);
     while (status == ST_OK && reply->code == RECONFIGURING && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause,
-                        NULL); /* from 2.15 on, the update before this one may still be applied */
+        /* From 2.15 on, the servers refuse an update while they apply the previous one. */
+        (void)nanosleep(&pause, NULL);
         status = send_body(ctx, ctx->body, reply, err);
     }
     const struct edit repair = find_repair(ctx, reply);
