@@ -86,7 +86,8 @@ struct plan_value {
 #define PLAN_HOME_BYTES 2048
 
 /* Values of the steps that give a stream its name back. */
-#define PLAN_INTERIM "interim"   /* of each step after ERASE: the promoted mirror's name */
+#define PLAN_INTERIM "interim" /* of each step after ERASE: the promoted mirror's name */
+#define PLAN_SAVES_REFUSED "saves_refused" /* of a COPY: what the stream refuses goes to a file */
 #define PLAN_TAIL "tail"         /* of ERASE, and of a COPY that reads it: the tail mirror's name */
 #define PLAN_CATCH_UP "catch_up" /* of a CLONE that waits for all messages: "true" */
 #define PLAN_FIRST_SEQ "first_seq"         /* of a CLONE: earlier messages were consumed */

@@ -54,6 +54,7 @@ struct ready_stream {
     int64_t consumers_durable; /* of those */
     int64_t max_consumers;
     uint64_t first_seq, last_seq;
+    int64_t config_first_seq;    /* 0: it is not set */
     int64_t created_ns, last_ns; /* UTC; the latter of its last message, 0 none */
     struct ready_limits limits;
     struct ready_tail tail;

@@ -134,6 +134,20 @@ static void put_other_failures(const struct executor *exec, const struct summary
     }
 }
 
+static void put_refused(const struct executor *exec, struct strbuf *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < exec->graph.lane_count; i++) {
+        count += step_values_have(exec->lanes[i].values, STEP_REFUSED) ? 1 : 0;
+    }
+    if (count > 0) {
+        strbuf_printf(out,
+                      "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, which are saved in a file: "
+                      "see the copy step%s",
+                      count, count == 1 ? "" : "S", count == 1 ? "" : "s");
+    }
+}
+
 static void put_others(const struct executor *exec, const struct summary *summary,
                        struct strbuf *out)
 {
@@ -151,6 +165,7 @@ static void put_others(const struct executor *exec, const struct summary *summar
                       rollbacks[ROLLBACK_DONE] == 1 ? " accepts" : "s accept");
     }
     put_other_failures(exec, summary, out);
+    put_refused(exec, out);
     if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {
         strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
     }
@@ -215,6 +230,7 @@ void run_report_done(const struct executor *exec)
     }
     strbuf_init(&text, alloc_heap());
     strbuf_put(&text, is_all ? "every step is done" : "every required step is done");
+    put_refused(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
     strbuf_destroy(&text);

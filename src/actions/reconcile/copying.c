@@ -424,6 +424,7 @@ void copying_state(const struct copying *copying, struct copying_state *out)
                                .dropped = has_gap ? filter->first_seq - filter->after_seq - 1 : 0,
                                .copied = copying->copied,
                                .renamed = copying->renamed,
+                               .is_refused_by_config = copying->is_refused_by_config,
                                .held = copying->state,
                                .read = copying->read};
     if (copying->index != NULL) {

@@ -65,6 +65,8 @@ struct copying_state {
     uint64_t dropped;   /* at most: a tail mirror that was full no longer has them */
     uint64_t copied;    /* by this process */
     uint64_t renamed;   /* to be copied by another id: other messages there have theirs */
+    bool
+        is_refused_by_config; /* the successor is sealed or full, and waiting will not change that */
     struct stream_state held; /* by the fenced stream */
     uint64_t read;            /* messages of both: it grows while it works */
 };

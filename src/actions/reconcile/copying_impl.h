@@ -21,6 +21,7 @@ struct copying {
     int64_t told_ns;
     size_t most_bytes; /* of one message, by the successor's servers */
     bool is_fenced;
+    bool is_refused_by_config;
     bool is_queue;             /* the fenced stream: no consumer can read it */
     bool is_heir_queue;        /* the successor: it does not show what it has had */
     bool is_full;              /* a tail mirror that has dropped its oldest messages */

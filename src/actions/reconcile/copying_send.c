@@ -31,6 +31,9 @@
 #define ANSWER_NS (5 * NS_PER_S)
 #define OVERTAKEN 10071 /* and the other one: not the last sequence that was expected */
 #define OVERTAKEN_TOO 10164
+#define TOO_LARGE 10054
+#define STORE_FAILED 10077
+#define SEALED 10109
 #define IN_PROCESS 10158 /* a message of that id is being stored this moment */
 
 struct flight {
@@ -53,6 +56,14 @@ struct sending {
 
 /* ---- acknowledgements ---- */
 
+/* A queue makes room as its consumers work. STORE_FAILED is also the code of a disk error. */
+static bool is_refused_by_config(const struct copying *copying, const struct api_reply *reply)
+{
+    bool is_full = reply->code == STORE_FAILED && strstr(reply->text, "maximum") != NULL;
+    return reply->code == SEALED || reply->code == TOO_LARGE ||
+           (is_full && !copying->is_heir_queue);
+}
+
 static enum fs_status judge(struct sending *sending, const struct nats_event *part, uint64_t seq,
                             struct err *err)
 {
@@ -69,6 +80,7 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
     if (reply.outcome != OUTCOME_OK) {
         bool is_for_later =
             reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO || reply.code == IN_PROCESS;
+        copying->is_refused_by_config = is_refused_by_config(copying, &reply);
         return is_for_later
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);

@@ -86,6 +86,7 @@ struct step_ctx {
     bool has_run;                      /* that call, by this process */
     const struct run_options *options; /* the run's: its DNS providers */
     struct copying *copying;           /* a copy: what was compared so far */
+    bool has_saved_refused;            /* a copy: this process has saved the rest to a file */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */
     void (*tell)(void *listener, const char *text); /* how far it is, where that takes long */
     void *listener;
@@ -131,6 +132,8 @@ enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct 
 /* For the executor: take in what a journal tells. False: no memory. */
 bool step_values_add(struct step_value **values, const struct plan_step *step, const char *name,
                      const char *json);
+/* Has any of these steps stored a value of that name? */
+bool step_values_have(const struct step_value *values, const char *name);
 void step_values_free(struct step_value **values);
 
 /* ---- step.c ---- */
@@ -222,6 +225,7 @@ enum step_truth step_look_promoted(struct step_ctx *ctx);
 
 /* ---- step_copy.c and step_mirror.c ---- */
 
+#define STEP_REFUSED "refused" /* the value of a COPY that has saved messages to a file */
 /* Copy what only the step's stream has to `expect`, until nothing is missing. */
 enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err);
 void step_end_copying(struct step_ctx *ctx);

@@ -14,10 +14,12 @@
 
 #include "actions/reconcile/copying.h"
 #include "farshore/actions/run.h"
+#include "farshore/actions/tail.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/tail_mirror.h"
-#include "step.h"
+#include "step_snapshot.h"
 
 /* ---- what is so ---- */
 
@@ -39,7 +41,15 @@ static void say(struct step_ctx *ctx, const struct copying_state *state)
     number_print_grouped(all, (int64_t)counts->all);
     number_print_grouped(missing, (int64_t)counts->missing);
     number_print_grouped(copied, (int64_t)state->copied);
-    if (counts->missing > 0) {
+    if (ctx->has_saved_refused) {
+        char path[PATH_MAX] = "";
+        struct json_span saved = json_span_text(step_own_value(ctx, STEP_REFUSED));
+        (void)json_get_text(saved, "path", path, sizeof(path));
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%.100s REFUSES ITS UNREPLICATED MESSAGES, because it is sealed or full, or "
+                       "one is too large: %" PRIu64 " are saved in %.270s",
+                       ctx->step->expect, json_u64(saved, "messages"), path);
+    } else if (counts->missing > 0) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s of %s messages are not in %.200s", missing,
                        all, ctx->step->expect);
     } else {
@@ -115,7 +125,8 @@ static enum step_truth look_tail(struct step_ctx *ctx)
     }
     if (status == ST_OK) {
         say(ctx, &state);
-        if (state.counts.missing > 0 || (reads_tail_mirror(ctx) && state.held.messages > 0)) {
+        if ((state.counts.missing > 0 && !ctx->has_saved_refused) ||
+            (reads_tail_mirror(ctx) && state.held.messages > 0)) {
             return TRUTH_NO;
         }
         if (step_ask_state(ctx, ctx->step->expect, &heir) != TRUTH_YES) {
@@ -179,14 +190,58 @@ enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t 
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
+static enum fs_status put_line(void *file, const char *line, size_t length, struct err *err)
+{
+    return snapshot_file_put(file, line, length, err);
+}
+
+static enum fs_status record_saved(struct step_ctx *ctx, const char *path, uint64_t messages,
+                                   struct err *err)
+{
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    struct json_out out = json_out_object(&value);
+    json_text(&out, "path", path);
+    json_uint(&out, "messages", messages);
+    json_close(&out, '}');
+    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                             : step_keep(ctx, STEP_REFUSED, value.text, err);
+    strbuf_destroy(&value);
+    return status;
+}
+
+/* Write the messages that are still missing to the run's folder, as `reconcile --export` does. */
+static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
+{
+    char name[SNAPSHOT_FILE_BYTES], path[PATH_MAX], hash[SNAPSHOT_HASH_BYTES];
+    struct snapshot_file *file = NULL;
+    uint64_t messages = 0;
+    int64_t bytes = 0;
+    *err = (struct err){0};
+    snapshot_name_file(ctx->step->id, ".jsonl", name);
+    snapshot_place(ctx, name, path);
+    enum fs_status status = snapshot_file_make(&file, path, 0, err);
+    status =
+        status == ST_OK ? tail_export(ctx->api, ctx->step, put_line, file, &messages, err) : status;
+    status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
+    snapshot_file_close(file);
+    status = status == ST_OK ? record_saved(ctx, path, messages, err) : status;
+    ctx->has_saved_refused = status == ST_OK;
+    return status;
+}
+
 /* A tail mirror is emptied then: a work queue cannot show later that it had the copies. */
 static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct copying_state state = {0};
     enum fs_status status = copy_missing(ctx, &state, err);
+    if (status == ST_REFUSED && state.is_refused_by_config &&
+        plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
+        status = save_refused(ctx, err);
+    }
+    bool is_settled = state.counts.missing == 0 || ctx->has_saved_refused;
     reply->outcome = status == ST_OK ? OUTCOME_OK : OUTCOME_REFUSED;
-    return status == ST_OK && reads_tail_mirror(ctx) && state.counts.missing == 0 &&
-                   state.held.messages > 0
+    return status == ST_OK && reads_tail_mirror(ctx) && is_settled && state.held.messages > 0
                ? step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err)
                : status;
 }

@@ -50,7 +50,7 @@ void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_
     (void)snprintf(out, PATH_MAX, "%.*s/%s", length, journal, file);
 }
 
-void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES])
+void snapshot_name_file(const char *id, const char *suffix, char out[SNAPSHOT_FILE_BYTES])
 {
     const char *next = id;
     size_t at = 0;
@@ -64,7 +64,7 @@ void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES])
         at += (size_t)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, "~%016" PRIx64,
                                hash_text(HASH_SEED, id));
     }
-    (void)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, ".tar.s2");
+    (void)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, "%s", suffix);
 }
 
 enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *out, struct err *err)
@@ -243,7 +243,7 @@ static enum fs_status take(struct step_ctx *ctx, struct bulk *bulk, const struct
     struct stream_state held;
     struct strbuf state;
     uint64_t parts = 0;
-    snapshot_name_file(ctx->step->id, name);
+    snapshot_name_file(ctx->step->id, ".tar.s2", name);
     snapshot_place(ctx, name, path);
     strbuf_init(&state, alloc_heap());
     enum fs_status status = short_state(reply, &state, err);

@@ -26,8 +26,8 @@ struct snapshot_note {
 enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *out,
                              struct err *err);
 
-/* The name of the snapshot file for a step id. Different ids get different names. */
-void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES]);
+/* The name of a step's file, with a suffix of at most 7 bytes. Different ids get different names. */
+void snapshot_name_file(const char *id, const char *suffix, char out[SNAPSHOT_FILE_BYTES]);
 
 /* FILE in the folder of the run's name, beside its journal. */
 void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_MAX]);

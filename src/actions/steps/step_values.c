@@ -53,6 +53,14 @@ void step_values_free(struct step_value **values)
     }
 }
 
+bool step_values_have(const struct step_value *values, const char *name)
+{
+    while (values != NULL && strcmp(values->name, name) != 0) {
+        values = values->next;
+    }
+    return values != NULL;
+}
+
 const char *step_value(const struct step_ctx *ctx, const char *name)
 {
     for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {

@@ -140,7 +140,8 @@ enum fs_status plan_renew(const char *told, size_t told_bytes, const char *confi
     size_t count = 4;
     for (size_t i = 0; i < PLAN_PRIMARY_MEMBERS; i++) {
         const char *name = plan_primary_members[i];
-        if (plan_is_set(config, config_bytes, name) && !plan_is_set(told, told_bytes, name)) {
+        if (plan_is_set(config, config_bytes, name) ? !plan_is_set(told, told_bytes, name)
+                                                    : plan_drops_member(told, told_bytes, name)) {
             edits[count++] = (struct edit){name, NULL};
         }
     }

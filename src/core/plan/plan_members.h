@@ -19,6 +19,8 @@
 extern const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS];
 /* Does a mirror lack this member, and may it have it once it is a stream? */
 bool plan_wants_member(const char *mirror, const char *name);
+/* Must a promoted mirror lose this member if its origin lacks it? With no_ack, publishers would time out. */
+bool plan_drops_member(const char *mirror, size_t mirror_bytes, const char *name);
 
 /* What makes the mirror of another stream of a config; `mirror` is NULL, and to be filled in. Returns how many. */
 #define PLAN_MIRROR_EDITS (7 + PLAN_PRIMARY_MEMBERS)

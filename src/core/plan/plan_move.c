@@ -31,6 +31,11 @@ bool plan_wants_member(const char *mirror, const char *name)
            (strcmp(name, "allow_rollup_hdrs") != 0 || !plan_is_set(mirror, length, "deny_purge"));
 }
 
+bool plan_drops_member(const char *mirror, size_t mirror_bytes, const char *name)
+{
+    return strcmp(name, "no_ack") == 0 && plan_is_set(mirror, mirror_bytes, name);
+}
+
 /* ---- why a stream cannot move ---- */
 
 const char *plan_lack_of_move(const struct plan_stream *stream, const struct plan_raws *raws)
@@ -77,6 +82,11 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
     const struct stream_row *origin =
         &model->streams[model_find_stream(model, stream->account, stream->origin)];
     uint32_t heir = model_find_stream(model, stream->account, stream->mirror);
+    if (verb_has(ctx->request->verb, VERB_RETURNS_HOME) && stream->recipe == RECIPE_RESTORE &&
+        json_is_text(json_span_text(raws->now), "storage", "memory")) {
+        return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
+               "leave it out with --streams, or use demote";
+    }
     if (keeps_less(raws->copy, raws->now) && model->streams[heir].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";
@@ -285,10 +295,15 @@ static void add_copies(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
+        uint32_t before = plan->step_count;
         if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
         } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
             plan_add_recovery(ctx, &plan->streams[i]);
+        }
+        if (plan->step_count > before && verb_has(plan->verb, VERB_DEMOTES)) {
+            struct plan_step *step = &plan->steps[before];
+            step->values[step->value_count++] = (struct plan_value){PLAN_SAVES_REFUSED, "true"};
         }
     }
 }

@@ -77,7 +77,8 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
     for (size_t i = 0; i < PLAN_PRIMARY_MEMBERS; i++) {
         const char *name = plan_primary_members[i];
         const char *value = plan_read_set(plan, raws->own, name);
-        if (value != NULL && plan_wants_member(raws->copy, name)) {
+        if (value != NULL ? plan_wants_member(raws->copy, name)
+                          : plan_drops_member(raws->copy, strlen(raws->copy), name)) {
             edits[count++] = (struct edit){name, value};
         }
     }

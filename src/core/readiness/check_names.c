@@ -87,6 +87,25 @@ static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *or
 
 /* ---- streams ---- */
 
+/* On its way home the old origin is a mirror of the promoted stream, and loses what a mirror cannot have. */
+static const char *describe_failback(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                                     const struct ready_stream *mirror)
+{
+    int64_t own_size = origin->limits.msg_bytes, mirror_size = mirror->limits.msg_bytes;
+    if (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) {
+        return "; it cannot fail back";
+    }
+    if (origin->has_counters || origin->sources != NULL) {
+        return "; not even a failback restores that setting";
+    }
+    if (origin->config_first_seq > 0) {
+        return "; not even a failback restores its first_seq";
+    }
+    return own_size > 0 && (mirror_size <= 0 || mirror_size > own_size)
+               ? "; not even a failback restores its max_msg_size"
+               : "";
+}
+
 static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *origin,
                           const struct ready_stream *mirror, struct name_counts *counts)
 {
@@ -111,9 +130,7 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     }
     counts->consumers += consumers;
     ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
-         origin->has_counters || origin->sources != NULL
-             ? "; not even a failback restores that setting"
-             : "",
+         describe_failback(ctx, origin, mirror),
          consumers > 0 ? "; consumers bound by name stay down (" : "",
          consumers > 0 ? ready_print(&number, consumers) : "",
          consumers > 0 ? " durable), and an application's CreateOrUpdateConsumer would be refused"

@@ -69,6 +69,7 @@ static const struct json_field limit_fields[] = {
     {"max_age", JSON_AS_I64(struct ready_stream, limits.age_ns)},
     {"max_msgs_per_subject", JSON_AS_I64(struct ready_stream, limits.msgs_per_subject)},
     {"max_msg_size", JSON_AS_I64(struct ready_stream, limits.msg_bytes)},
+    {"first_seq", JSON_AS_I64(struct ready_stream, config_first_seq)},
     {"allow_msg_counter", JSON_AS_BOOL(struct ready_stream, has_counters)},
     {"allow_msg_schedules", JSON_AS_BOOL(struct ready_stream, has_schedules)},
     {0},

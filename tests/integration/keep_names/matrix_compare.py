@@ -15,6 +15,7 @@ Position = collections.namedtuple("Position", "config waiting")  # waiting: the 
 
 RENAMED = ("names", r"^becomes \S+, because")
 LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"))
+EMPTIED = ("names", r"stays down after a failover, because .*in memory")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
 NEW_POLICY = ("names", r"cannot keep its deliver policy")
@@ -24,10 +25,10 @@ EXCUSES = {
     "name": (RENAMED, *LEFT_OUT),
     "region": (RENAMED, *LEFT_OUT),
     "mirror": (RENAMED, *LEFT_OUT),
-    "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"),),
+    "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"), ("names", r"cannot fail back")),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
-    "messages-missing": INCOMPLETE,
-    "last-seq": (*INCOMPLETE, ("lag", r"behind"), RENAMED),  # the newest messages were gone before the mirror was created
+    "messages-missing": (*INCOMPLETE, EMPTIED),
+    "last-seq": (*INCOMPLETE, ("lag", r"behind"), EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
     "limit-raised": (BROUGHT_BACK,),  # to what it holds with those messages
     "plan-stop": (("names", r"will need --waive"),),
@@ -144,7 +145,7 @@ def compare(before, after, region):
         yield Difference("region", f"it is in {after.region}")
     if fields := changed_fields(before.config, after.config):
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
-        is_renamed = set(fields) <= {"sources", "allow_msg_counter", "duplicate_window", "max_msg_size"}  # it was a mirror in between
+        is_renamed = set(fields) <= {"sources", "allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
         yield Difference("limit-raised" if is_raised else "config-of-renamed" if is_renamed else "config", describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:

@@ -3,7 +3,9 @@
 
 Usage: reclaim.py FARSHORE
 """
+import base64
 import json
+import re
 import sys
 import time
 
@@ -132,6 +134,31 @@ def tail(farshore):
         check("the mirrors are in east", all(site.region_of(name + "_MIRROR") == "east" for name in ORIGINS))
 
 
+def refused(farshore):
+    """The stream is full when its unreplicated messages return."""
+    origins = {"LOG": {"subjects": ["log.>"], "num_replicas": 1, "max_msgs": 5, "discard": "new"}}
+    with Deployment(farshore, origins=origins, consumers={}, servers=3) as site:
+        site.wait_until_observed()
+        site.lose("west")
+        site.publish("log.east", [f"tail-{n}" for n in range(4)], "east")
+        retry("the tail mirror", lambda: site.info("FARSHORE_TAIL_LOG", "east")["state"]["messages"] == 4)
+        time.sleep(2)  # for the observer's next sample
+        site.kill("east")
+        site.start("west")
+        site.wait_for_meta_leader()
+        site.finish("failover")
+        site.publish("log.west", [f"west-{n}" for n in range(4)])
+        wait_for_return(site)
+        result = site.act("reconcile")
+        check("reconcile stops at the limit", result["result"] == "STOPPED" and "maximum messages" in result["text"], result)
+        result = site.finish("failback")
+        check("the result mentions the refusal", "1 STREAM REFUSED" in result["text"], result)
+        with open(re.search(r"3 are saved in ([^\"]+)", json.dumps(result))[1], encoding="utf-8") as file:
+            saved = [json.loads(base64.b64decode(json.loads(line)["data"])) for line in file]
+        check("the file has what did not fit", saved == ["tail-1", "tail-2", "tail-3"], saved)
+        check("the stream has what did", json.loads(site.payloads("LOG")[-1]) == "tail-0" and site.region_of("LOG") == "east")
+
+
 def returned(farshore):
     """Without tail mirrors, a failover under the mirrors' names and a reclaim after the return lose nothing."""
     with Deployment(farshore, has_tails=False, keeps_names=False) as site:
@@ -230,7 +257,7 @@ def kinds(farshore):
 
 
 def main():
-    for play in parts.select([applications, tail, returned, later, kinds]):
+    for play in parts.select([applications, tail, refused, returned, later, kinds]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)

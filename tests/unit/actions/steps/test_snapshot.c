@@ -76,12 +76,12 @@ static void long_names_that_differ_at_the_end_get_different_files(void **state)
     char id[300] = "snapshot.";
     char first[SNAPSHOT_FILE_BYTES], second[SNAPSHOT_FILE_BYTES];
     memset(id + strlen(id), '&', 255);
-    snapshot_name_file(id, first);
+    snapshot_name_file(id, ".tar.s2", first);
     id[strlen(id) - 1] = 'x';
-    snapshot_name_file(id, second);
+    snapshot_name_file(id, ".tar.s2", second);
     assert_string_not_equal(first, second);
     assert_string_equal(strrchr(first, '~') + 17, ".tar.s2");
-    snapshot_name_file("snapshot.APP/R&D", first);
+    snapshot_name_file("snapshot.APP/R&D", ".tar.s2", first);
     assert_string_equal(first, "snapshot.APP%2FR%26D.tar.s2");
 }
 

@@ -244,6 +244,38 @@ static void no_three_streams_follow_each_other(void **state)
 }
 
 /* One plan: what it had goes over, it becomes a mirror, and takes the writes again. */
+static void a_promoted_mirror_acknowledges_if_its_origin_did(void **state)
+{
+    static const char mirror[] = "{\"mirror\":{\"name\":\"AGENTESE\"},\"no_ack\":true}";
+    struct strbuf renewed;
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", "AGENTESE", NULL, mirror);
+    struct plan *plan = plan_world_make(VERB_SWITCHOVER, &plan_world_told);
+    const char *body = plan_world_step(plan, "promote.AGENTESE")->body;
+    assert_null(strstr(body, "no_ack"));
+    strbuf_init(&renewed, alloc_heap());
+    assert_int_equal(plan_renew(mirror, strlen(mirror), body, strlen(body), &renewed, NULL), ST_OK);
+    assert_null(strstr(renewed.text, "no_ack"));
+    strbuf_destroy(&renewed);
+    plan_destroy(plan);
+}
+
+static void before_2_12_a_stream_in_memory_can_only_be_demoted(void **state)
+{
+    (void)state;
+    plan_world_begin("2.10.27", 7);
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", HEIR);
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
+                      "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"storage\":\"memory\"}");
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", HEIR};
+    const struct plan_facts facts = {.configs = &config, .config_count = 1};
+    struct plan *plan = plan_world_make(VERB_FAILBACK, &facts);
+    assert_non_null(strstr(plan->streams[0].lack, "stored in memory"));
+    plan_destroy(plan);
+    assert_string_equal(lack_of_return(HEIR), "");
+}
+
 static void a_fenced_origin_comes_home(void **state)
 {
     (void)state;
@@ -291,6 +323,9 @@ int main(void)
         cmocka_unit_test_teardown(an_old_origin_mirrors_its_successor, plan_world_end),
         cmocka_unit_test_teardown(what_no_mirror_may_have_moves_along, plan_world_end),
         cmocka_unit_test_teardown(what_a_mirror_cannot_go_on_with_stays, plan_world_end),
+        cmocka_unit_test_teardown(before_2_12_a_stream_in_memory_can_only_be_demoted,
+                                  plan_world_end),
+        cmocka_unit_test_teardown(a_promoted_mirror_acknowledges_if_its_origin_did, plan_world_end),
         cmocka_unit_test_teardown(a_fenced_origin_comes_home, plan_world_end),
         cmocka_unit_test_teardown(what_a_successor_never_kept_is_not_deleted, plan_world_end),
         cmocka_unit_test_teardown(a_mirror_that_has_the_tail_would_go_on_wrong, plan_world_end),

@@ -98,8 +98,13 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     ORIGIN->has_schedules = true;
     post_version("rg1-n1", "rg1", "2.14.1");
     expect_text("names", READY_WARN, "message schedules");
+    ORIGIN->limits.msg_bytes = 512;
+    expect_text("names", READY_WARN, "restores its max_msg_size");
+    ORIGIN->config_first_seq = 500;
+    expect_text("names", READY_WARN, "restores its first_seq");
     post_version("rg1-n1", "rg1", "2.11.9");
     expect_text("names", READY_WARN, "becomes AGENTESE_MIRROR, because it is stored in memory");
+    expect_text("names", READY_WARN, "cannot fail back");
     MIRROR->storage = "memory";
     expect_text("names", READY_WARN, "stays down after a failover");
     MIRROR->storage = "file";
