@@ -203,6 +203,11 @@ static enum step_truth look_cloned(struct step_ctx *ctx)
         truth = TRUTH_NO;
     } else if (truth == TRUTH_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         truth = judge_catch_up(ctx, info, &clone);
+    } else if (truth == TRUTH_YES && json_has(info, "mirror.error")) {
+        (void)snprintf(
+            ctx->text, sizeof(ctx->text),
+            "the mirror of %.255s exists, BUT CANNOT CONNECT TO IT: see `farshore check`",
+            step->expect);
     } else if (truth == TRUTH_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "the mirror of %.255s exists, and catches up in the background",
@@ -239,9 +244,16 @@ static void wait_begun(struct step_ctx *ctx)
     }
 }
 
+/* No later step depends on a mirror that catches up in the background, and `status` shows if it does not. */
 static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 {
-    return mirror_link_restore(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream, err);
+    enum fs_status status =
+        mirror_link_restore(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream, err);
+    if (status == ST_TIMEOUT && plan_step_value(ctx->step, PLAN_CATCH_UP) == NULL) {
+        err_reset(err);
+        return ST_OK;
+    }
+    return status;
 }
 
 static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,

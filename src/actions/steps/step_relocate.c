@@ -28,6 +28,8 @@
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
 #define STALLED_NS (180 * NS_PER_S)
+#define LOSSES_MOST 4 /* of the leader without progress; a healthy move has one or two */
+#define ATTEMPTS 3
 
 /* ---- where a stream is ---- */
 
@@ -157,7 +159,8 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led: the last response of a leader */
     uint64_t first_copied, copied;                      /* messages */
-    bool is_begun;
+    unsigned losses;                                    /* of the leader, since the last progress */
+    bool is_begun, has_leader;
     bool is_led_from_source; /* the last leader was an old replica */
 };
 
@@ -198,6 +201,7 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     } else if (at->missing > 0 && copied > watch->copied) {
         watch->copied = copied;
         watch->progress_ns = watch->led_ns;
+        watch->losses = 0;
     }
     if (watch->led_ns - watch->reported_ns >= REPORT_NS) {
         watch->reported_ns = watch->led_ns;
@@ -205,7 +209,17 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     }
 }
 
-/* The stream has had no leader for too long. Always fails. */
+/*
+ * An old replica may hand the leadership to a new one that has not caught up, and that cannot catch up without a
+ * leader. The group then elects an old replica again, and so on without end (seen on a busy 2.12.15).
+ */
+static bool is_livelocked(const struct watch *watch, int64_t now_ns)
+{
+    return watch->losses >= LOSSES_MOST && watch->is_led_from_source &&
+           now_ns - watch->progress_ns >= LEADERLESS_NS;
+}
+
+/* Always fails: with ST_AGAIN if the move is cancelled and both regions are up. */
 static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
                                   const char *source, struct err *err)
 {
@@ -226,7 +240,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
     api_reply_end(&reply);
     if (is_sent) {
-        return err_set(err, ST_REFUSED,
+        return err_set(err, watch->has_leader ? ST_AGAIN : ST_REFUSED,
                        "%.60s lost its leader while it moved, so the move was cancelled: it stays "
                        "in %.40s. If that region is down, run `farshore plan failover`. Otherwise "
                        "resume this run when both regions are up",
@@ -260,7 +274,12 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
+        watch->losses += watch->has_leader && truth != TRUTH_YES ? 1 : 0;
+        watch->has_leader = truth == TRUTH_YES;
         int64_t now_ns = clock_mono_ns();
+        if (watch->has_leader && is_livelocked(watch, now_ns)) {
+            return cancel_move(ctx, watch, source, err);
+        }
         if (now_ns - watch->led_ns >= LEADERLESS_NS) {
             return truth == TRUTH_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
                                      : cancel_move(ctx, watch, source, err);
@@ -343,7 +362,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status move_once(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
     enum step_truth truth = query_position(ctx, &at);
@@ -357,6 +376,29 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
     struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
     ctx->was_sent = true;
     return await_move(ctx, &watch, err);
+}
+
+static bool await_cancelled(struct step_ctx *ctx)
+{
+    const struct timespec pause = {0, POLL_NS};
+    for (int64_t until_ns = clock_mono_ns() + LEADERLESS_NS; clock_mono_ns() < until_ns;) {
+        struct position at;
+        if (query_position(ctx, &at) == TRUTH_YES && !at.is_moving) {
+            return true;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return false;
+}
+
+static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = move_once(ctx, reply, err);
+    for (int i = 1; status == ST_AGAIN && i < ATTEMPTS && await_cancelled(ctx); i++) {
+        err_reset(err);
+        status = move_once(ctx, reply, err);
+    }
+    return status == ST_AGAIN ? ST_REFUSED : status;
 }
 
 const struct step_ops step_ops_move = {

@@ -18,7 +18,7 @@
 #include "farshore/base/duration.h"
 
 #define BATCH 500
-#define QUIET_NS (3 * NS_PER_S)
+#define QUIET_NS (10 * NS_PER_S) /* longer than an election of its leader */
 #define MOST_NS (120 * NS_PER_S) /* its clients wait meanwhile */
 
 static bool is_of(const struct consumer_skip *skip, const struct ack_subject *ack)

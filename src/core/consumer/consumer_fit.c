@@ -204,10 +204,12 @@ static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
     if (seq == 0 || seq < target->first_seq || target->last_seq < target->first_seq) {
         return 0;
     }
-    return seq >= target->last_seq
-               ? target->msgs
-               : wide_scale(target->msgs, wide_signed(seq - target->first_seq + 1),
-                            wide_add(wide_signed(target->last_seq - target->first_seq), 1));
+    if (seq >= target->last_seq || target->msgs <= 0) {
+        return target->msgs;
+    }
+    int64_t count = wide_scale(target->msgs, wide_signed(seq - target->first_seq + 1),
+                               wide_add(wide_signed(target->last_seq - target->first_seq), 1));
+    return count > 0 ? count : 1; /* the first sequence always holds a message */
 }
 
 /* Why it gets by_start_sequence on a stream that keeps its name (step_adopt.c); NULL: it does not. */

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "core/util/store.h"
+#include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -75,6 +76,19 @@ static bool keeps_less(const char *raw, const char *than)
     return is_less;
 }
 
+/* Does the promoted stream hold messages that the limits of its origin would drop? */
+static bool exceeds_limits(const struct stream_row *promoted, const struct stream_row *origin,
+                           const struct plan_raws *raws)
+{
+    int64_t msgs = plan_read_number(raws->now, "max_msgs");
+    int64_t bytes = plan_read_number(raws->now, "max_bytes");
+    int64_t age_ns = plan_read_number(raws->now, "max_age");
+    int64_t own_age_ns = plan_read_number(raws->copy, "max_age");
+    return (msgs > 0 && promoted->msgs > msgs) || (bytes > 0 && promoted->bytes > bytes) ||
+           (age_ns > 0 && (own_age_ns <= 0 || age_ns < own_age_ns) && promoted->msgs > 0 &&
+            promoted->first_seq < origin->first_seq);
+}
+
 const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
@@ -87,9 +101,18 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
         return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
                "leave it out with --streams, or use demote";
     }
+    if (plan_is_set(raws->now, strlen(raws->now), "allow_msg_schedules") &&
+        versions_all_from(model, ROW_NONE, 2, 15, 0) != TRI_YES) {
+        return "it allows message schedules, at which its new mirror would stall before "
+               "nats-server 2.15: upgrade the servers, or leave it out with --streams";
+    }
     if (keeps_less(raws->copy, raws->now) && model->streams[heir].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";
+    }
+    if (exceeds_limits(&model->streams[heir], origin, raws)) {
+        return "its promoted stream holds more than its own limits allow: first raise its limits, "
+               "or lower those of the promoted stream";
     }
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *other = &model->streams[model->mirrors[m].stream];

@@ -87,12 +87,17 @@ static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *or
 
 /* ---- streams ---- */
 
+static bool is_looser(int64_t limit, int64_t than)
+{
+    return than > 0 && (limit <= 0 || limit > than);
+}
+
 /* On its way home the old origin is a mirror of the promoted stream, and loses what a mirror cannot have. */
 static const char *describe_failback(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                      const struct ready_stream *mirror)
 {
-    int64_t own_size = origin->limits.msg_bytes, mirror_size = mirror->limits.msg_bytes;
-    if (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) {
+    if ((text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) ||
+        (origin->has_schedules && ready_is_before(ctx, 2, 15))) {
         return "; it cannot fail back";
     }
     if (origin->has_counters || origin->sources != NULL) {
@@ -101,9 +106,15 @@ static const char *describe_failback(const struct ready_ctx *ctx, const struct r
     if (origin->config_first_seq > 0) {
         return "; not even a failback restores its first_seq";
     }
-    return own_size > 0 && (mirror_size <= 0 || mirror_size > own_size)
+    return is_looser(mirror->limits.msg_bytes, origin->limits.msg_bytes)
                ? "; not even a failback restores its max_msg_size"
                : "";
+}
+
+static bool keeps_more(const struct ready_limits *limits, const struct ready_limits *than)
+{
+    return is_looser(limits->msgs, than->msgs) || is_looser(limits->bytes, than->bytes) ||
+           is_looser(limits->age_ns, than->age_ns);
 }
 
 static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *origin,
@@ -131,6 +142,9 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     counts->consumers += consumers;
     ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
          describe_failback(ctx, origin, mirror),
+         keeps_more(&mirror->limits, &origin->limits)
+             ? "; it cannot fail back while its mirror holds more than its own limits allow"
+             : "",
          consumers > 0 ? "; consumers bound by name stay down (" : "",
          consumers > 0 ? ready_print(&number, consumers) : "",
          consumers > 0 ? " durable), and an application's CreateOrUpdateConsumer would be refused"
@@ -150,6 +164,12 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
          ready_name_item(ctx, name, origin->account, origin->name),
          ctx->has_lowest ? "keeps its name"
                          : "whether it keeps its name depends on server versions that are unknown");
+    if (origin->max_consumers > 0 && origin->consumers >= origin->max_consumers &&
+        ready_is_before(ctx, 2, 12)) {
+        ITEM(ctx, READY_WARN, name,
+             "has reached its max_consumers, so a server older than 2.12 refuses a new mirror: "
+             "it is unprotected after a failover");
+    }
     judge_consumers(ctx, origin, mirror, counts);
 }
 

@@ -18,6 +18,7 @@ LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left ou
 EMPTIED = ("names", r"stays down after a failover, because .*in memory")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
+BEHIND = ("lag", r"behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
 NEW_POLICY = ("names", r"cannot keep its deliver policy")
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
@@ -28,7 +29,7 @@ EXCUSES = {
     "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"), ("names", r"cannot fail back")),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
     "messages-missing": (*INCOMPLETE, EMPTIED),
-    "last-seq": (*INCOMPLETE, ("lag", r"behind"), EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
+    "last-seq": (*INCOMPLETE, BEHIND, EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
     "limit-raised": (BROUGHT_BACK,),  # to what it holds with those messages
     "plan-stop": (("names", r"will need --waive"),),
@@ -36,7 +37,7 @@ EXCUSES = {
     "consumer-missing": (("fit", r"left out"),),
     "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory
     "consumer-policy": (NEW_POLICY, RENAMED),
-    "consumer-gets-replaced-values": (NEW_POLICY,),
+    "consumer-gets-replaced-values": (NEW_POLICY, *LEFT_OUT),
 }
 
 
@@ -188,7 +189,7 @@ class Announcements:
             for item in self.items[stream]:
                 is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                is_noticed = item["result"] != "GO" or excuse == BROUGHT_BACK
+                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND)
                 if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
                     return excuse
         return None

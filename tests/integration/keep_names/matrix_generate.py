@@ -372,10 +372,7 @@ def update_of_limits_stream(rng, case, root):
     if case.history == "plain" and rng.random() < .3:  # lowered below what it holds
         update |= rng.choice([{"max_msgs": 3}, {"max_msgs_per_subject": 1}])
     if case.history.startswith("full") and rng.random() < .2:  # raised, after it has dropped or refused messages
-        # A server that is killed soon afterwards brings back the dropped messages. The origin of a stream that cannot keep its
-        # name then has messages that the promoted stream lacks, and a failback rightly refuses to delete it.
-        if case.history == "full-discard-new" or not config.get("allow_msg_schedules"):
-            update |= {"max_msgs": 1000, "max_bytes": 2**16}
+        update |= {"max_msgs": 1000, "max_bytes": 2**16}
     return update
 
 

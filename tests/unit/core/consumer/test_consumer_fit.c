@@ -205,6 +205,8 @@ static void the_deliver_policy_is_kept_only_with_the_streams_name(void **state)
     assert_false(keeps_policy(WITH("\"deliver_subject\":\"d\"")));
     assert_false(keeps_policy(WITH("\"priority_groups\":[\"a\"]")));
     target.last_seq = 400000;
+    target.msgs = 2;
+    assert_false(keeps_policy(WITH("\"deliver_subject\":\"d\"")));
     target.msgs = 400000;
     row.done_seq = SKIP_MOST_MSGS;
     assert_true(keeps_policy(PLAIN));

@@ -244,6 +244,22 @@ static void no_three_streams_follow_each_other(void **state)
 }
 
 /* One plan: what it had goes over, it becomes a mirror, and takes the writes again. */
+static void an_origin_that_would_drop_messages_does_not_become_a_mirror(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", HEIR);
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
+                      "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"max_msgs\":2000}");
+    struct event event = world_stream("APP", "AGENTESE_MIRROR", 3, 2000);
+    event.u.stream.msgs = 2000;
+    world_post(&world, &event);
+    assert_string_equal(lack_of_return(HEIR), "");
+    event.u.stream.msgs = event.u.stream.last_seq = 2001;
+    world_post(&world, &event);
+    assert_non_null(strstr(lack_of_return(HEIR), "holds more than its own limits allow"));
+}
+
 static void a_promoted_mirror_acknowledges_if_its_origin_did(void **state)
 {
     static const char mirror[] = "{\"mirror\":{\"name\":\"AGENTESE\"},\"no_ack\":true}";
@@ -274,6 +290,9 @@ static void before_2_12_a_stream_in_memory_can_only_be_demoted(void **state)
     assert_non_null(strstr(plan->streams[0].lack, "stored in memory"));
     plan_destroy(plan);
     assert_string_equal(lack_of_return(HEIR), "");
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
+                      "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"allow_msg_schedules\":true}");
+    assert_non_null(strstr(lack_of_return(HEIR), "message schedules"));
 }
 
 static void a_fenced_origin_comes_home(void **state)
@@ -326,6 +345,8 @@ int main(void)
         cmocka_unit_test_teardown(before_2_12_a_stream_in_memory_can_only_be_demoted,
                                   plan_world_end),
         cmocka_unit_test_teardown(a_promoted_mirror_acknowledges_if_its_origin_did, plan_world_end),
+        cmocka_unit_test_teardown(an_origin_that_would_drop_messages_does_not_become_a_mirror,
+                                  plan_world_end),
         cmocka_unit_test_teardown(a_fenced_origin_comes_home, plan_world_end),
         cmocka_unit_test_teardown(what_a_successor_never_kept_is_not_deleted, plan_world_end),
         cmocka_unit_test_teardown(a_mirror_that_has_the_tail_would_go_on_wrong, plan_world_end),

@@ -97,7 +97,12 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     expect_text("names", READY_WARN, "a work queue without a consumer");
     ORIGIN->has_schedules = true;
     post_version("rg1-n1", "rg1", "2.14.1");
-    expect_text("names", READY_WARN, "message schedules");
+    expect_text("names", READY_WARN,
+                "message schedules, and a server is older than 2.15; it cannot");
+    ORIGIN->has_schedules = false;
+    ORIGIN->limits.msgs = 5;
+    expect_text("names", READY_WARN, "cannot fail back while its mirror holds more");
+    ORIGIN->limits.msgs = 0;
     ORIGIN->limits.msg_bytes = 512;
     expect_text("names", READY_WARN, "restores its max_msg_size");
     ORIGIN->config_first_seq = 500;
@@ -118,6 +123,15 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     expect_text("names", READY_WARN, "older than 2.10");
     remove_stream("FARSHORE_TAIL_AGENTESE");
     expect("tails", READY_GO);
+}
+
+static void before_2_12_a_stream_at_its_max_consumers_gets_no_new_mirror(void **state)
+{
+    (void)state;
+    ORIGIN->consumers = ORIGIN->max_consumers = 3;
+    expect("names", READY_GO);
+    post_version("rg1-n1", "rg1", "2.11.9");
+    expect_text("names", READY_WARN, "refuses a new mirror");
 }
 
 static void consumers_that_change_their_deliver_policy_are_named(void **state)
@@ -233,6 +247,7 @@ int main(void)
         WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
         WITH(a_prepared_deployment_is_go),
         WITH(each_obstacle_to_a_name_is_reported),
+        WITH(before_2_12_a_stream_at_its_max_consumers_gets_no_new_mirror),
         WITH(consumers_that_change_their_deliver_policy_are_named),
         WITH(a_missing_tail_mirror_is_a_warning_once_the_region_is_known),
         WITH(a_tail_mirror_that_does_not_follow_is_a_warning),
