@@ -1,8 +1,8 @@
 /*
  * step_limits.c - the limits of an account and of a stream, CONFIGURE, which sets the latter last, and RETAIN.
  *
- * Facts: an update that lowers max_msgs or max_bytes deletes the oldest messages at once, also from a stream
- *        that would refuse new messages instead. Servers check an account's usage only at each write.
+ * Facts: a stream with discard new may hold more than a lowered max_msgs or max_bytes, but a new replica or
+ *        mirror of it refuses the excess. Servers check an account's usage only at each write.
  *        An update that raises max_bytes, also from unlimited, must fit into the meta leader's own store, which
  *        an arbiter lacks. So a copy is created with the room that it needs, and its limit is only lowered.
  * Rules: such a stream keeps a higher limit rather than lose a message, and the step says so.

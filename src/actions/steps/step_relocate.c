@@ -30,6 +30,7 @@
 #define STALLED_NS (180 * NS_PER_S)
 #define LOSSES_MOST 4 /* of the leader without progress; a healthy move has one or two */
 #define ATTEMPTS 3
+#define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over once all is copied */
 
 /* ---- where a stream is ---- */
 
@@ -158,8 +159,9 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
 
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led: the last response of a leader */
-    uint64_t first_copied, copied;                      /* messages */
-    unsigned losses;                                    /* of the leader, since the last progress */
+    int64_t waiting_ns;            /* since when an old replica leads although nothing is missing */
+    uint64_t first_copied, copied; /* messages */
+    unsigned losses;               /* of the leader, since the last progress */
     bool is_begun, has_leader;
     bool is_led_from_source; /* the last leader was an old replica */
 };
@@ -253,6 +255,25 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
                    watch->is_led_from_source ? "" : ", at the risk of its newest writes", subject);
 }
 
+/* An old replica that is elected again after it has handed over never does so a second time (2.12.15). */
+static void force_handover(struct step_ctx *ctx, struct watch *watch, const struct position *at)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    if (!watch->is_led_from_source || at->missing > 0 || !at->is_moving) {
+        watch->waiting_ns = watch->led_ns;
+    }
+    if (watch->led_ns - watch->waiting_ns < HANDOVER_NS) {
+        return;
+    }
+    watch->waiting_ns = watch->led_ns;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.LEADER.STEPDOWN.%s",
+                   ctx->step->stream);
+    const struct api_request request = {.region = ctx->step->region, .subject = subject};
+    (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+    api_reply_end(&reply);
+}
+
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
     const struct timespec pause = {0, POLL_NS};
@@ -260,7 +281,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     struct plan_step routed = *step; /* either region may be the one that still responds */
     char source[NAME_BYTES];
     read_text(json_span_text(plan_step_value(step, PLAN_SOURCE)), "", source);
-    watch->led_ns = watch->progress_ns = watch->reported_ns = clock_mono_ns();
+    watch->led_ns = watch->progress_ns = watch->reported_ns = watch->waiting_ns = clock_mono_ns();
     for (;; (void)nanosleep(&pause, NULL)) {
         struct position at;
         ctx->step = &routed;
@@ -271,6 +292,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         }
         if (truth == TRUTH_YES) {
             note_position(ctx, watch, &at);
+            force_handover(ctx, watch, &at);
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }

@@ -170,6 +170,12 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "has reached its max_consumers, so a server older than 2.12 refuses a new mirror: "
              "it is unprotected after a failover");
     }
+    const struct ready_limits *limits = &origin->limits;
+    if (limits->discards_new && ((limits->msgs > 0 && origin->msgs > limits->msgs) ||
+                                 (limits->bytes > 0 && origin->bytes > limits->bytes))) {
+        ITEM(ctx, READY_WARN, name,
+             "holds more than its limits allow, so a failover raises them to what it holds");
+    }
     judge_consumers(ctx, origin, mirror, counts);
 }
 

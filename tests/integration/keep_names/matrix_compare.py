@@ -31,7 +31,7 @@ EXCUSES = {
     "messages-missing": (*INCOMPLETE, EMPTIED),
     "last-seq": (*INCOMPLETE, BEHIND, EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
-    "limit-raised": (BROUGHT_BACK,),  # to what it holds with those messages
+    "limit-raised": (BROUGHT_BACK, ("names", r"holds more than its limits allow")),  # to what it holds
     "plan-stop": (("names", r"will need --waive"),),
     "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),

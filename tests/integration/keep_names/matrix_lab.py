@@ -251,7 +251,10 @@ class Lab(Deployment):
                 continue
             if "pause_until" in position.config:
                 connection.api(f"CONSUMER.PAUSE.{case.name}.{name}")
-            info = connection.api(f"CONSUMER.INFO.{case.name}.{name}")
+            # The response comes before the consumer has resumed, and a push consumer does not notice a subscriber that came earlier.
+            until = time.monotonic() + 10
+            while (info := connection.api(f"CONSUMER.INFO.{case.name}.{name}")).get("paused") and time.monotonic() < until:
+                time.sleep(.1)
             if info["num_ack_pending"] == 0:
                 count = max(info["num_pending"], len(position.waiting))
                 delivered[name] = connection.consume(info, count, count)

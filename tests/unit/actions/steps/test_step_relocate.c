@@ -177,6 +177,14 @@ static void a_move_that_keeps_losing_its_leader_is_started_again(void **state)
     assert_non_null(strstr(world.err.text, "was cancelled"));
 }
 
+static void an_old_leader_that_does_not_hand_over_steps_down(void **state)
+{
+    (void)state;
+#define COPIED COPYING(0), COPYING(0), COPYING(0), COPYING(0)
+    assert_int_equal(RUN(AT_HOME, COPIED, COPIED, COPIED, COPIED, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, MOVE "$JS.API.STREAM.LEADER.STEPDOWN.A \n");
+}
+
 static void it_is_not_cancelled_after_a_new_replica_has_led(void **state)
 {
     (void)state;
@@ -226,6 +234,7 @@ int main(void)
         cmocka_unit_test_setup(a_cancelled_move_is_started_again, begin),
         cmocka_unit_test_setup(a_move_without_a_leader_is_cancelled, begin),
         cmocka_unit_test_setup(a_move_that_keeps_losing_its_leader_is_started_again, begin),
+        cmocka_unit_test_setup(an_old_leader_that_does_not_hand_over_steps_down, begin),
         cmocka_unit_test_setup(it_is_not_cancelled_after_a_new_replica_has_led, begin),
         cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
         cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
