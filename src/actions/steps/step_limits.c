@@ -87,6 +87,14 @@ static bool is_exceeded(struct json_span wanted, struct json_span info, size_t l
     return most > 0 && json_u64(info, limits[limit].state) > most;
 }
 
+/* A queue's copy may have finished jobs that its origin had removed. They must not push out waiting ones. */
+static bool must_keep_all(struct json_span config)
+{
+    return json_is_text(config, "discard", "new") ||
+           json_is_text(config, "retention", "interest") ||
+           json_is_text(config, "retention", "workqueue");
+}
+
 /* How the limits of a config are adapted to the stream that gets it. */
 enum fit {
     FIT_PRESENT, /* they stay as they are */
@@ -105,8 +113,7 @@ static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, e
     size_t count = 0;
     for (size_t i = 0; i < LIMITS; i++) {
         uint64_t held = json_u64(info, limits[i].state), now = json_u64(info, limits[i].config);
-        if (fit == FIT_PRESENT ||
-            (is_exceeded(wanted, info, i) && json_is_text(wanted, "discard", "new"))) {
+        if (fit == FIT_PRESENT || (is_exceeded(wanted, info, i) && must_keep_all(wanted))) {
             uint64_t limit = fit == FIT_PRESENT || (fit == FIT_WRITING && now > held) ? now : held;
             number_print_u64(numbers[i], limit);
             edits[count++] = (struct edit){limits[i].name, limit > 0 ? numbers[i] : "-1"};
@@ -151,7 +158,7 @@ static enum step_truth judge_config(struct step_ctx *ctx, struct json_span info)
     text_copy(ctx->text, sizeof(ctx->text), "the stream has its origin's config");
     for (size_t i = 0; i < LIMITS; i++) {
         uint64_t has = json_u64(info, limits[i].config), most = json_u64(wanted, limits[i].name);
-        bool is_raised = has > most && most > 0 && json_is_text(wanted, "discard", "new") &&
+        bool is_raised = has > most && most > 0 && must_keep_all(wanted) &&
                          (ctx->is_answered || is_exceeded(wanted, info, i));
         if (is_raised) {
             (void)snprintf(ctx->text, sizeof(ctx->text),

@@ -28,8 +28,7 @@
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
 #define STALLED_NS (180 * NS_PER_S)
-#define LOSSES_MOST 4 /* of the leader without progress; a healthy move has one or two */
-#define ATTEMPTS 3
+#define LOSSES_MOST 120             /* of the leader, which take about 5 s each */
 #define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over once all is copied */
 
 /* ---- where a stream is ---- */
@@ -161,7 +160,7 @@ struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led: the last response of a leader */
     int64_t waiting_ns;            /* since when an old replica leads although nothing is missing */
     uint64_t first_copied, copied; /* messages */
-    unsigned losses;               /* of the leader, since the last progress */
+    unsigned losses;               /* of the leader */
     bool is_begun, has_leader;
     bool is_led_from_source; /* the last leader was an old replica */
 };
@@ -203,7 +202,6 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     } else if (at->missing > 0 && copied > watch->copied) {
         watch->copied = copied;
         watch->progress_ns = watch->led_ns;
-        watch->losses = 0;
     }
     if (watch->led_ns - watch->reported_ns >= REPORT_NS) {
         watch->reported_ns = watch->led_ns;
@@ -212,16 +210,18 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
 }
 
 /*
- * An old replica may hand the leadership to a new one that has not caught up, and that cannot catch up without a
- * leader. The group then elects an old replica again, and so on without end (seen on a busy 2.12.15).
+ * On 2.12, an old replica may hand over to a new one that has not caught up, again and again, until a catch-up request
+ * happens to find a leader. The move must not be cancelled then: consumers that have moved would lose their state.
  */
-static bool is_livelocked(const struct watch *watch, int64_t now_ns)
+static void note_leader(struct watch *watch, bool has_leader)
 {
-    return watch->losses >= LOSSES_MOST && watch->is_led_from_source &&
-           now_ns - watch->progress_ns >= LEADERLESS_NS;
+    if (watch->has_leader && !has_leader && watch->losses++ < LOSSES_MOST) {
+        watch->progress_ns = watch->waiting_ns = watch->led_ns;
+    }
+    watch->has_leader = has_leader;
 }
 
-/* Always fails: with ST_AGAIN if the move is cancelled and both regions are up. */
+/* The stream has had no leader for too long. Always fails. */
 static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
                                   const char *source, struct err *err)
 {
@@ -242,7 +242,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
     api_reply_end(&reply);
     if (is_sent) {
-        return err_set(err, watch->has_leader ? ST_AGAIN : ST_REFUSED,
+        return err_set(err, ST_REFUSED,
                        "%.60s lost its leader while it moved, so the move was cancelled: it stays "
                        "in %.40s. If that region is down, run `farshore plan failover`. Otherwise "
                        "resume this run when both regions are up",
@@ -296,12 +296,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
-        watch->losses += watch->has_leader && truth != TRUTH_YES ? 1 : 0;
-        watch->has_leader = truth == TRUTH_YES;
+        note_leader(watch, truth == TRUTH_YES);
         int64_t now_ns = clock_mono_ns();
-        if (watch->has_leader && is_livelocked(watch, now_ns)) {
-            return cancel_move(ctx, watch, source, err);
-        }
         if (now_ns - watch->led_ns >= LEADERLESS_NS) {
             return truth == TRUTH_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
                                      : cancel_move(ctx, watch, source, err);
@@ -384,7 +380,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-static enum fs_status move_once(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
     enum step_truth truth = query_position(ctx, &at);
@@ -398,29 +394,6 @@ static enum fs_status move_once(struct step_ctx *ctx, struct api_reply *reply, s
     struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
     ctx->was_sent = true;
     return await_move(ctx, &watch, err);
-}
-
-static bool await_cancelled(struct step_ctx *ctx)
-{
-    const struct timespec pause = {0, POLL_NS};
-    for (int64_t until_ns = clock_mono_ns() + LEADERLESS_NS; clock_mono_ns() < until_ns;) {
-        struct position at;
-        if (query_position(ctx, &at) == TRUTH_YES && !at.is_moving) {
-            return true;
-        }
-        (void)nanosleep(&pause, NULL);
-    }
-    return false;
-}
-
-static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
-{
-    enum fs_status status = move_once(ctx, reply, err);
-    for (int i = 1; status == ST_AGAIN && i < ATTEMPTS && await_cancelled(ctx); i++) {
-        err_reset(err);
-        status = move_once(ctx, reply, err);
-    }
-    return status == ST_AGAIN ? ST_REFUSED : status;
 }
 
 const struct step_ops step_ops_move = {

@@ -166,15 +166,16 @@ static void a_move_without_a_leader_is_cancelled(void **state)
     assert_non_null(strstr(world.err.text, "was cancelled"));
 }
 
-static void a_move_that_keeps_losing_its_leader_is_started_again(void **state)
+static void a_move_that_keeps_losing_its_leader_is_awaited(void **state)
 {
     (void)state;
-#define FLAP COPYING(5), LEADERLESS, LEADERLESS
-    assert_int_equal(RUN(AT_HOME, FLAP, FLAP, FLAP, FLAP, COPYING(5), CANCELLED, ARRIVED), ST_OK);
-    assert_string_equal(world.sent,
-                        MOVE CANCEL " \n$JS.API.STREAM.UPDATE.A {\"num_replicas\":1}\n" MOVE);
-    assert_int_equal(RUN(AT_HOME, FLAP, FLAP, FLAP, FLAP, COPYING(5)), ST_REFUSED);
-    assert_non_null(strstr(world.err.text, "was cancelled"));
+    const char *infos[153] = {AT_HOME}; /* five minutes */
+    for (size_t i = 1; i <= 150; i++) {
+        infos[i] = i % 3 == 1 ? COPYING(0) : LEADERLESS;
+    }
+    infos[151] = ARRIVED;
+    assert_int_equal(run(infos), ST_OK);
+    assert_string_equal(world.sent, MOVE);
 }
 
 static void an_old_leader_that_does_not_hand_over_steps_down(void **state)
@@ -233,7 +234,7 @@ int main(void)
         cmocka_unit_test_setup(a_move_in_progress_is_only_awaited, begin),
         cmocka_unit_test_setup(a_cancelled_move_is_started_again, begin),
         cmocka_unit_test_setup(a_move_without_a_leader_is_cancelled, begin),
-        cmocka_unit_test_setup(a_move_that_keeps_losing_its_leader_is_started_again, begin),
+        cmocka_unit_test_setup(a_move_that_keeps_losing_its_leader_is_awaited, begin),
         cmocka_unit_test_setup(an_old_leader_that_does_not_hand_over_steps_down, begin),
         cmocka_unit_test_setup(it_is_not_cancelled_after_a_new_replica_has_led, begin),
         cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
