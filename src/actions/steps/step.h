@@ -186,6 +186,8 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
                                         struct err *err);
 /* The max_bytes that the step's copy needs beyond its config's; 0: that one. held_bytes: of its source, or 0. */
 int64_t step_copy_room(const struct plan_step *step, struct json_span config, uint64_t held_bytes);
+/* Would a new replica of the stream in this STREAM.INFO refuse some of its messages, for its limits? */
+bool step_refuses_own_messages(struct json_span info);
 /* Send the step's config, with max_msgs and max_bytes raised where they would delete messages that the stream
  * must not drop. info: its STREAM.INFO. */
 enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,

@@ -26,8 +26,9 @@
 
 static const struct {
     const char *name, *config, *state;
-} limits[LIMITS] = {{"max_msgs", "config.max_msgs", "state.messages"},
-                    {"max_bytes", "config.max_bytes", "state.bytes"}};
+    uint64_t margin; /* a store refuses the message that would reach max_bytes exactly */
+} limits[LIMITS] = {{"max_msgs", "config.max_msgs", "state.messages", 0},
+                    {"max_bytes", "config.max_bytes", "state.bytes", 1}};
 
 /* ---- the account ---- */
 
@@ -81,10 +82,15 @@ int64_t step_copy_room(const struct plan_step *step, struct json_span config, ui
     return room > own && (may_stall || bytes > own) ? (int64_t)room : 0;
 }
 
+static uint64_t lowest_limit(struct json_span info, size_t limit)
+{
+    return json_u64(info, limits[limit].state) + limits[limit].margin;
+}
+
 static bool is_exceeded(struct json_span wanted, struct json_span info, size_t limit)
 {
     uint64_t most = json_u64(wanted, limits[limit].name);
-    return most > 0 && json_u64(info, limits[limit].state) > most;
+    return most > 0 && lowest_limit(info, limit) > most;
 }
 
 /* A queue's copy may have finished jobs that its origin had removed. They must not push out waiting ones. */
@@ -112,7 +118,7 @@ static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, e
     struct strbuf body;
     size_t count = 0;
     for (size_t i = 0; i < LIMITS; i++) {
-        uint64_t held = json_u64(info, limits[i].state), now = json_u64(info, limits[i].config);
+        uint64_t held = lowest_limit(info, i), now = json_u64(info, limits[i].config);
         if (fit == FIT_PRESENT || (is_exceeded(wanted, info, i) && must_keep_all(wanted))) {
             uint64_t limit = fit == FIT_PRESENT || (fit == FIT_WRITING && now > held) ? now : held;
             number_print_u64(numbers[i], limit);
@@ -184,6 +190,12 @@ static enum step_truth check_configured(struct step_ctx *ctx)
 static bool is_any_exceeded(struct json_span wanted, struct json_span info)
 {
     return is_exceeded(wanted, info, 0) || is_exceeded(wanted, info, 1);
+}
+
+bool step_refuses_own_messages(struct json_span info)
+{
+    struct json_span config = json_get(info, "config");
+    return json_is_text(config, "discard", "new") && is_any_exceeded(config, info);
 }
 
 /* The retention by interest removes the acknowledged messages, which the limits must not count. */

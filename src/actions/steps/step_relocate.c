@@ -37,7 +37,7 @@ struct position {
     char region[NAME_BYTES], leader[NAME_BYTES]; /* region: of the server that responded */
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
     bool is_placed;                              /* the config names the step's region */
-    bool is_moving, has_quorum, is_in_memory;
+    bool is_moving, has_quorum, is_in_memory, is_over_limit;
     uint64_t replicas;                 /* as configured */
     uint64_t messages, bytes, missing; /* missing: from the replica that is furthest behind */
 };
@@ -53,6 +53,7 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
 {
     uint64_t replicas = json_u64(info, "config.num_replicas"), peers = 1, current = 1;
     *out = (struct position){.is_in_memory = json_is_text(info, "config.storage", "memory"),
+                             .is_over_limit = step_refuses_own_messages(info),
                              .replicas = replicas > 0 ? replicas : 1,
                              .messages = json_u64(info, "state.messages"),
                              .bytes = json_u64(info, "state.bytes")};
@@ -353,6 +354,12 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     if (at->is_placed && (at->is_moving || text_equal(at->region, ctx->step->expect))) {
         reply->outcome = OUTCOME_OK;
         return ST_OK;
+    }
+    if (at->is_over_limit) { /* the move would never end, and leave it without a leader */
+        return err_set(err, ST_REFUSED,
+                       "%.200s holds more than its max_msgs or max_bytes allows, and a new replica "
+                       "would refuse the excess: raise the limit, then resume the run",
+                       ctx->step->stream);
     }
     /* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
     struct account_tier tier;

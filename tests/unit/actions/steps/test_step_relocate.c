@@ -210,6 +210,16 @@ static void a_stalled_move_stops_the_run_and_goes_on(void **state)
     assert_non_null(strstr(world.err.text, "nothing was copied"));
 }
 
+static void a_stream_above_its_own_limit_is_not_moved(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN("{\"config\":{\"discard\":\"new\",\"max_bytes\":400},"
+                         "\"state\":{\"bytes\":400},\"cluster\":{" EAST "}}"),
+                     ST_REFUSED);
+    assert_string_equal(world.sent, "");
+    assert_non_null(strstr(world.err.text, "would refuse the excess"));
+}
+
 static void nothing_is_sent_without_space(void **state)
 {
     (void)state;
@@ -239,6 +249,7 @@ int main(void)
         cmocka_unit_test_setup(it_is_not_cancelled_after_a_new_replica_has_led, begin),
         cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
         cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
+        cmocka_unit_test_setup(a_stream_above_its_own_limit_is_not_moved, begin),
         cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
