@@ -38,7 +38,9 @@ struct position {
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
     bool is_placed;                              /* the config names the step's region */
     bool is_moving, has_quorum, is_in_memory, is_over_limit;
-    uint64_t replicas;                 /* as configured */
+    uint64_t replicas; /* as configured */
+    bool keeps_all;    /* only a purge or a delete removes its messages */
+    uint64_t first_seq, last_seq;
     uint64_t messages, bytes, missing; /* missing: from the replica that is furthest behind */
 };
 
@@ -49,6 +51,12 @@ static void read_text(struct json_span from, const char *path, char out[NAME_BYT
     text_clean(out, NAME_BYTES, raw, is_read ? strlen(raw) : 0);
 }
 
+static bool keeps_all(struct json_span config)
+{
+    return json_is_text(config, "retention", "limits") && json_u64(config, "max_age") == 0 &&
+           !json_is_true(config, "allow_msg_ttl") && !json_is_true(config, "allow_rollup_hdrs");
+}
+
 static void read_position(const struct step_ctx *ctx, struct json_span info, struct position *out)
 {
     uint64_t replicas = json_u64(info, "config.num_replicas"), peers = 1, current = 1;
@@ -57,6 +65,9 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
                              .replicas = replicas > 0 ? replicas : 1,
                              .messages = json_u64(info, "state.messages"),
                              .bytes = json_u64(info, "state.bytes")};
+    out->first_seq = json_u64(info, "state.first_seq");
+    out->last_seq = json_u64(info, "state.last_seq");
+    out->keeps_all = keeps_all(json_get(info, "config"));
     read_text(info, "cluster.name", out->region);
     read_text(info, "cluster.leader", out->leader);
     read_text(info, "cluster.desired.status.description", out->status);
@@ -387,6 +398,23 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
+/* On 2.10, the new replica of a stream with one replica can become the leader before it has copied anything. */
+static enum fs_status check_kept(struct step_ctx *ctx, const struct position *before,
+                                 struct err *err)
+{
+    struct position now;
+    if (!before->keeps_all || before->messages == 0 || query_position(ctx, &now) != TRUTH_YES ||
+        (now.messages > 0 && now.first_seq <= before->last_seq &&
+         now.last_seq >= before->last_seq) ||
+        now.messages >= before->messages) {
+        return ST_OK;
+    }
+    return err_set(err, ST_REFUSED,
+                   "%.200s HAS LOST THE %" PRIu64 " MESSAGES that it had before it moved, unless a "
+                   "client purged it. Save its mirror with `nats stream backup` before you resume",
+                   ctx->step->stream, before->messages);
+}
+
 static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
@@ -400,7 +428,8 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
     }
     struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
     ctx->was_sent = true;
-    return await_move(ctx, &watch, err);
+    status = await_move(ctx, &watch, err);
+    return status == ST_OK ? check_kept(ctx, &at, err) : status;
 }
 
 const struct step_ops step_ops_move = {

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -396,13 +397,21 @@ const struct guard guard_names = {
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
+    bool is_old = versions_all_from(ctx->model, ROW_NONE, 2, 12, 0) == TRI_NO;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
+        const struct stream_row *rows = ctx->model->streams;
+        uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+        bool is_fragile = is_old && stream->is_relocated && stream->lack == NULL &&
+                          origin != ROW_NONE &&
+                          json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
+        const char *risk = " has one replica, which a busy server before 2.12 can lose in a move";
+        if (is_fragile && !stream->is_detached) {
+            FIND_BY_STREAM(ctx, "one-replica", stream, GUARD_WARN, stream->origin, risk);
+        }
         if (!stream->is_detached) {
             continue;
         }
-        const struct stream_row *rows = ctx->model->streams;
-        uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
         uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
         int64_t own = origin != ROW_NONE ? rows[origin].msgs : 0;
         int64_t copied = mirror != ROW_NONE ? rows[mirror].msgs : 0;
@@ -411,7 +420,8 @@ static void check_detached(struct guard_ctx *ctx)
                        " has no mirror while it moves: ", stream->mirror,
                        " is deleted, with about ",
                        ready_print(&count, copied > own ? copied - own : 0),
-                       " consumed messages, and created again");
+                       " consumed messages, and created again", is_fragile ? ". It" : "",
+                       is_fragile ? risk : "");
     }
 }
 
@@ -422,8 +432,10 @@ const struct guard guard_detached = {
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
-              "Save the mirror first (`nats stream backup`) if you need its consumed messages.",
+              "With `nats stream backup`, first save a stream with one replica, and a mirror whose "
+              "consumed messages you need.",
     .go = "No mirror is deleted for a move. Nothing is reported then.",
     .warn = "A work queue or interest stream can drop messages if it moves "
-            "while it is mirrored. So its mirror is deleted first, and created again afterwards.",
+            "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
+            "Or a stream with one replica moves while a server is older than 2.12.",
 };

@@ -18,7 +18,7 @@ LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left ou
 EMPTIED = ("names", r"stays down after a failover, because .*in memory")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
-BEHIND = ("lag", r"behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
+BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
 NEW_POLICY = ("names", r"cannot keep its deliver policy")
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.

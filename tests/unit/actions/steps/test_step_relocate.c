@@ -220,6 +220,23 @@ static void a_stream_above_its_own_limit_is_not_moved(void **state)
     assert_non_null(strstr(world.err.text, "would refuse the excess"));
 }
 
+static void a_stream_that_arrives_empty_stops_the_run(void **state)
+{
+    (void)state;
+#define HOLDING(placed, cluster, state)                                                            \
+    "{\"config\":{\"retention\":\"limits\",\"placement\":{\"cluster\":\"" placed "\"}},"           \
+    "\"state\":{" state ",\"last_seq\":9},\"cluster\":{" cluster "}}"
+    const struct plan_step step = {
+        .kind = DO_MOVE, .stream = "A", .subject = "S", .expect = "west"};
+    struct step_ctx ctx = {.step = &step, .body = "{}"};
+    struct api_reply reply = {0};
+    world.infos = (const char *const[]){HOLDING("east", EAST, "\"messages\":9,\"first_seq\":1"),
+                                        HOLDING("west", WEST, "\"first_seq\":10"), NULL};
+    assert_int_equal(step_ops_move.execute(&ctx, &reply, &world.err), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "HAS LOST THE 9 MESSAGES"));
+    api_reply_end(&reply);
+}
+
 static void nothing_is_sent_without_space(void **state)
 {
     (void)state;
@@ -250,6 +267,7 @@ int main(void)
         cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
         cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
         cmocka_unit_test_setup(a_stream_above_its_own_limit_is_not_moved, begin),
+        cmocka_unit_test_setup(a_stream_that_arrives_empty_stops_the_run, begin),
         cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
