@@ -244,13 +244,33 @@ static enum fs_status skip_old(const struct adoption *adoption, struct position 
                                   : status;
 }
 
-static enum fs_status move_to_floor(const struct adoption *adoption)
+/* A 2.10 replica whose newest message was deleted finds none by time, and starts the consumer at its end. ST_END: so it is. */
+static enum fs_status check_start_time(const struct adoption *adoption, uint64_t delivered)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct stored_message next = {0};
+    struct api_reply reply = {0};
+    int64_t start_ns = 0;
+    if (delivered <= adoption->floor || delivered < adoption->state.last_seq ||
+        !json_get_time(adoption->config, "opt_start_time", &start_ns)) {
+        return ST_OK;
+    }
+    enum fs_status status = stored_message_ask(ctx->api, ctx->step->region, ctx->step->stream,
+                                               adoption->floor + 1, &reply, &next, adoption->err);
+    api_reply_end(&reply);
+    if (status != ST_OK) {
+        return status == ST_END ? ST_OK : status;
+    }
+    return next.seq <= delivered && next.at_ns >= start_ns ? ST_END : ST_OK;
+}
+
+static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_start)
 {
     char body[48];
     struct position position = {0};
     enum fs_status status = read_position(adoption, &position);
-    if (status != ST_OK || position.delivered >= adoption->floor) {
-        return status;
+    if (status != ST_OK || is_at_start || position.delivered >= adoption->floor) {
+        return status == ST_OK ? check_start_time(adoption, position.delivered) : status;
     }
     if (plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) == NULL) {
         return skip_old(adoption, position);
@@ -280,12 +300,13 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     if (status != ST_OK || !has_fixed_start(adoption)) {
         return status == ST_OK ? put_by_sequence(adoption) : status;
     }
-    if (adoption->floor < adoption->state.first_seq || adoption->floor == 0 ||
-        adoption->floor < json_u64(adoption->config, "opt_start_seq")) {
+    bool is_at_start = adoption->floor < adoption->state.first_seq || adoption->floor == 0 ||
+                       adoption->floor < json_u64(adoption->config, "opt_start_seq");
+    if (is_at_start && !json_has(adoption->config, "opt_start_time")) {
         return put(adoption, NULL, 0);
     }
     status = put_closed(adoption);
-    status = status == ST_OK ? move_to_floor(adoption) : status;
+    status = status == ST_OK ? move_to_floor(adoption, is_at_start) : status;
     status = status == ST_OK && must_unpause(adoption) ? pause_again(adoption) : status;
     if (status == ST_END &&
         !adoption->is_queue) { /* a work queue allows no other policy than "all" */

@@ -299,6 +299,12 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     if (plan_read_set(plan, config, here.name) == NULL) {
         config = plan_edit(plan, config, &here, 1);
     }
+    /* It may begin with one replica, which refuses a roll-up that three would store. */
+    const struct edit rollups = {"allow_rollup_hdrs", "true"};
+    if (json_is_true(json_span_text(raws->own), rollups.name) &&
+        plan_wants_member(config, rollups.name)) {
+        config = plan_edit(plan, config, &rollups, 1);
+    }
     return plan_edit_metadata(plan, config, PLAN_HOME, plan_quote(plan, home));
 }
 

@@ -551,6 +551,16 @@ static void a_stream_that_somebody_else_created_is_never_taken_for_the_copy(void
     strbuf_destroy(&record);
 }
 
+static void the_new_mirror_allows_the_roll_ups_of_its_origin(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS ",\"allow_rollup_hdrs\":true"), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_non_null(
+        strstr(plan_world_step(plan, "mirror.X_M")->body, "\"allow_rollup_hdrs\":true"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -558,6 +568,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(dns_does_not_wait_for_a_copy),
+        TEST(the_new_mirror_allows_the_roll_ups_of_its_origin),
         TEST(an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned),
         TEST(the_copy_has_room_and_the_origins_limits_come_last),
         TEST(a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences),
