@@ -39,8 +39,8 @@ struct position {
     bool is_placed;                              /* the config names the step's region */
     bool is_moving, has_quorum, is_in_memory, is_over_limit;
     uint64_t replicas; /* as configured */
-    bool keeps_all;    /* only a purge or a delete removes its messages */
-    uint64_t first_seq, last_seq;
+    bool keeps_newest; /* only a client can remove its newest message in the next hour */
+    uint64_t last_seq;
     uint64_t messages, bytes, missing; /* missing: from the replica that is furthest behind */
 };
 
@@ -51,10 +51,14 @@ static void read_text(struct json_span from, const char *path, char out[NAME_BYT
     text_clean(out, NAME_BYTES, raw, is_read ? strlen(raw) : 0);
 }
 
-static bool keeps_all(struct json_span config)
+static bool keeps_newest(struct json_span info)
 {
-    return json_is_text(config, "retention", "limits") && json_u64(config, "max_age") == 0 &&
-           !json_is_true(config, "allow_msg_ttl") && !json_is_true(config, "allow_rollup_hdrs");
+    int64_t last_ns = 0;
+    uint64_t age_ns = json_u64(info, "config.max_age");
+    bool is_young = json_get_time(info, "state.last_ts", &last_ns) && last_ns > 0 &&
+                    (uint64_t)(clock_wall_ns() - last_ns + 60 * NS_PER_MINUTE) < age_ns;
+    return json_is_text(info, "config.retention", "limits") && (age_ns == 0 || is_young) &&
+           !json_is_true(info, "config.allow_msg_ttl");
 }
 
 static void read_position(const struct step_ctx *ctx, struct json_span info, struct position *out)
@@ -65,9 +69,8 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
                              .replicas = replicas > 0 ? replicas : 1,
                              .messages = json_u64(info, "state.messages"),
                              .bytes = json_u64(info, "state.bytes")};
-    out->first_seq = json_u64(info, "state.first_seq");
     out->last_seq = json_u64(info, "state.last_seq");
-    out->keeps_all = keeps_all(json_get(info, "config"));
+    out->keeps_newest = keeps_newest(info);
     read_text(info, "cluster.name", out->region);
     read_text(info, "cluster.leader", out->leader);
     read_text(info, "cluster.desired.status.description", out->status);
@@ -403,10 +406,8 @@ static enum fs_status check_kept(struct step_ctx *ctx, const struct position *be
                                  struct err *err)
 {
     struct position now;
-    if (!before->keeps_all || before->messages == 0 || query_position(ctx, &now) != TRUTH_YES ||
-        (now.messages > 0 && now.first_seq <= before->last_seq &&
-         now.last_seq >= before->last_seq) ||
-        now.messages >= before->messages) {
+    if (before->messages == 0 || query_position(ctx, &now) != TRUTH_YES ||
+        (now.last_seq >= before->last_seq && (now.messages > 0 || !before->keeps_newest))) {
         return ST_OK;
     }
     return err_set(err, ST_REFUSED,

@@ -255,7 +255,7 @@ static void an_origin_that_would_drop_messages_does_not_become_a_mirror(void **s
     event.u.stream.msgs = 2000;
     world_post(&world, &event);
     assert_string_equal(lack_of_return(HEIR), "");
-    event.u.stream.msgs = event.u.stream.last_seq = 2001;
+    event.u.stream.msgs = 2001;
     world_post(&world, &event);
     assert_non_null(strstr(lack_of_return(HEIR), "holds more than its own limits allow"));
 }
@@ -285,7 +285,9 @@ static void before_2_12_a_stream_in_memory_can_only_be_demoted(void **state)
     plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
                       "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"storage\":\"memory\"}");
     const struct plan_original config = {"APP", "AGENTESE_MIRROR", HEIR};
-    const struct plan_facts facts = {.configs = &config, .config_count = 1};
+    struct plan_facts facts = plan_world_told;
+    facts.configs = &config;
+    facts.config_count = 1;
     struct plan *plan = plan_world_make(VERB_FAILBACK, &facts);
     assert_non_null(strstr(plan->streams[0].lack, "stored in memory"));
     plan_destroy(plan);
