@@ -26,7 +26,7 @@
 #include "config/state_folder.h"
 #include "connect/operator.h"
 #include "failover/run/watchdogs.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/actions/keeper.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/shared_value.h"

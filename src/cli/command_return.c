@@ -141,7 +141,7 @@ static int bring_back(struct returner *returner, const char *lab_dir, struct str
                                                .stream_count = streams->count,
                                                .wait_ns = WAIT_NS,
                                                .is_over = is_over,
-                                               .told = on_told,
+                                               .on_progress = on_told,
                                                .context = returner};
     enum fs_status status = lab_return(&options, &err);
     return_print_end(returner->options->json, status == ST_OK ? "DONE" : "STOPPED",

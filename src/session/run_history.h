@@ -5,7 +5,7 @@
 #ifndef FARSHORE_SESSION_RUN_HISTORY_H
 #define FARSHORE_SESSION_RUN_HISTORY_H
 
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/model.h"
 #include "farshore/core/plan_facts.h"

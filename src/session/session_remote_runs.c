@@ -102,7 +102,7 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     if (region == NULL) {
         return ST_OK;
     }
-    struct session_told *told = calloc(1, sizeof(*told));
+    struct session_told *told = calloc(1, sizeof(*on_progress));
     if (told == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 
 static void put_text(struct strbuf *out, const char *key, const char *text)
 {

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/providers/record_set.h"
 

@@ -16,7 +16,7 @@
 #include <stddef.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/providers/provider.h"
 
@@ -42,7 +42,7 @@ struct run_hooks {
     enum fs_status (*judge)(void *context, size_t step, bool *is_of_stream, struct err *err);
     /* The same for a step that is about to delete an origin whose region is silent: is it dead? */
     enum fs_status (*judge_death)(void *context, size_t step, struct err *err);
-    void (*told)(void *context, const struct run_news *news); /* NULL: nobody listens */
+    void (*on_progress)(void *context, const struct run_news *news); /* NULL: nobody listens */
     void (*reached)(void *context, const char *point);        /* as in struct api_right */
     /*
      * Do all servers of the zone answer each change's `after`? ST_OK; ST_AGAIN: not yet; ST_UNSUPPORTED: nobody

@@ -1,7 +1,7 @@
 /*
  * names_run.h - how runs, their steps and the lock stand, as events and views tell it.
  *
- * Rules: as in names.h. What a journal knows of a step is coarser: actions/journal_story.h.
+ * Rules: as in names.h. What a journal knows of a step is coarser: actions/journal_state.h.
  */
 #ifndef FARSHORE_CORE_NAMES_RUN_H
 #define FARSHORE_CORE_NAMES_RUN_H

@@ -29,7 +29,7 @@ struct lab_return_options {
     size_t stream_count;
     int64_t wait_ns;                /* that one server may take to come, and to end */
     bool (*is_over)(void *context); /* asked several times a second: stop here? */
-    void (*told)(void *context, const struct lab_return_news *news);
+    void (*on_progress)(void *context, const struct lab_return_news *news);
     void *context;
 };
 

@@ -174,10 +174,10 @@ static void report_progress(const struct executor *exec, const struct run_task *
     const struct run_news news = {
         .step = task->node->step, .plan = attempt->ctx.step, .text = attempt->ctx.text};
     /* Only a step that has had to pause a few times is worth a line. */
-    if (hooks->told != NULL && attempt->pause_ns > 2 * PAUSE_FIRST_NS &&
+    if (hooks->on_progress != NULL && attempt->pause_ns > 2 * PAUSE_FIRST_NS &&
         strcmp(attempt->reported, attempt->ctx.text) != 0) {
         text_copy(attempt->reported, sizeof(attempt->reported), attempt->ctx.text);
-        hooks->told(hooks->context, &news);
+        hooks->on_progress(hooks->context, &news);
     }
 }
 

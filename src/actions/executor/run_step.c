@@ -51,7 +51,7 @@ void run_tell(const struct executor *exec, size_t index, const struct journal_an
 {
     const struct run_hooks *hooks = &exec->options->hooks;
     struct run_news news = {.step = index, .plan = &exec->options->steps[index]};
-    if (hooks->told == NULL) {
+    if (hooks->on_progress == NULL) {
         return;
     }
     if (outcome != NULL) {
@@ -61,7 +61,7 @@ void run_tell(const struct executor *exec, size_t index, const struct journal_an
         news.took_ns = outcome->took_ns;
         news.text = outcome->text;
     }
-    hooks->told(hooks->context, &news);
+    hooks->on_progress(hooks->context, &news);
 }
 
 void run_tell_undone(const struct executor *exec, size_t index)
@@ -69,8 +69,8 @@ void run_tell_undone(const struct executor *exec, size_t index)
     const struct run_hooks *hooks = &exec->options->hooks;
     const struct run_news news = {
         .step = index, .plan = &exec->options->steps[index], .is_undone = true, .text = ""};
-    if (hooks->told != NULL) {
-        hooks->told(hooks->context, &news);
+    if (hooks->on_progress != NULL) {
+        hooks->on_progress(hooks->context, &news);
     }
 }
 
@@ -80,8 +80,8 @@ static void run_tell_progress(void *context, const char *text)
     const struct attempt *attempt = context;
     const struct run_hooks *hooks = &attempt->exec->options->hooks;
     const struct run_news news = {.step = attempt->index, .plan = attempt->ctx.step, .text = text};
-    if (hooks->told != NULL) {
-        hooks->told(hooks->context, &news);
+    if (hooks->on_progress != NULL) {
+        hooks->on_progress(hooks->context, &news);
     }
 }
 

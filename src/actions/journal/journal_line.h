@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 
 #define JOURNAL_FORMAT 1
 #define JOURNAL_CHAIN_START "0000000000000000000000000000000000000000000000000000000000000000"

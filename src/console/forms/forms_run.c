@@ -246,7 +246,7 @@ void run_begin(struct forms *forms)
         .asked = &current->ask.asked,
         .story = current->story,
         .shown = current->reasons,
-        .hooks = {.context = forms, .told = on_told, .ended = on_ended}};
+        .hooks = {.context = forms, .on_progress = on_told, .ended = on_ended}};
 
     current->is_told = current->is_explained = current->lists_steps = false;
     current->leaving_mono_ns = 0;

@@ -111,7 +111,7 @@ static void make_request(struct move *move, const char *from, const char *to)
     move->order.asked = &move->asked;
     move->order.canary = &move->borrowed;
     move->order.hooks = (struct live_run_hooks){
-        .context = move, .told = on_step, .waiting = on_waiting, .ended = on_ended};
+        .context = move, .on_progress = on_step, .waiting = on_waiting, .ended = on_ended};
 }
 
 static void run_loop(struct move *move)

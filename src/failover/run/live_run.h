@@ -16,7 +16,7 @@
 #include "config/config_types.h"
 #include "config/options.h"
 #include "failover/prepare/plan_request.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/actions/run.h"
 #include "session/session.h"
 
@@ -47,7 +47,7 @@ const char *live_run_end_suffix(const struct live_run_end *end);
 struct live_run_hooks {
     void *context;
     /* A step begins, or has ended. NULL: nobody listens. */
-    void (*told)(void *context, const struct run_news *news);
+    void (*on_progress)(void *context, const struct run_news *news);
     /* A line for the operator: what the run waits for before it plans (plan_wait.h), or a guard's finding
      * that it accepts or is refused for. NULL: it never waits. */
     void (*waiting)(void *context, const char *text);

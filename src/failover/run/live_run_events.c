@@ -136,8 +136,8 @@ static void tell_step(struct live_run *live, void *context)
                                 .took_ns = news->took_ns,
                                 .text = news->text});
     live_run_share(live);
-    if (hooks->told != NULL) {
-        hooks->told(hooks->context, news);
+    if (hooks->on_progress != NULL) {
+        hooks->on_progress(hooks->context, news);
     }
 }
 

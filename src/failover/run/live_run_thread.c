@@ -195,7 +195,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .kubernetes = live->kubernetes,
         .custom = &live->custom,
         .has_no_system_account = live->order.config->has_no_system_account,
-        .hooks = {.context = live, .told = live_run_tell_step, .served = live_run_served}};
+        .hooks = {.context = live, .on_progress = live_run_tell_step, .served = live_run_served}};
     live_run_tell_begin(live);
     run_reread(&options, &live->report);
 }
@@ -280,7 +280,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .hooks = {.context = live,
                   .judge = live_run_judge,
                   .judge_death = live_run_judge_death,
-                  .told = live_run_tell_step,
+                  .on_progress = live_run_tell_step,
                   .served = live_run_served,
                   .bytes = live_run_bytes,
                   .unfinished = note_unfinished,

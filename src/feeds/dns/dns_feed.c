@@ -5,7 +5,7 @@
  *        one. Rounds are DNS_CALM_NS apart; DNS_SOON_NS while something changes. A change is other values than
  *        before from any server.
  * Rules: no server is asked for a record more often than every DNS_SOON_NS, whoever hurries.
- * See:   dns_ask.c, dns_askers.c; docs/CONCEPTS.md "DNS"; tests/unit/feeds/dns/test_dns_feed.c
+ * See:   dns_ask.c, dns_pollers.c; docs/CONCEPTS.md "DNS"; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include "farshore/feeds/dns_feed.h"
 

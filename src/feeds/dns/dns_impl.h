@@ -91,7 +91,7 @@ bool dns_set_has(const char *set, const char *value, size_t length);
 void dns_asker_ask(struct dns_asker *asker);
 void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *answer);
 
-/* ---- dns_askers.c ---- */
+/* ---- dns_pollers.c ---- */
 
 /* The one server object of an address; NULL without memory, or for an address that is none. */
 struct dns_server *dns_server_take(struct dns_feed *feed, const char *address, bool is_recursive,

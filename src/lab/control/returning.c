@@ -56,7 +56,7 @@ static void tell(const struct returning *returning, const char *phase, int node,
                    node >= 0 ? returning->layout.nodes[node].name : returning->region->name);
     const struct lab_return_news news = {
         .step = step, .is_done = is_done, .took_ns = clock_mono_ns() - began_ns, .text = text};
-    returning->options->told(returning->options->context, &news);
+    returning->options->on_progress(returning->options->context, &news);
 }
 
 static enum fs_status check_over(const struct returning *returning)

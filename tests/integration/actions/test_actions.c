@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/assert.h"
 #include "farshore/net/nats_lib.h"

@@ -230,7 +230,7 @@ static enum run_result run_as(const char *user, size_t count)
                                         .story = journal_taken_up(journal),
                                         .is_stopping = &world.is_stopping,
                                         .operator_ = user,
-                                        .hooks = {.told = on_news}};
+                                        .hooks = {.on_progress = on_news}};
     run_steps(&options, &world.report);
     journal_close(journal);
     permit_free(permit);

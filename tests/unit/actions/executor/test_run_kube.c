@@ -224,7 +224,7 @@ static void run(enum run_result result, const char *text)
     options.kubernetes.clusters = &cluster;
     options.kubernetes.cluster_count = 1;
     options.kubernetes.run = "run";
-    options.hooks = (struct run_hooks){.judge = judge, .told = note_step};
+    options.hooks = (struct run_hooks){.judge = judge, .on_progress = note_step};
     run_steps(&options, &world.report);
     assert_string_equal(world.report.text, text);
     assert_int_equal(world.report.result, result);

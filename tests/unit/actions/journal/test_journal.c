@@ -12,7 +12,7 @@
 
 #include "actions/journal/journal_line.h"
 #include "farshore/actions/journal_pieces.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/base/file.h"
 #include "support/cmocka_all.h"
 

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "support/cmocka_all.h"
 
 #define KILLS 30

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 
 #define THREADS 8
 #define INTENTS 20

@@ -14,7 +14,7 @@
 
 #include "farshore/actions/flip.h"
 #include "farshore/actions/flip_history.h"
-#include "farshore/actions/journal_story.h"
+#include "farshore/actions/journal_state.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"

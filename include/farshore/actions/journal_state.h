@@ -1,5 +1,5 @@
 /*
- * journal_story.h - a run's journal read back: what is done, what may be, what was never begun.
+ * journal_state.h - a run's journal read back: what is done, what may be, what was never begun.
  *
  * Owner   journal_story_free() gives all of it back, texts too.
  * Thread  any.

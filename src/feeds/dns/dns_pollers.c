@@ -1,5 +1,5 @@
 /*
- * dns_askers.c - who is asked for a record: servers that are shared, and what a search for them found.
+ * dns_pollers.c - who is asked for a record: servers that are shared, and what a search for them found.
  *
  * Rules: a server whose question is under way is dropped when that has ended. A search that finds nobody changes
  *        nothing: those who were known stay.
