@@ -52,9 +52,9 @@ struct keep_args {
 struct keep {
     const struct options *options;
     struct config config;
-    struct journal_story *story;
-    struct journal_story *later; /* the same run's, where it has fenced more since; else NULL */
-    struct journal_story *next;  /* one that has more still, and is not worked with yet; NULL */
+    struct journal_state *logged;
+    struct journal_state *later; /* the same run's, where it has fenced more since; else NULL */
+    struct journal_state *next;  /* one that has more still, and is not worked with yet; NULL */
     struct plan_step *fences;    /* their texts are those of later, or of story */
     size_t fence_count;
     struct evt_stream_end *ends; /* of streams that took writes; their texts are the fences' */
@@ -106,7 +106,7 @@ static bool make_path(const char *folder_name, const char *run, const char *endi
     return is_good;
 }
 
-static enum fs_status read_story(struct keep *keep, struct journal_story **out, struct err *err)
+static enum fs_status read_story(struct keep *keep, struct journal_state **out, struct err *err)
 {
     const char *run = keep->options->operands[0];
     char folder[PLACE_BYTES];
@@ -126,11 +126,11 @@ static enum fs_status read_story(struct keep *keep, struct journal_story **out, 
 }
 
 /* Does the run delete this fence's stream, at a step that is at least so far? NULL: any stream. */
-static bool is_deleted(const struct journal_story *story, const struct plan_step *fence,
+static bool is_deleted(const struct journal_state *logged, const struct plan_step *fence,
                        enum step_state least)
 {
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct journal_step *step = &story->steps[i];
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
         if (step_kind_has(step->plan.kind, STEP_DELETES_ORIGIN) && step->state >= least &&
             (fence == NULL || (text_equal(step->plan.stream, fence->stream) &&
                                text_equal(step->plan.account, fence->account)))) {
@@ -144,15 +144,15 @@ static bool is_deleted(const struct journal_story *story, const struct plan_step
  * Those that are made, or may be: later ones are taken up once they are, else the meta group has none of it yet.
  * out may be NULL; returns how many.
  */
-static size_t copy_fences(const struct journal_story *story, enum step_state least,
+static size_t copy_fences(const struct journal_state *logged, enum step_state least,
                           struct plan_step *out)
 {
     size_t count = 0;
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct journal_step *step = &story->steps[i];
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
         if (step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
             plan_step_value(&step->plan, PLAN_INTERIM) == NULL &&
-            !is_deleted(story, &step->plan, STEP_DONE)) {
+            !is_deleted(logged, &step->plan, STEP_DONE)) {
             if (out != NULL) {
                 out[count] = step->plan;
             }
@@ -164,14 +164,14 @@ static size_t copy_fences(const struct journal_story *story, enum step_state lea
 
 static enum fs_status read_run(struct keep *keep, struct err *err)
 {
-    enum fs_status status = read_story(keep, &keep->story, err);
+    enum fs_status status = read_story(keep, &keep->logged, err);
     if (status != ST_OK) {
         return status;
     }
-    keep->fences = calloc(keep->story->step_count + 1, sizeof(*keep->fences));
+    keep->fences = calloc(keep->logged->step_count + 1, sizeof(*keep->fences));
     keep->fence_count =
-        keep->fences != NULL ? copy_fences(keep->story, STEP_UNSURE, keep->fences) : 0;
-    return keep->fence_count > 0 && keep->story->head.from != NULL
+        keep->fences != NULL ? copy_fences(keep->logged, STEP_UNSURE, keep->fences) : 0;
+    return keep->fence_count > 0 && keep->logged->head.from != NULL
                ? ST_OK
                : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch",
                          keep->options->operands[0]);
@@ -180,12 +180,12 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
 /* Has it fenced a stream since that had been skipped? */
 static void look_for_more(struct keep *keep)
 {
-    struct journal_story *story = NULL;
-    bool is_read = read_story(keep, &story, NULL) == ST_OK && story != NULL;
-    if (is_read && copy_fences(story, STEP_DONE, NULL) > keep->fence_count) {
-        keep->next = story;
+    struct journal_state *logged = NULL;
+    bool is_read = read_story(keep, &logged, NULL) == ST_OK && logged != NULL;
+    if (is_read && copy_fences(logged, STEP_DONE, NULL) > keep->fence_count) {
+        keep->next = logged;
     } else {
-        journal_story_free(story);
+        journal_state_free(logged);
     }
 }
 
@@ -199,7 +199,7 @@ static bool take_grown(struct keep *keep)
     free(keep->fences);
     keep->fences = fences;
     keep->fence_count = copy_fences(keep->next, STEP_DONE, fences);
-    journal_story_free(keep->later);
+    journal_state_free(keep->later);
     keep->later = keep->next;
     keep->next = NULL;
     return true;
@@ -223,7 +223,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
 {
     char folder[PLACE_BYTES];
     char path[2 * PLACE_BYTES];
-    struct journal_head head = keep->story->head;
+    struct journal_head head = keep->logged->head;
     if (!make_path("keepers", head.run, ".jsonl", folder, path)) {
         return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
@@ -236,7 +236,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
 /* The run was confirmed by its sentence; the keeper belongs to it. */
 static enum fs_status open_servers(struct keep *keep, struct err *err)
 {
-    const struct journal_head *head = &keep->story->head;
+    const struct journal_head *head = &keep->logged->head;
     const struct config_region *region = session_lock_region(&keep->config);
     const struct permit_grounds grounds = {
         .sentence = head->sentence, .typed = head->sentence, .reason = head->reason};
@@ -253,13 +253,13 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
         return status;
     }
     /* A run that deletes origins retires their fences: its own keeper waits for it like any other. */
-    bool is_retiring = is_deleted(keep->story, NULL, STEP_NOT_STARTED);
+    bool is_retiring = is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
     const struct lock_options lock = {.api = operator_api(keep->link),
                                       .region = region != NULL ? region->name : NULL,
                                       .operator_ = head->operator_,
                                       .host = head->host,
                                       .run = is_retiring ? "keeper" : head->run};
-    return lock_follow(&keep->lock, &lock, is_retiring ? 0 : keep->story->epoch, err);
+    return lock_follow(&keep->lock, &lock, is_retiring ? 0 : keep->logged->epoch, err);
 }
 
 /* ---- what returned streams took ---- */
@@ -278,7 +278,7 @@ static void found_end(void *context, const struct evt_stream_end *end)
 static bool print_ends(void *context, const char *old, size_t old_bytes, struct strbuf *out)
 {
     const struct keep *keep = context;
-    ends_value_print(old, old_bytes, keep->ends, keep->end_count, keep->story->head.host, out);
+    ends_value_print(old, old_bytes, keep->ends, keep->end_count, keep->logged->head.host, out);
     return true;
 }
 
@@ -291,16 +291,16 @@ static void tell_ends(struct keep *keep)
         return;
     }
     const struct config_region *region = session_lock_region(&keep->config);
-    const struct told_value value = {.api = operator_api(keep->link),
+    const struct shared_value value = {.api = operator_api(keep->link),
                                      .permit = keep->permit,
                                      .region = region != NULL ? region->name : NULL,
-                                     .key = TOLD_ENDS,
+                                     .key = SHARED_KEY_ENDS,
                                      .make = print_ends,
                                      .context = keep};
-    enum fs_status status = told_value_change(&value, &err);
+    enum fs_status status = shared_value_change(&value, &err);
     for (int i = 1; i < TRIES && status == ST_TIMEOUT && is_ended == 0; i++) {
         (void)nanosleep(&pause, NULL);
-        status = told_value_change(&value, &err);
+        status = shared_value_change(&value, &err);
     }
     if (status != ST_OK) {
         (void)printf("cannot publish the streams' last sequences to FARSHORE_STATE: %s\n",
@@ -325,7 +325,7 @@ static pid_t detach(const struct keep *keep)
         (void)!chdir("/");
     }
     int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
-    int log = make_path("keepers", keep->story->head.run, ".log", folder, path)
+    int log = make_path("keepers", keep->logged->head.run, ".log", folder, path)
                   ? file_create(path, O_WRONLY | O_APPEND)
                   : -1;
     (void)dup2(nowhere, STDIN_FILENO);
@@ -353,8 +353,8 @@ static int work(struct keep *keep)
             .permit = keep->permit, .lock = keep->lock, .journal = keep->journal};
         struct keeper_options options = {.api = operator_api(keep->link),
                                          .right = &right,
-                                         .region = keep->story->head.from,
-                                         .away_ns = keep->story->begun_at_ns,
+                                         .region = keep->logged->head.from,
+                                         .away_ns = keep->logged->begun_at_ns,
                                          .found_end = found_end,
                                          .is_over = is_over,
                                          .context = keep};
@@ -378,7 +378,7 @@ static int work(struct keep *keep)
 static pid_t find_other(const struct keep *keep)
 {
     struct watchdogs found;
-    (void)watchdogs_find(keep->story->head.run, &found, NULL);
+    (void)watchdogs_find(keep->logged->head.run, &found, NULL);
     pid_t pid = found.count > 0 ? found.rows[0].pid : 0;
     watchdogs_free(&found);
     return pid;
@@ -391,14 +391,14 @@ static int begin(struct keep *keep)
     keep->is_in_lab = lab_of(&keep->config, lab_dir, sizeof(lab_dir)) != NULL;
     enum fs_status status = read_run(keep, &err);
     status = status == ST_OK ? open_journal(keep, &err) : status;
-    pid_t other = status == ST_REFUSED && keep->story != NULL ? find_other(keep) : 0;
+    pid_t other = status == ST_REFUSED && keep->logged != NULL ? find_other(keep) : 0;
     if (other > 0 && keep->options->detach) { /* a resumed run asks for its watchdog again */
         (void)printf("%ld\n", (long)other);
         return 0;
     }
     if (other > 0) {
         return command_fail(EXIT_REFUSED, "run %s already has a fence watchdog: process %ld",
-                            keep->story->head.run, (long)other);
+                            keep->logged->head.run, (long)other);
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -489,9 +489,9 @@ static int run_keeper(const struct options *options)
     operator_close(keep.link);
     permit_free(keep.permit);
     journal_close(keep.journal);
-    journal_story_free(keep.story);
-    journal_story_free(keep.later);
-    journal_story_free(keep.next);
+    journal_state_free(keep.logged);
+    journal_state_free(keep.later);
+    journal_state_free(keep.next);
     free(keep.fences);
     free(keep.ends);
     config_destroy(&keep.config);

@@ -34,7 +34,7 @@ struct run_command {
     const struct options *options;
     const struct config *config;
     struct plan_asked *asked;
-    struct journal_story *story; /* of --resume; NULL */
+    struct journal_state *logged; /* of --resume; NULL */
     struct ev_loop *loop;
     struct session *session;
     struct live_run *live; /* NULL before it begins */
@@ -256,7 +256,7 @@ static void on_looked(void *context)
         .config = cmd->config,
         .options = cmd->options,
         .asked = cmd->asked,
-        .story = cmd->story,
+        .logged = cmd->logged,
         .hooks = {.context = cmd, .on_progress = on_told, .waiting = on_waiting, .ended = on_ended}};
     if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -355,17 +355,17 @@ static int start(const struct options *options, const struct config *config,
         .options = options, .config = config, .asked = asked, .code = EXIT_REFUSED};
     if (options->resume != NULL &&
         (nats_lib_open(&err) != ST_OK || live_run_fetch(config, options->resume, &err) != ST_OK ||
-         live_run_find(options->resume, asked, &cmd.story, &err) != ST_OK)) {
+         live_run_find(options->resume, asked, &cmd.logged, &err) != ST_OK)) {
         return usage_error("%s", err.text);
     }
     for (size_t i = 0; i < options->skip.count; i++) {
-        if (run_check_skip(cmd.story, options->skip.rows[i], &err) != ST_OK) {
-            journal_story_free(cmd.story);
+        if (run_check_skip(cmd.logged, options->skip.rows[i], &err) != ST_OK) {
+            journal_state_free(cmd.logged);
             return usage_error("--skip %s", err.text);
         }
     }
-    if (cmd.story != NULL && live_run_check_decisions(cmd.story, options, &err) != ST_OK) {
-        journal_story_free(cmd.story);
+    if (cmd.logged != NULL && live_run_check_decisions(cmd.logged, options, &err) != ST_OK) {
+        journal_state_free(cmd.logged);
         return usage_error("%s", err.text);
     }
     cmd.loop = ev_loop_new(EVFLAG_AUTO);
@@ -377,7 +377,7 @@ static int start(const struct options *options, const struct config *config,
     } else {
         fputs("farshore: cannot create an event loop\n", stderr);
     }
-    journal_story_free(cmd.story);
+    journal_state_free(cmd.logged);
     return cmd.code;
 }
 

@@ -73,7 +73,7 @@ void dns_records_doubt(struct dns_records *records, struct dns_told *told);
  * runs  this machine's journals, newest first. Nothing is borrowed from them.
  */
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_story *const *runs, size_t run_count, struct dns_told *told);
+                        struct journal_state *const *runs, size_t run_count, struct dns_told *told);
 
 /* Into the facts, which borrow it, with its present age. */
 void dns_take_told(struct dns_told *told, struct plan_facts *facts);

@@ -16,7 +16,7 @@
 
 #include "farshore/base/number.h"
 
-static void tell(const char *word)
+static void on_status(const char *word)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -42,7 +42,7 @@ static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)timer;
     (void)events;
-    tell("WATCHDOG=1");
+    on_status("WATCHDOG=1");
 }
 
 void notify_begin(struct notify *notify, struct ev_loop *loop)
@@ -56,13 +56,13 @@ void notify_begin(struct notify *notify, struct ev_loop *loop)
         ev_timer_set(&notify->watchdog, half_s, half_s);
         ev_timer_start(loop, &notify->watchdog);
     }
-    tell("READY=1");
+    on_status("READY=1");
 }
 
 void notify_end(struct notify *notify)
 {
     if (notify->loop != NULL) {
         ev_timer_stop(notify->loop, &notify->watchdog);
-        tell("STOPPING=1");
+        on_status("STOPPING=1");
     }
 }

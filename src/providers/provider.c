@@ -416,7 +416,7 @@ static enum fs_status check_change(const struct provider_driver *driver,
     return check_values(after, driver->has_aliases, err);
 }
 
-static void tell(struct set_draft *draft, size_t index, const struct record_set *set,
+static void on_status(struct set_draft *draft, size_t index, const struct record_set *set,
                  const char *detail)
 {
     struct record_set about = *set;
@@ -467,8 +467,8 @@ static enum fs_status clean_sets(const struct record_change *changes, size_t cou
     for (size_t i = 0; i < count; i++) {
         const struct record_change *change = &changes[i];
         const char *detail = change->after.detail;
-        tell(&draft, 2 * i, &change->before, change->before.detail);
-        tell(&draft, 2 * i + 1, &change->after, detail != NULL ? detail : change->before.detail);
+        on_status(&draft, 2 * i, &change->before, change->before.detail);
+        on_status(&draft, 2 * i + 1, &change->after, detail != NULL ? detail : change->before.detail);
     }
     return draft_end(&draft, out, err);
 }

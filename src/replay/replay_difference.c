@@ -27,7 +27,7 @@
 #define NEAR_ROWS 500
 
 /* Two texts that say the same are no difference. */
-static void tell(struct replay_list *out, enum severity severity, const char *label,
+static void on_status(struct replay_list *out, enum severity severity, const char *label,
                  const char *before, const char *after)
 {
     if (strcmp(before, after) != 0) {
@@ -71,14 +71,14 @@ static void tell_regions(const struct model *before, const struct model *after,
         view_region(after, i, &now);
         bool is_there = find_region(before, now.name, &then);
         (void)snprintf(label, sizeof(label), "region %s", now.name);
-        tell(out, severity_of_verdict(now.verdict), label,
+        on_status(out, severity_of_verdict(now.verdict), label,
              is_there ? name_of(&names_verdict, then.verdict) : "not seen",
              name_of(&names_verdict, now.verdict));
         if (is_there) {
             (void)snprintf(label, sizeof(label), "  clients in %s", now.name);
             count_text(&then.clients, left);
             count_text(&now.clients, right);
-            tell(out, SEV_OK, label, left, right);
+            on_status(out, SEV_OK, label, left, right);
         }
     }
 }
@@ -145,7 +145,7 @@ static void tell_whole(const struct model *before, const struct model *after,
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         rows[i].print(before, left);
         rows[i].print(after, right);
-        tell(out, SEV_OK, rows[i].label, left, right);
+        on_status(out, SEV_OK, rows[i].label, left, right);
     }
 }
 
@@ -168,7 +168,7 @@ static void tell_servers(const struct model *before, const struct model *after,
             }
         }
         (void)snprintf(label, sizeof(label), "server %s", now.name);
-        tell(out, severity_of_server(now.state), label, was,
+        on_status(out, severity_of_server(now.state), label, was,
              name_of(&names_server_state, now.state));
     }
 }
@@ -191,7 +191,7 @@ static void tell_links(const struct model *before, const struct model *after,
         }
         (void)snprintf(label, sizeof(label), "%s %s -> %s",
                        name_of(&names_link_kind, view_link_kind(after, i)), now.from, now.to);
-        tell(out, severity_of_link(now.state), label, was, name_of(&names_link_state, now.state));
+        on_status(out, severity_of_link(now.state), label, was, name_of(&names_link_state, now.state));
     }
 }
 
@@ -243,7 +243,7 @@ static void tell_mirrors(const struct model *before, const struct model *after,
         }
         mirror_text(&now, right);
         (void)snprintf(label, sizeof(label), "mirror %s", now.stream);
-        tell(out, severity_of_mirror(now.state), label, left, right);
+        on_status(out, severity_of_mirror(now.state), label, left, right);
     }
 }
 
@@ -270,7 +270,7 @@ static void tell_cluster(const struct model *before, const struct kube_overview 
         if (!has_age || left[topic].severity != right[topic].severity) {
             (void)snprintf(label, sizeof(label), "%s %s", now->name[side],
                            name_of(&names_kube_topic, topic));
-            tell(out, right[topic].severity, label, left[topic].text, right[topic].text);
+            on_status(out, right[topic].severity, label, left[topic].text, right[topic].text);
         }
     }
 }
@@ -282,7 +282,7 @@ static void tell_kubernetes(const struct model *before, const struct model *afte
     struct kube_overview now;
 
     if (kube_overview_read(before, &then) && kube_overview_read(after, &now)) {
-        tell(out, now.severity, "Kubernetes standby",
+        on_status(out, now.severity, "Kubernetes standby",
              name_of(&names_kube_readiness, then.readiness),
              name_of(&names_kube_readiness, now.readiness));
         tell_cluster(before, &then, after, &now, KUBE_PRIMARY, out);

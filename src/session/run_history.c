@@ -55,11 +55,11 @@ static bool is_kept(const struct plan_past *past, const struct plan_step *step)
     return false;
 }
 
-static void take_originals(struct plan_past *past, const struct journal_story *story)
+static void take_originals(struct plan_past *past, const struct journal_state *logged)
 {
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct plan_step *step = &story->steps[i].plan;
-        if (step_kind_has(step->kind, STEP_FENCES) && story->steps[i].state != STEP_NOT_STARTED &&
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct plan_step *step = &logged->steps[i].plan;
+        if (step_kind_has(step->kind, STEP_FENCES) && logged->steps[i].state != STEP_NOT_STARTED &&
             step->account != NULL && step->stream != NULL && step->undo_body != NULL &&
             past->original_count < PAST_ORIGINALS_MOST && !is_kept(past, step)) {
             past->originals[past->original_count++] =
@@ -68,10 +68,10 @@ static void take_originals(struct plan_past *past, const struct journal_story *s
     }
 }
 
-bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUSTER_BYTES])
+bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES])
 {
-    const struct journal_step *setup = story->step_count > 0 ? &story->steps[0] : NULL;
-    text_copy(out, PAST_CLUSTER_BYTES, story->head.cluster);
+    const struct journal_step *setup = logged->step_count > 0 ? &logged->steps[0] : NULL;
+    text_copy(out, PAST_CLUSTER_BYTES, logged->head.cluster);
     for (size_t i = 0; setup != NULL && setup->plan.kind == DO_SETUP && i < setup->value_count;
          i++) {
         if (strcmp(setup->values[i].name, PAST_CLUSTER_VALUE) == 0) {
@@ -82,10 +82,10 @@ bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUST
 }
 
 /* Who does not know where it is, or cannot say where it was made, has no part in what is done here. */
-static bool is_of(const struct journal_story *story, const char *cluster)
+static bool is_of(const struct journal_state *logged, const char *cluster)
 {
     char own[PAST_CLUSTER_BYTES];
-    return plan_past_cluster_of(story, own) && strcmp(own, cluster) == 0;
+    return plan_past_cluster_of(logged, own) && strcmp(own, cluster) == 0;
 }
 
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out)
@@ -95,15 +95,15 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
     memset(out, 0, sizeof(*out));
     for (int i = 0; i < count; i++) {
         char path[PATH_BYTES];
-        struct journal_story *story = NULL;
+        struct journal_state *logged = NULL;
         if (out->run_count < PAST_RUNS_MOST &&
             path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
-            journal_read(path, &story, NULL) == ST_OK) {
-            if (is_of(story, cluster)) {
-                out->runs[out->run_count++] = story;
-                take_originals(out, story);
+            journal_read(path, &logged, NULL) == ST_OK) {
+            if (is_of(logged, cluster)) {
+                out->runs[out->run_count++] = logged;
+                take_originals(out, logged);
             } else {
-                journal_story_free(story);
+                journal_state_free(logged);
             }
         }
         free(names[i]);
@@ -114,34 +114,34 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
 void plan_past_end(struct plan_past *past)
 {
     for (size_t i = 0; i < past->run_count; i++) {
-        journal_story_free(past->runs[i]);
+        journal_state_free(past->runs[i]);
     }
     memset(past, 0, sizeof(*past));
 }
 
 /* Who was refused, or only changed who leads or Kubernetes objects, neither went anywhere nor left anything half done. */
-static bool has_moved(const struct journal_story *story)
+static bool has_moved(const struct journal_state *logged)
 {
-    bool has_sent = story->state != RUN_STOPPED;
-    for (size_t i = 0; i < story->step_count && !has_sent; i++) {
+    bool has_sent = logged->state != RUN_STOPPED;
+    for (size_t i = 0; i < logged->step_count && !has_sent; i++) {
         has_sent =
-            story->steps[i].plan.kind != DO_SETUP && story->steps[i].sent > story->steps[i].refused;
+            logged->steps[i].plan.kind != DO_SETUP && logged->steps[i].sent > logged->steps[i].refused;
     }
-    return has_sent && !verb_name_has(story->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
+    return has_sent && !verb_name_has(logged->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
 }
 
 /* A command or HTTP step that the newest runs started, back to the last one that went elsewhere. */
 static const char *find_custom_step(const struct plan_past *past, const char *target)
 {
     for (size_t i = 0; i < past->run_count; i++) {
-        const struct journal_story *story = past->runs[i];
-        const char *from = story->head.from, *to = story->head.to;
-        run_turn_way(story->head.verb, &from, &to);
-        if (has_moved(story) && !text_equal(to, target)) {
+        const struct journal_state *logged = past->runs[i];
+        const char *from = logged->head.from, *to = logged->head.to;
+        run_turn_way(logged->head.verb, &from, &to);
+        if (has_moved(logged) && !text_equal(to, target)) {
             return NULL;
         }
-        for (size_t k = 0; k < story->step_count; k++) {
-            const struct journal_step *step = &story->steps[k];
+        for (size_t k = 0; k < logged->step_count; k++) {
+            const struct journal_step *step = &logged->steps[k];
             if ((step->plan.kind == DO_COMMAND || step->plan.kind == DO_HTTP) &&
                 step->state != STEP_NOT_STARTED && text_equal(to, target)) {
                 return step->plan.id;
@@ -162,7 +162,7 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
     if (newest == past->run_count) {
         return;
     }
-    const struct journal_story *last = past->runs[newest];
+    const struct journal_state *last = past->runs[newest];
     const char *from = last->head.from;
     const char *to = last->head.to;
     run_turn_way(last->head.verb, &from, &to);

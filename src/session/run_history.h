@@ -18,7 +18,7 @@
 struct bus;
 
 struct plan_past {
-    struct journal_story *runs[PAST_RUNS_MOST]; /* newest first */
+    struct journal_state *runs[PAST_RUNS_MOST]; /* newest first */
     size_t run_count;
     struct plan_original originals[PAST_ORIGINALS_MOST];
     size_t original_count;
@@ -31,7 +31,7 @@ struct plan_past {
 void plan_past_cluster(const struct model *model, char out[PAST_CLUSTER_BYTES]);
 
 /* The same of the servers that a run was made on. False: its journal does not say. */
-bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUSTER_BYTES]);
+bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES]);
 
 /*
  * Read those that were made on these servers. A folder that is not there has none, and a journal that

@@ -57,13 +57,13 @@ static bool is_reverse(const struct journal_step *step, const struct plan_step *
            strcmp(origin_of(&step->plan), other->stream) == 0;
 }
 
-static bool is_name_reclaimed(const struct journal_story *story, const struct plan_step *step)
+static bool is_name_reclaimed(const struct journal_state *logged, const struct plan_step *step)
 {
-    if (text_equal(story->head.verb, "reclaim")) {
+    if (text_equal(logged->head.verb, "reclaim")) {
         return true;
     }
-    for (size_t i = 0; text_equal(story->head.verb, "failover") && i < story->step_count; i++) {
-        if (is_reverse(&story->steps[i], step)) {
+    for (size_t i = 0; text_equal(logged->head.verb, "failover") && i < logged->step_count; i++) {
+        if (is_reverse(&logged->steps[i], step)) {
             return true;
         }
     }
@@ -95,33 +95,33 @@ static const char *config_before_fence(const struct plan_past *past, const struc
 static void publish(const struct plan_past *past, size_t run, const struct plan_step *step,
                     struct bus *bus)
 {
-    const struct journal_story *story = past->runs[run];
+    const struct journal_state *logged = past->runs[run];
     const char *account = view_account_name(bus->model, plan_step_key(step));
     uint64_t heir_seq = 0;
     bool is_unseen = read_seq(step, PLAN_HEIR_SEQ, &heir_seq);
     bool is_seen =
         read_seq(step, PLAN_MIRROR_SEQ, &heir_seq) &&
-        plan_has_origin(bus->model, account, origin_of(step), story->head.from, story->begun_at_ns);
+        plan_has_origin(bus->model, account, origin_of(step), logged->head.from, logged->begun_at_ns);
     if ((!is_unseen && !is_seen) ||
-        !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, story->last_at_ns) ||
-        is_superseded(past, run, step) || is_name_reclaimed(story, step)) {
+        !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, logged->last_at_ns) ||
+        is_superseded(past, run, step) || is_name_reclaimed(logged, step)) {
         return;
     }
     /* The observer's numbers of an origin are better than the journal's, and the newest ones count. */
-    int64_t age_ns = is_seen ? INT64_MAX : clock_wall_ns() - story->begun_at_ns;
+    int64_t age_ns = is_seen ? INT64_MAX : clock_wall_ns() - logged->begun_at_ns;
     bus_put(bus,
             &(struct event){.type = EVT_PAST_STREAM,
                             .u.past_stream = {.account = account,
                                               .account_key = step->account_key,
                                               .stream = origin_of(step),
-                                              .cluster = story->head.from,
+                                              .cluster = logged->head.from,
                                               .age_ns = age_ns > 0 ? age_ns : 0,
                                               .last_seq = heir_seq,
                                               .config_age_ns = -1,
                                               .before = config_before_fence(past, step),
                                               .heir = step->stream,
                                               .heir_seq = heir_seq,
-                                              .away_at_ns = is_seen ? 0 : story->begun_at_ns}});
+                                              .away_at_ns = is_seen ? 0 : logged->begun_at_ns}});
 }
 
 void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus)

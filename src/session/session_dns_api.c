@@ -22,7 +22,7 @@ struct session_dns_api {
     atomic_bool is_stopping;
 };
 
-static void tell(const struct plan_record *record, struct event_sink out)
+static void on_status(const struct plan_record *record, struct event_sink out)
 {
     struct strbuf name;
     struct strbuf values;
@@ -62,7 +62,7 @@ static void read_all(void *context, struct event_sink out)
     struct session_dns_api *api = context;
     dns_records_read(api->records, INT64_MAX, &api->told);
     for (size_t i = 0; i < api->told.count && !atomic_load(&api->is_stopping); i++) {
-        tell(&api->told.rows[i], out);
+        on_status(&api->told.rows[i], out);
     }
 }
 

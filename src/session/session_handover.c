@@ -91,7 +91,7 @@ static bool is_same(const struct session_past *past, const struct model *model)
 /* ---- reading ---- */
 
 /* False: it is of other servers. */
-static bool tell(struct session_past *past, const struct player *player)
+static bool on_status(struct session_past *past, const struct player *player)
 {
     struct event_sink out = {&past->lines, put_line};
     if (!is_same(past, player_model(player))) {
@@ -109,7 +109,7 @@ static bool read_one(struct session_past *past, const char *path)
     struct player *player = NULL;
     bool is_told = player_open(path, &player, NULL) == ST_OK &&
                    player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
-                   tell(past, player);
+                   on_status(past, player);
     player_close(player);
     return is_told;
 }

@@ -39,7 +39,7 @@ static void put_step(struct strbuf *out, const struct journal_step *step)
     strbuf_put(out, "}}\n");
 }
 
-static void print_journal(const struct journal_story *journal)
+static void print_journal(const struct journal_state *journal)
 {
     const struct journal_head *head = &journal->head;
     struct strbuf out;
@@ -68,7 +68,7 @@ static void print_journal(const struct journal_story *journal)
 int main(int argc, char **argv)
 {
     const struct journal_head resumer = {.operator_ = "next", .host = "ops-2", .reason = "test"};
-    struct journal_story *read = NULL;
+    struct journal_state *read = NULL;
     struct journal *journal = NULL;
     struct err err = {.text = "usage: resume_journal FILE"};
     enum fs_status status = argc == 2 ? journal_read(argv[1], &read, &err) : ST_INVALID;
@@ -87,6 +87,6 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "%s\n", err.text);
     }
     journal_close(journal);
-    journal_story_free(read);
+    journal_state_free(read);
     return status == ST_OK ? 0 : 1;
 }

@@ -50,7 +50,7 @@ static void seal(struct strbuf *out, const char *text, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     if (size > 0 && data[0] == 'L') {
@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             check_text(story->steps[i].text);
         }
     }
-    journal_story_free(story);
+    journal_state_free(story);
     strbuf_destroy(&text);
     return 0;
 }

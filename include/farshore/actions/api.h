@@ -2,7 +2,7 @@
  * api.h - requests to the servers, one after the other, by those who may wait for the answer.
  *
  * api_read() sends what only reads. api_change() is the one way to send what changes anything; it
- * refuses without a permit, a lock that is still ours, and the intent on the disk. api_tell() takes
+ * refuses without a permit, a lock that is still ours, and the intent on the disk. api_publish() takes
  * farshore's own subjects, with a permit.
  *
  * A request that is not answered is UNKNOWN: it may have been made, or may still be. Nothing here
@@ -125,7 +125,7 @@ struct api_right {
  *
  * Returns  ST_OK: it was tried, reply and journal tell the outcome. Else nothing was sent, and err
  *          says why: ST_REFUSED without permit or lock, ST_IO when the journal takes no intent.
- *          When only the answer could not be written down, ST_OK and journal_trouble().
+ *          When only the answer could not be written down, ST_OK and journal_error().
  */
 enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
@@ -138,11 +138,11 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
  *
  * Returns  as api_change(); ST_INVALID for any other subject.
  */
-enum fs_status api_tell(struct api *api, const struct permit *permit,
+enum fs_status api_publish(struct api *api, const struct permit *permit,
                         const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
 /* What a server's err_code means and what can be done; NULL for one that is not known. */
-const char *api_error_sentence(int64_t code);
+const char *api_error_text(int64_t code);
 
 #endif

@@ -48,7 +48,7 @@ void flip_history_free(struct flip_history *history);
 void flip_history_add(struct flip_history *history, struct json_span stored);
 
 /* Add the flips that a run sent and the history lacks, by their time. Journals of 0.1.0 count, too. */
-void flip_history_add_run(struct flip_history *history, const struct journal_story *story);
+void flip_history_add_run(struct flip_history *history, const struct journal_state *logged);
 
 /*
  * The flips of one record set, newest first, without those that evidently never happened.
@@ -67,7 +67,7 @@ void flip_history_print(const struct flip_history *history, struct strbuf *out);
 enum fs_status flip_history_fetch(struct flip_history *history, struct api *api, const char *region,
                                   struct err *err);
 
-/* Add the entries of a stored history to the shared one. Returns as told_value_change(). */
+/* Add the entries of a stored history to the shared one. Returns as shared_value_change(). */
 enum fs_status flip_history_share(const char *stored, struct api *api, const struct permit *permit,
                                   const char *region, struct err *err);
 

@@ -64,7 +64,7 @@ struct journal_answer {
 };
 
 struct journal;
-struct journal_story;
+struct journal_state;
 
 /* Make a run's id of GUARDS.md from the time (UTC), the verb and 16 random bits. */
 void journal_make_run(char out[JOURNAL_RUN_BYTES], int64_t at_ns, const char *verb,
@@ -95,7 +95,7 @@ enum fs_status journal_resume(struct journal **out, const char *path,
  * What stood in it when it was resumed; lives as long as the journal. An earlier reading may be old:
  * until then another process could write. NULL: it was begun, not resumed.
  */
-const struct journal_story *journal_taken_up(const struct journal *journal);
+const struct journal_state *journal_taken_up(const struct journal *journal);
 
 /*
  * Write down a request and wait until the disk has it. Unless ST_OK it must not be sent.
@@ -125,7 +125,7 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
                            struct err *err);
 
 /* Why nothing can be written any more; NULL when it can. */
-const char *journal_trouble(struct journal *journal);
+const char *journal_error(struct journal *journal);
 const char *journal_path(const struct journal *journal);
 
 /* Close the file; without journal_end() the run stays unfinished. NULL is fine. */

@@ -1,12 +1,12 @@
 /*
  * journal_state.h - a run's journal read back: what is done, what may be, what was never begun.
  *
- * Owner   journal_story_free() gives all of it back, texts too.
+ * Owner   journal_state_free() gives all of it back, texts too.
  * Thread  any.
  * Source  docs/FORMATS.md "Journal"
  */
-#ifndef FARSHORE_ACTIONS_JOURNAL_STORY_H
-#define FARSHORE_ACTIONS_JOURNAL_STORY_H
+#ifndef FARSHORE_ACTIONS_JOURNAL_STATE_H
+#define FARSHORE_ACTIONS_JOURNAL_STATE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -43,7 +43,7 @@ struct journal_step {
     size_t value_count;
 };
 
-struct journal_story {
+struct journal_state {
     struct journal_head head;
     struct journal_step *steps;
     size_t step_count;
@@ -69,10 +69,10 @@ struct journal_story {
  * Returns  ST_OK also for torn and broken ones; ST_NOT_FOUND; ST_CORRUPT for what is no journal;
  *          ST_IO; ST_NO_MEMORY.
  */
-enum fs_status journal_read(const char *path, struct journal_story **out, struct err *err);
+enum fs_status journal_read(const char *path, struct journal_state **out, struct err *err);
 
 /* The same of a text in memory. */
-enum fs_status journal_parse(const char *text, size_t length, struct journal_story **out,
+enum fs_status journal_parse(const char *text, size_t length, struct journal_state **out,
                              struct err *err);
 
 /*
@@ -82,6 +82,6 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sto
 enum fs_status journal_settle(struct journal *journal, size_t index, enum step_state state,
                               const char *text, struct err *err);
 
-void journal_story_free(struct journal_story *story);
+void journal_state_free(struct journal_state *logged);
 
 #endif

@@ -109,11 +109,11 @@ struct run_options {
     size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
     size_t parallel_moves; /* of those, streams that the servers move at a time; 0 is 1 */
     struct run_moves moves;
-    const struct journal_story
-        *story;                     /* an interrupted run's, of the same steps; NULL: a new one */
+    const struct journal_state
+        *logged;                     /* an interrupted run's, of the same steps; NULL: a new one */
     const atomic_bool *is_stopping; /* set: stop after the steps in progress; NULL never */
     int64_t
-        patience_ns; /* how long a run that has sent something waits for guards that time mends */
+        max_wait_ns; /* how long a run that has sent something waits for guards that time mends */
     const struct run_provider *providers; /* of the flips among the steps */
     size_t provider_count;
     const char *operator_; /* who stands in their comments; NULL unknown */
@@ -162,12 +162,12 @@ const char *run_stream_of(const char *id, size_t *length);
 bool run_is_about(const struct plan_step *step, const char *ref);
 
 /* ST_OK if the reference names exactly one stream of the run; else err says why, with candidates. */
-enum fs_status run_check_skip(const struct journal_story *story, const char *ref, struct err *err);
+enum fs_status run_check_skip(const struct journal_state *logged, const char *ref, struct err *err);
 
 /*
  * Cut the next id off the waivers of a run's confirmation phrase ("G4,G23:A,B,G25"), in place. The
  * run's steps show which commas belong to a stream's name. *rest is NULL after the last id.
  */
-char *run_next_waiver(const struct journal_story *story, char **rest);
+char *run_next_waiver(const struct journal_state *logged, char **rest);
 
 #endif

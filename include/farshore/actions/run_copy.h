@@ -5,7 +5,7 @@
  * stream FARSHORE_JOURNAL, and the newest state over the one before it in the key `run` of the
  * bucket FARSHORE_STATE. Only the steps that must not run twice wait for it. What is not taken is tried again, and the run goes on.
  *
- * Thread  any may call run_copy_state() and run_copy_trouble(); begin and end are the run's.
+ * Thread  any may call run_copy_state() and run_copy_error(); begin and end are the run's.
  * Source  docs/FORMATS.md "The copy"
  */
 #ifndef FARSHORE_ACTIONS_RUN_COPY_H
@@ -43,7 +43,7 @@ void run_copy_state(struct run_copy *copy, const char *text);
 enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err);
 
 /* Why the journal is not copied now; false while it is. NULL copy: false. */
-bool run_copy_trouble(struct run_copy *copy, char *out, size_t out_bytes);
+bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes);
 
 /*
  * Send what is left, for a second at most, and free it. NULL is fine.
@@ -60,7 +60,7 @@ enum fs_status run_copy_end(struct run_copy *copy, struct err *err);
  * Returns  ST_OK: no other state of this run stands there now; ST_TIMEOUT when nobody took it, ST_REFUSED
  *          without a permit, ST_INVALID, ST_NO_MEMORY.
  */
-enum fs_status run_copy_last_word(const struct run_copy_options *options, const char *text,
+enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
                                   struct err *err);
 
 #endif

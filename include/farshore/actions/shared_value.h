@@ -12,23 +12,23 @@
 
 #include "farshore/actions/api.h"
 
-enum told_key {
-    TOLD_RUN,  /* "run": how far the newest run is */
-    TOLD_ENDS, /* "ends": where returned streams ended */
-    TOLD_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
-    TOLD_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
-    TOLD_MOVES,    /* "moves": the streams whose moves are unfinished */
+enum shared_key {
+    SHARED_KEY_RUN,  /* "run": how far the newest run is */
+    SHARED_KEY_ENDS, /* "ends": where returned streams ended */
+    SHARED_KEY_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
+    SHARED_KEY_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
+    SHARED_KEY_MOVES,    /* "moves": the streams whose moves are unfinished */
 };
 
-const char *told_subject(enum told_key key);
+const char *shared_subject(enum shared_key key);
 
-#define TOLD_JOURNAL "farshore.journal." /* and a run's id: the copy of its journal */
+#define JOURNAL_SUBJECT_PREFIX "farshore.journal." /* and a run's id: the copy of its journal */
 
-struct told_value {
+struct shared_value {
     struct api *api;
     const struct permit *permit;
     const char *region; /* that has the lock; NULL any */
-    enum told_key key;
+    enum shared_key key;
     /* Append the new value; old is empty where there is none. False: it stays as it is. */
     bool (*make)(void *context, const char *old, size_t old_bytes, struct strbuf *out);
     void *context;
@@ -40,9 +40,9 @@ struct told_value {
  * Returns  ST_OK; ST_TIMEOUT when nobody told or took it, ST_REFUSED without a permit, ST_INVALID,
  *          ST_NO_MEMORY.
  */
-enum fs_status told_value_change(const struct told_value *value, struct err *err);
+enum fs_status shared_value_change(const struct shared_value *value, struct err *err);
 
 /* Only read the value and hand it to make(), which must return false. No permit is needed. */
-enum fs_status told_value_read(const struct told_value *value, struct err *err);
+enum fs_status shared_value_read(const struct shared_value *value, struct err *err);
 
 #endif

@@ -32,7 +32,7 @@ enum fs_status approval_key_read(const struct approval_key *key, struct approval
 {
     struct api_reply reply = {0};
     const struct api_request request = {
-        .region = api_way_to(key->api, key->region), .subject = DIRECT_GET, .wait_ns = RESPONSE_NS};
+        .region = api_route_to(key->api, key->region), .subject = DIRECT_GET, .wait_ns = RESPONSE_NS};
     *out = (struct approval_entry){0};
     enum fs_status status = api_read(key->api, &request, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
@@ -56,15 +56,15 @@ enum fs_status approval_key_write(const struct approval_key *key,
     approval_value_print(value, &text);
     number_print_u64(expected, *revision);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", expected};
-    const struct api_request request = {.region = api_way_to(key->api, key->region),
-                                        .subject = told_subject(TOLD_APPROVAL),
+    const struct api_request request = {.region = api_route_to(key->api, key->region),
+                                        .subject = shared_subject(SHARED_KEY_APPROVAL),
                                         .body = text.text,
                                         .headers = &header,
                                         .header_count = 1,
                                         .wait_ns = RESPONSE_NS};
     enum fs_status status = text.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : api_tell(key->api, key->permit, &request, &reply, err);
+                                : api_publish(key->api, key->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         *revision = json_u64(json_span_buf(&reply.body), "seq");
     } else if (reply.code == CODE_WRONG_SEQUENCE || reply.code == CODE_WRITE_IN_PROGRESS) {

@@ -69,7 +69,7 @@ void approval_list_operators(const struct run_options *options, const struct jou
 /* A journal that cannot take this takes no intent either, so the run stops at its first change. */
 static void journal_operators(const struct run_options *options, size_t index)
 {
-    const struct journal_step *step = options->story != NULL ? &options->story->steps[index] : NULL;
+    const struct journal_step *step = options->logged != NULL ? &options->logged->steps[index] : NULL;
     struct approval_operators operators;
     struct strbuf text;
     if (step != NULL && step->state == STEP_DONE) {

@@ -54,13 +54,13 @@ static void print_phases(const struct phases *phases, char out[APPROVAL_TEXT_BYT
     strbuf_destroy(&text);
 }
 
-static void describe_steps(const struct journal_story *story, size_t own,
+static void describe_steps(const struct journal_state *logged, size_t own,
                            struct approval_value *out)
 {
     struct phases all = {0}, done = {0}, remaining = {0};
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct plan_step *step = &story->steps[i].plan;
-        if (story->steps[i].state == STEP_DONE) {
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct plan_step *step = &logged->steps[i].plan;
+        if (logged->steps[i].state == STEP_DONE) {
             count_step(&all, &done, step->id);
             out->done_count++;
         } else if (i != own) {
@@ -109,26 +109,26 @@ enum fs_status approval_request_make(const struct run_options *options,
                                      const struct plan_step *step, struct approval_value *out,
                                      struct err *err)
 {
-    struct journal_story *story = NULL;
+    struct journal_state *logged = NULL;
     size_t index = (size_t)(step - options->steps);
     uint64_t id = 0;
     *out = (struct approval_value){0};
     if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id)) {
         return err_set_errno(err, ST_IO, errno, "cannot create an id for the approval request");
     }
-    enum fs_status status = journal_read(journal_path(options->journal), &story, err);
-    if (status == ST_OK && (story->broken_line != 0 || index >= story->step_count)) {
+    enum fs_status status = journal_read(journal_path(options->journal), &logged, err);
+    if (status == ST_OK && (logged->broken_line != 0 || index >= logged->step_count)) {
         status =
             err_set(err, ST_CORRUPT, "the journal %s is damaged", journal_path(options->journal));
     }
     if (status == ST_OK) {
         (void)snprintf(out->id, sizeof(out->id), "%016" PRIx64, id);
         text_copy(out->step, sizeof(out->step), step->id);
-        describe_run(&story->head, out);
+        describe_run(&logged->head, out);
         describe_prompt(step, out);
-        describe_steps(story, index, out);
-        approval_list_operators(options, &story->steps[index], &out->operators);
+        describe_steps(logged, index, out);
+        approval_list_operators(options, &logged->steps[index], &out->operators);
     }
-    journal_story_free(story);
+    journal_state_free(logged);
     return status;
 }

@@ -75,8 +75,8 @@ static void remind(const struct approval_wait *wait)
     (void)snprintf(text, sizeof(text),
                    "a second person must run `farshore approve %s` and type \"%s\" by %s",
                    wait->request.run, phrase, deadline);
-    if (wait->ctx->tell != NULL) {
-        wait->ctx->tell(wait->ctx->listener, text);
+    if (wait->ctx->on_status != NULL) {
+        wait->ctx->on_status(wait->ctx->listener, text);
     }
 }
 

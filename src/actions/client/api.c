@@ -195,7 +195,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
         (void)snprintf(reply->text, sizeof(reply->text), "no responders for %.200s",
                        pending->request->subject);
     } else if (is_better) {
-        api_judge(reply, event->bytes, event->length);
+        api_parse_reply(reply, event->bytes, event->length);
     }
     if (is_better && event->status >= 400) {
         reply->outcome = OUTCOME_REFUSED;

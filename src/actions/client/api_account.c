@@ -231,7 +231,7 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
  * farshore's own streams live in one region, and every region's servers lead there. After a switchover the
  * usual region may be the one that dies. src/feeds/kv/own_route.c does the same for readers.
  */
-const char *api_way_to(struct api *api, const char *region)
+const char *api_route_to(struct api *api, const char *region)
 {
     int64_t until_ns = clock_mono_ns() + FIRST_NS;
     pthread_mutex_lock(&api->pool->mutex);
@@ -249,7 +249,7 @@ const char *api_way_to(struct api *api, const char *region)
     return is_other ? NULL : region;
 }
 
-const char *api_way_beside(struct api *api, const char *region)
+const char *api_route_beside(struct api *api, const char *region)
 {
     const char *other = NULL;
     if (api == NULL) {

@@ -33,7 +33,7 @@ struct api_link {
     struct nats_link_status status;
     bool is_up;
     bool is_inbox_denied; /* no reply can reach it */
-    bool is_awaited;      /* by api_way_to(): not again */
+    bool is_awaited;      /* by api_route_to(): not again */
     struct api_identity identity;
 };
 
@@ -94,14 +94,14 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
  * By whose connection to ask for farshore's own streams: the region's, or NULL, any that is up, when that one
  * is not. Waits for it once, for 2 s at most.
  */
-const char *api_way_to(struct api *api, const char *region);
+const char *api_route_to(struct api *api, const char *region);
 
 /* Another region than this one whose connection is up; NULL none. What one region's gateways do not reach the
  * other's own servers may answer. */
-const char *api_way_beside(struct api *api, const char *region);
+const char *api_route_beside(struct api *api, const char *region);
 
 /* Fill outcome, code and text from an answer's body. */
-void api_judge(struct api_reply *reply, const char *body, size_t length);
+void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 
 /* Does the subject only ask? */
 bool api_is_reading(const char *subject);

@@ -115,7 +115,7 @@ static const struct {
     {10228, "a source is stalled: its consumer is waiting for flow control"},
 };
 
-const char *api_error_sentence(int64_t code)
+const char *api_error_text(int64_t code)
 {
     for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
         if (sentences[i].code == code) {
@@ -148,13 +148,13 @@ static void read_error(struct json_reader *in, void *target)
     reply->outcome = OUTCOME_REFUSED;
     reply->code = error.code;
     reply->status = error.status > 0 && error.status < 1000 ? (int)error.status : 0;
-    const char *sentence = api_error_sentence(reply->code);
+    const char *sentence = api_error_text(reply->code);
     (void)snprintf(reply->text, sizeof(reply->text), "%s%s%s%s",
                    sentence == NULL ? "the server refused: " : sentence,
                    sentence == NULL ? "" : " (", error.description, sentence == NULL ? "" : ")");
 }
 
-void api_judge(struct api_reply *reply, const char *body, size_t length)
+void api_parse_reply(struct api_reply *reply, const char *body, size_t length)
 {
     static const struct json_field fields[] = {{"error", JSON_AS_CALL(read_error)}, {0}};
     reply->outcome = OUTCOME_OK;

@@ -170,7 +170,7 @@ size_t bulk_most(const struct bulk *bulk)
     return most >= PART_BYTES || most < BESIDE_BYTES ? PART_BYTES : (size_t)most;
 }
 
-enum fs_status bulk_ask(struct bulk *bulk, const struct api_request *request,
+enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
                         struct api_reply *reply, struct err *err)
 {
     if (strncmp(request->subject, "$JS.API.STREAM.SNAPSHOT.", 24) != 0 ||

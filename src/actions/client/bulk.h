@@ -39,7 +39,7 @@ const char *bulk_inbox(const struct bulk *bulk);
  * Ask for a snapshot. A question like others, but for its answer, which goes where the request says:
  * ST_INVALID, and nothing was sent, unless that is this bulk.
  */
-enum fs_status bulk_ask(struct bulk *bulk, const struct api_request *request,
+enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
                         struct api_reply *reply, struct err *err);
 
 /* What a region's servers take as one message, in bytes; 0 while it is not connected. */

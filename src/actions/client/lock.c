@@ -59,7 +59,7 @@ static void pause_ns(int64_t ns)
 
 static const char *region_of(const struct lock *lock)
 {
-    return api_way_to(lock->api, lock->region[0] != '\0' ? lock->region : NULL);
+    return api_route_to(lock->api, lock->region[0] != '\0' ? lock->region : NULL);
 }
 
 static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)

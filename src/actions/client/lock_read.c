@@ -54,7 +54,7 @@ enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err)
 {
     struct api_reply reply = {0};
-    region = api_way_to(api, region);
+    region = api_route_to(api, region);
     const struct api_request request = {
         .region = region,
         .subject = "$JS.API.DIRECT.GET." LOCK_STREAM "." LOCK_SUBJECT,

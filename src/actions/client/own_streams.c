@@ -112,7 +112,7 @@ static bool read_once(struct api *api, const char *region, enum own_stream which
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
                    own_stream_table[which].stream);
     const struct api_request request = {
-        .region = api_way_to(api, region), .subject = subject, .wait_ns = INFO_WAIT_NS};
+        .region = api_route_to(api, region), .subject = subject, .wait_ns = INFO_WAIT_NS};
     *report = (struct own_stream_report){.state = OWN_UNKNOWN};
     if (api_read(api, &request, &reply, &err) != ST_OK) {
         text_copy(report->why, sizeof(report->why), err.text);
@@ -226,7 +226,7 @@ static enum fs_status send_create(const struct own_streams_options *options,
     strbuf_init(&body, alloc_heap());
     own_stream_config(which, options->region, options->servers, max_bytes, &body);
     const struct api_request request = {
-        .region = api_way_to(options->api, options->region), .subject = subject, .body = body.text};
+        .region = api_route_to(options->api, options->region), .subject = subject, .body = body.text};
     status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                              : api_send(options->api, &request, reply, err);
     strbuf_destroy(&body);

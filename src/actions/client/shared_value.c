@@ -25,14 +25,14 @@
 static const struct {
     const char *subject, *asked;
 } keys[] = {
-    [TOLD_RUN] = {SUBJECT "run", ASKED "run"},
-    [TOLD_ENDS] = {SUBJECT "ends", ASKED "ends"},
-    [TOLD_MOVES] = {SUBJECT "moves", ASKED "moves"},
-    [TOLD_DNS] = {TOLD_JOURNAL "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." TOLD_JOURNAL "dns"},
-    [TOLD_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
+    [SHARED_KEY_RUN] = {SUBJECT "run", ASKED "run"},
+    [SHARED_KEY_ENDS] = {SUBJECT "ends", ASKED "ends"},
+    [SHARED_KEY_MOVES] = {SUBJECT "moves", ASKED "moves"},
+    [SHARED_KEY_DNS] = {JOURNAL_SUBJECT_PREFIX "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." JOURNAL_SUBJECT_PREFIX "dns"},
+    [SHARED_KEY_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
                        "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval"}};
 
-const char *told_subject(enum told_key key)
+const char *shared_subject(enum shared_key key)
 {
     return keys[key].subject;
 }
@@ -41,17 +41,17 @@ const char *told_subject(enum told_key key)
 
 static bool may_be_told(const char *subject)
 {
-    size_t length = strlen(TOLD_JOURNAL);
+    size_t length = strlen(JOURNAL_SUBJECT_PREFIX);
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         if (strcmp(subject, keys[i].subject) == 0) {
             return true;
         }
     }
-    return strncmp(subject, TOLD_JOURNAL, length) == 0 && subject[length] != '\0' &&
+    return strncmp(subject, JOURNAL_SUBJECT_PREFIX, length) == 0 && subject[length] != '\0' &&
            strpbrk(subject + length, ".*> ") == NULL;
 }
 
-enum fs_status api_tell(struct api *api, const struct permit *permit,
+enum fs_status api_publish(struct api *api, const struct permit *permit,
                         const struct api_request *request, struct api_reply *reply, struct err *err)
 {
     if (!may_be_told(request->subject)) {
@@ -65,20 +65,20 @@ enum fs_status api_tell(struct api *api, const struct permit *permit,
 /* ---- over what stands there ---- */
 
 /* ST_AGAIN: somebody else wrote. */
-static enum fs_status write_over(const struct told_value *value, const char *text, uint64_t seq,
+static enum fs_status write_over(const struct shared_value *value, const char *text, uint64_t seq,
                                  struct err *err)
 {
     char revision[NUMBER_TEXT_BYTES];
     struct api_reply reply = {0};
     number_print_u64(revision, seq);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", revision};
-    const struct api_request request = {.region = api_way_to(value->api, value->region),
+    const struct api_request request = {.region = api_route_to(value->api, value->region),
                                         .subject = keys[value->key].subject,
                                         .body = text,
                                         .headers = &header,
                                         .header_count = 1,
                                         .wait_ns = ANSWER_NS};
-    enum fs_status status = api_tell(value->api, value->permit, &request, &reply, err);
+    enum fs_status status = api_publish(value->api, value->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         bool is_overtaken = reply.code == WROTE_SEQUENCE || reply.code == WROTE_SUBJECT;
         status = err_set(err, is_overtaken ? ST_AGAIN : ST_TIMEOUT, "%s", reply.text);
@@ -87,11 +87,11 @@ static enum fs_status write_over(const struct told_value *value, const char *tex
     return status;
 }
 
-static enum fs_status change_once(const struct told_value *value, struct err *err)
+static enum fs_status change_once(const struct shared_value *value, struct err *err)
 {
     struct api_reply reply = {0};
     struct strbuf text;
-    const struct api_request request = {.region = api_way_to(value->api, value->region),
+    const struct api_request request = {.region = api_route_to(value->api, value->region),
                                         .subject = keys[value->key].asked,
                                         .wait_ns = ANSWER_NS};
     strbuf_init(&text, alloc_heap());
@@ -111,12 +111,12 @@ static enum fs_status change_once(const struct told_value *value, struct err *er
     return status;
 }
 
-enum fs_status told_value_read(const struct told_value *value, struct err *err)
+enum fs_status shared_value_read(const struct shared_value *value, struct err *err)
 {
     return change_once(value, err);
 }
 
-enum fs_status told_value_change(const struct told_value *value, struct err *err)
+enum fs_status shared_value_change(const struct shared_value *value, struct err *err)
 {
     const struct timespec pause = {0, (long)(100 * NS_PER_MS)};
     enum fs_status status = permit_check(value->permit, err);

@@ -133,7 +133,7 @@ void custom_call_run(const struct custom_call *call, struct api_reply *reply)
     reply->took_ns = clock_mono_ns() - begin_ns;
 }
 
-enum step_truth custom_call_verify(const struct custom_call *call, char text[ERR_TEXT_BYTES])
+enum step_check custom_call_verify(const struct custom_call *call, char text[ERR_TEXT_BYTES])
 {
     char result[ERR_TEXT_BYTES];
     int status = run_program(call, "verify", call->verify, result).exit_status;
@@ -142,5 +142,5 @@ enum step_truth custom_call_verify(const struct custom_call *call, char text[ERR
                    : status == VERIFY_NOT_DONE ? "reports that the step is not done"
                                                : "cannot tell whether the step is done",
                    result);
-    return status == 0 ? TRUTH_YES : status == VERIFY_NOT_DONE ? TRUTH_NO : TRUTH_UNTOLD;
+    return status == 0 ? STEP_CHECK_YES : status == VERIFY_NOT_DONE ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
 }

@@ -11,6 +11,6 @@
 void custom_call_run(const struct custom_call *call, struct api_reply *reply);
 
 /* Is the step done, by its verify command? text receives the command's verdict. */
-enum step_truth custom_call_verify(const struct custom_call *call, char text[ERR_TEXT_BYTES]);
+enum step_check custom_call_verify(const struct custom_call *call, char text[ERR_TEXT_BYTES]);
 
 #endif

@@ -44,7 +44,7 @@ static const char *operator_of(const struct step_ctx *ctx)
 }
 
 /* The decision counts only once the journal has it. */
-static enum step_truth take_decision(struct step_ctx *ctx, bool is_done)
+static enum step_check take_decision(struct step_ctx *ctx, bool is_done)
 {
     struct err err = {0};
     struct strbuf json;
@@ -58,11 +58,11 @@ static enum step_truth take_decision(struct step_ctx *ctx, bool is_done)
     strbuf_destroy(&json);
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "taken as done by %s, without running it",
                    operator_of(ctx));
-    return is_done ? TRUTH_YES : TRUTH_NO;
+    return is_done ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 /* What the operator can do comes first, because a report cuts the end. */
@@ -77,7 +77,7 @@ static void describe_unsettled(struct step_ctx *ctx, const char *attempt, const 
                    name, name, cause, verdict);
 }
 
-static enum step_truth check_custom(struct step_ctx *ctx)
+static enum step_check check_custom(struct step_ctx *ctx)
 {
     enum custom_decision decision = ctx->has_run ? CUSTOM_UNDECIDED : decision_of(ctx);
     char verdict[ERR_TEXT_BYTES] = "the step has no verify command";
@@ -87,27 +87,27 @@ static enum step_truth check_custom(struct step_ctx *ctx)
     }
     if (open_call(ctx, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
-    enum step_truth truth =
-        ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict) : TRUTH_UNTOLD;
-    if (truth == TRUTH_YES) {
+    enum step_check checked =
+        ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict) : STEP_CHECK_NO_RESPONSE;
+    if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text), verdict);
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
-    if (!ctx->has_run && (truth == TRUTH_NO || !ctx->was_sent)) {
-        return TRUTH_NO;
+    if (!ctx->has_run && (checked == STEP_CHECK_NO || !ctx->was_sent)) {
+        return STEP_CHECK_NO;
     }
     describe_unsettled(ctx, ctx->has_run ? ctx->text : "an earlier attempt may have run", verdict);
-    return TRUTH_UNTOLD;
+    return STEP_CHECK_NO_RESPONSE;
 }
 
 static enum fs_status send_call(void *context, struct api_reply *reply, struct err *err)
 {
     struct step_ctx *ctx = context;
     (void)err;
-    if (ctx->tell != NULL) {
-        ctx->tell(ctx->listener, ctx->step->title);
+    if (ctx->on_status != NULL) {
+        ctx->on_status(ctx->listener, ctx->step->title);
     }
     custom_call_run(ctx->custom, reply);
     reply->is_confirmed = reply->outcome == OUTCOME_OK;

@@ -188,7 +188,7 @@ static bool has_quorum(const struct keeping *keeping)
 {
     const struct plan_step step = {.region = keeping->options->fences[0].region};
     struct step_ctx ctx = {.api = keeping->options->api, .step = &step};
-    return step_ops_rescue.check(&ctx) == TRUTH_YES;
+    return step_ops_rescue.check(&ctx) == STEP_CHECK_YES;
 }
 
 /* Ask the meta group which fences it still has. False: it does not say yet. */
@@ -197,11 +197,11 @@ static bool ask_for_rest(struct keeping *keeping)
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
         struct step_ctx ctx = {.api = api_of(keeping, fence), .step = fence, .body = fence->body};
-        enum step_truth truth = keeping->shown[i].is_gone ? TRUTH_NO : step_look_assigned(&ctx);
-        if (truth == TRUTH_UNTOLD) {
+        enum step_check checked = keeping->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
+        if (checked == STEP_CHECK_NO_RESPONSE) {
             return false;
         }
-        keeping->shown[i].is_gone = truth == TRUTH_NO;
+        keeping->shown[i].is_gone = checked == STEP_CHECK_NO;
     }
     return true;
 }
@@ -320,7 +320,7 @@ static size_t find_ends(struct keeping *keeping)
     for (size_t i = 0; i < options->fence_count; i++) {
         const struct plan_step *fence = &options->fences[i];
         struct showing *shown = &keeping->shown[i];
-        const struct stream_end_ask ask = {.region = fence->region,
+        const struct stream_end_query ask = {.region = fence->region,
                                            .account = fence->account,
                                            .account_key = fence->account_key,
                                            .stream = fence->stream,
@@ -384,7 +384,7 @@ static bool work_once(struct keeping *keeping, enum keeper_end *end, char *text)
     }
     if (has_read || !wants_configs(keeping)) { /* else it has just returned */
         bool is_sent = status == ST_OK && has_read && fence_again(keeping);
-        const char *trouble = journal_trouble(keeping->options->right->journal);
+        const char *trouble = journal_error(keeping->options->right->journal);
         if (trouble != NULL) { /* for good: nothing can be sent any more */
             text_copy(text, ERR_TEXT_BYTES, trouble);
             return true;

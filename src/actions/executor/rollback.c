@@ -122,7 +122,7 @@ static void forget(struct executor *exec, size_t fence, size_t stopped)
         if (is_of_same(&options->steps[i], &options->steps[fence])) {
             (void)journal_value(options->journal, options->steps[i].id, JOURNAL_UNDONE, "true",
                                 NULL);
-            run_tell_undone(exec, i);
+            run_notify_undone(exec, i);
         }
     }
 }
@@ -153,14 +153,14 @@ enum left {
 static enum left find_left(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     struct json_span subjects = json_get(json_span_buf(&reply.body), "config.subjects");
-    bool is_restored = truth == TRUTH_YES && subjects.length > sizeof(PLAN_RESTORED) + 2 &&
+    bool is_restored = checked == STEP_CHECK_YES && subjects.length > sizeof(PLAN_RESTORED) + 2 &&
                        memcmp(subjects.text + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
     api_reply_end(&reply);
-    return truth == TRUTH_NO    ? LEFT_NOTHING
+    return checked == STEP_CHECK_NO    ? LEFT_NOTHING
            : is_restored        ? LEFT_RESTORED
-           : truth == TRUTH_YES ? LEFT_OTHER
+           : checked == STEP_CHECK_YES ? LEFT_OTHER
                                 : LEFT_UNTOLD;
 }
 
@@ -243,7 +243,7 @@ static void remake_mirror(struct executor *exec, size_t fence, size_t stopped, c
 }
 
 /* While there is no leader to take it, it is sent again: until then nobody takes the writes. */
-static enum step_truth send_back(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
+static enum step_check send_back(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + BACK_NS;
@@ -256,12 +256,12 @@ static enum step_truth send_back(struct step_ctx *ctx, const struct step_ops *op
         status = ops->execute(ctx, &reply, &err);
     }
     *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    enum step_truth truth = *is_sent ? run_look_for(ctx, ops, BACK_NS, false) : TRUTH_NO;
+    enum step_check checked = *is_sent ? run_find(ctx, ops, BACK_NS, false) : STEP_CHECK_NO;
     if (!*is_sent) {
         text_copy(ctx->text, sizeof(ctx->text), status != ST_OK ? err.text : reply.text);
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* Has the successor taken the subjects, by a request whose answer nobody heard? */
@@ -278,7 +278,7 @@ static bool has_moved(struct executor *exec, size_t fence, size_t stopped)
     struct step_ctx ctx = executor_step_ctx(exec, stopped);
     if (run_fill(&ctx, &body, NULL) == ST_OK) {
         ctx.body = body.text;
-        is_made = run_look_for(&ctx, step_ops_of(step->kind), NS_PER_S, true) == TRUTH_YES;
+        is_made = run_find(&ctx, step_ops_of(step->kind), NS_PER_S, true) == STEP_CHECK_YES;
     }
     run_clean_up(&ctx);
     strbuf_destroy(&body);
@@ -303,21 +303,21 @@ static bool is_led(struct executor *exec, size_t index, struct plan_step *fence)
 {
     const struct timespec pause = {0, AGAIN_NS};
     const char *const own = fence->region;
-    const char *beside = api_way_beside(exec->options->api, own);
+    const char *beside = api_route_beside(exec->options->api, own);
     int64_t until_ns = clock_mono_ns() + BACK_NS;
     struct api_reply reply = {0};
-    enum step_truth truth = TRUTH_UNTOLD;
-    for (bool is_other = false; truth == TRUTH_UNTOLD && clock_mono_ns() < until_ns;
+    enum step_check checked = STEP_CHECK_NO_RESPONSE;
+    for (bool is_other = false; checked == STEP_CHECK_NO_RESPONSE && clock_mono_ns() < until_ns;
          is_other = !is_other) {
         fence->region = is_other && beside != NULL ? beside : own;
         struct step_ctx ctx = ctx_of_copy(exec, index, fence);
-        truth = step_ask_stream(&ctx, fence->stream, &reply);
-        if (truth == TRUTH_UNTOLD) {
+        checked = step_query_stream(&ctx, fence->stream, &reply);
+        if (checked == STEP_CHECK_NO_RESPONSE) {
             (void)nanosleep(&pause, NULL);
         }
     }
     api_reply_end(&reply);
-    return truth == TRUTH_YES;
+    return checked == STEP_CHECK_YES;
 }
 
 enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_sent,
@@ -350,17 +350,17 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     struct step_ctx ctx = ctx_of_copy(exec, fence, &back);
     ctx.body = back.body;
     const struct plan_step *drain = find_drain(options, fence, stopped);
-    enum step_truth truth = run_look_for(&ctx, ops, NS_PER_S, true);
+    enum step_check checked = run_find(&ctx, ops, NS_PER_S, true);
     /* A fence whose answer never came may still be on its way: what is sent behind it counts. */
-    if (truth != TRUTH_YES || fence == stopped) {
+    if (checked != STEP_CHECK_YES || fence == stopped) {
         bool is_sent = false;
         doubt_drain(exec, drain);
-        truth = send_back(&ctx, ops, &is_sent);
+        checked = send_back(&ctx, ops, &is_sent);
         if (!is_sent) {
             trust_drain(exec, drain);
         }
     }
-    if (truth != TRUTH_YES) {
+    if (checked != STEP_CHECK_YES) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; WRITES TO %.100s ARE FAILING: cannot restore its subjects (%.200s)",
                        back.stream, ctx.text);

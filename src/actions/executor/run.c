@@ -26,11 +26,11 @@ struct step_value **executor_values_of(struct executor *exec, size_t index)
 }
 
 /* What an interrupted run had read and sent. */
-static void run_take_story(struct executor *exec, const struct journal_story *story)
+static void run_take_story(struct executor *exec, const struct journal_state *logged)
 {
     size_t said = 0, taken_back = 0;
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct journal_step *step = &story->steps[i];
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
         if (step->sent > step->refused ||
             (step->state == STEP_DONE && step_kind_has(step->plan.kind, STEP_IRREVERSIBLE))) {
             exec->has_sent = true;
@@ -68,9 +68,9 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
     for (size_t i = options->step_count; i-- > 0;) {
         exec->rescue = options->steps[i].kind == DO_RESCUE ? i : exec->rescue;
     }
-    if (options->story != NULL) {
-        FS_ASSERT(options->story->step_count == options->step_count);
-        run_take_story(exec, options->story);
+    if (options->logged != NULL) {
+        FS_ASSERT(options->logged->step_count == options->step_count);
+        run_take_story(exec, options->logged);
     }
     return true;
 }
@@ -144,7 +144,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         (void)run_store_moves(&exec, NULL); /* the steps that need them try again */
         run_stages(&exec);
         end(&exec);
-    } else if (options->story != NULL) {
+    } else if (options->logged != NULL) {
         report->result = RESULT_STOPPED;
     } else {
         (void)journal_end(options->journal, false, report->text, NULL);

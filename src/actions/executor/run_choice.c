@@ -65,25 +65,25 @@ bool run_is_about(const struct plan_step *step, const char *ref)
 }
 
 /* Is this the first step of its account that the reference matches? */
-static bool is_first_match(const struct journal_story *story, size_t index, const char *ref)
+static bool is_first_match(const struct journal_state *logged, size_t index, const char *ref)
 {
-    const struct plan_step *step = &story->steps[index].plan;
+    const struct plan_step *step = &logged->steps[index].plan;
     bool is_first = run_is_about(step, ref);
     for (size_t i = 0; i < index && is_first; i++) {
-        const struct plan_step *earlier = &story->steps[i].plan;
+        const struct plan_step *earlier = &logged->steps[i].plan;
         is_first = !text_equal(earlier->account, step->account) || !run_is_about(earlier, ref);
     }
     return is_first;
 }
 
-enum fs_status run_check_skip(const struct journal_story *story, const char *ref, struct err *err)
+enum fs_status run_check_skip(const struct journal_state *logged, const char *ref, struct err *err)
 {
     struct strbuf candidates;
     size_t count = 0;
     strbuf_init(&candidates, alloc_heap());
-    for (size_t i = 0; i < story->step_count; i++) {
-        const char *account = story->steps[i].plan.account;
-        if (account != NULL && is_first_match(story, i, ref)) {
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const char *account = logged->steps[i].plan.account;
+        if (account != NULL && is_first_match(logged, i, ref)) {
             strbuf_printf(&candidates, "%s%s/%s", count++ > 0 ? ", " : "", account, ref);
         }
     }
@@ -99,12 +99,12 @@ enum fs_status run_check_skip(const struct journal_story *story, const char *ref
 }
 
 /* The length of the longest stream of the run that the text begins with, up to a comma or its end. */
-static size_t stream_length_at(const struct journal_story *story, const char *text)
+static size_t stream_length_at(const struct journal_state *logged, const char *text)
 {
     size_t longest = 0;
-    for (size_t i = 0; i < story->step_count; i++) {
+    for (size_t i = 0; i < logged->step_count; i++) {
         size_t length = 0;
-        const char *label = run_stream_of(story->steps[i].plan.id, &length);
+        const char *label = run_stream_of(logged->steps[i].plan.id, &length);
         if (label != NULL && length > longest && strncmp(text, label, length) == 0 &&
             (text[length] == ',' || text[length] == '\0')) {
             longest = length;
@@ -113,12 +113,12 @@ static size_t stream_length_at(const struct journal_story *story, const char *te
     return longest;
 }
 
-char *run_next_waiver(const struct journal_story *story, char **rest)
+char *run_next_waiver(const struct journal_state *logged, char **rest)
 {
     char *id = *rest;
     char *end = id + strcspn(id, ":,");
     if (*end == ':') {
-        end += 1 + stream_length_at(story, end + 1);
+        end += 1 + stream_length_at(logged, end + 1);
         end += strcspn(end, ",");
     }
     *rest = *end != '\0' ? end + 1 : NULL;
@@ -160,7 +160,7 @@ static bool is_reclaim_begun(const struct run_options *options, size_t index)
         const struct plan_step *later = &options->steps[i];
         if (step_kind_has(later->kind, STEP_DELETES_ORIGIN) &&
             text_equal(later->account, step->account) && text_equal(later->expect, step->stream)) {
-            return options->story->steps[i].state != STEP_NOT_STARTED;
+            return options->logged->steps[i].state != STEP_NOT_STARTED;
         }
     }
     return false;
@@ -171,7 +171,7 @@ static bool is_flip_left(const struct run_options *options, size_t index)
 {
     size_t at = index;
     while (at < options->step_count && (!step_kind_has(options->steps[at].kind, STEP_CHANGES_DNS) ||
-                                        options->story->steps[at].state == STEP_DONE)) {
+                                        options->logged->steps[at].state == STEP_DONE)) {
         if (step_kind_has(options->steps[at].kind, STEP_DELETES_ORIGIN) &&
             text_equal(options->steps[at].expect, options->steps[index].stream)) {
             return false; /* a later step verifies the stream under its own name */
@@ -184,7 +184,7 @@ static bool is_flip_left(const struct run_options *options, size_t index)
 bool run_is_done(const struct run_options *options, size_t index)
 {
     /* Who took the writes when the run was interrupted need not take them now. */
-    return options->story != NULL && options->story->steps[index].state == STEP_DONE &&
+    return options->logged != NULL && options->logged->steps[index].state == STEP_DONE &&
            !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index) &&
              !is_reclaim_begun(options, index));
 }

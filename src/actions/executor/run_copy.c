@@ -35,7 +35,7 @@
 #define AGAIN_NS (3 * NS_PER_S)   /* after what was not taken */
 #define LAST_NS (5 * NS_PER_S)    /* for the last state: a leader may be elected just now */
 #define REQUIRED_NS (20 * NS_PER_S)
-#define SUBJECT_BYTES (sizeof(TOLD_JOURNAL) + JOURNAL_RUN_BYTES)
+#define SUBJECT_BYTES (sizeof(JOURNAL_SUBJECT_PREFIX) + JOURNAL_RUN_BYTES)
 
 struct run_copy {
     struct run_copy_options options;
@@ -62,11 +62,11 @@ struct run_copy {
     int64_t again_ns;   /* no piece is sent before */
 };
 
-static bool tell(struct run_copy *copy, const char *subject, const char *body,
+static bool on_status(struct run_copy *copy, const char *subject, const char *body,
                  const struct nats_header *header, struct err *err)
 {
     struct api_reply reply = {0};
-    const char *region = api_way_to(copy->options.api, copy->options.region);
+    const char *region = api_route_to(copy->options.api, copy->options.region);
     const struct api_request request = {.region = region,
                                         .subject = subject,
                                         .body = body,
@@ -74,7 +74,7 @@ static bool tell(struct run_copy *copy, const char *subject, const char *body,
                                         .header_count = header != NULL ? 1 : 0,
                                         .wait_ns = ANSWER_NS};
     enum fs_status status =
-        api_tell(copy->options.api, copy->options.permit, &request, &reply, err);
+        api_publish(copy->options.api, copy->options.permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, ST_TIMEOUT, "%s", reply.text);
     }
@@ -139,7 +139,7 @@ static bool copy_piece(struct run_copy *copy)
             .is_resumed) { /* the process before may still send other lines of these numbers */
         (void)snprintf(id + length, sizeof(id) - (size_t)length, "@%" PRId64, copy->begun_ns);
     }
-    if (!tell(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id}, &err)) {
+    if (!on_status(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id}, &err)) {
         copy->again_ns = clock_mono_ns() + AGAIN_NS;
         set_trouble(copy, err.text);
         return false;
@@ -179,7 +179,7 @@ static void find_place(struct run_copy *copy)
     uint64_t copied = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.%s",
                    copy->subject);
-    const char *region = api_way_to(copy->options.api, copy->options.region);
+    const char *region = api_route_to(copy->options.api, copy->options.region);
     const struct api_request request = {.region = region, .subject = subject, .wait_ns = ANSWER_NS};
     if (api_read(copy->options.api, &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
@@ -239,7 +239,7 @@ static void tell_state(struct run_copy *copy)
     if (copy->unsent == NULL || clock_mono_ns() < copy->state_again_ns) {
         return;
     }
-    if (tell(copy, told_subject(TOLD_RUN), copy->unsent, NULL, NULL)) {
+    if (on_status(copy, shared_subject(SHARED_KEY_RUN), copy->unsent, NULL, NULL)) {
         free(copy->unsent);
         copy->unsent = NULL;
         copy->was_taken = true;
@@ -298,7 +298,7 @@ enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_optio
     copy->options = *options;
     copy->line = 1;
     copy->begun_ns = clock_wall_ns();
-    (void)snprintf(copy->subject, sizeof(copy->subject), TOLD_JOURNAL "%s", options->run);
+    (void)snprintf(copy->subject, sizeof(copy->subject), JOURNAL_SUBJECT_PREFIX "%s", options->run);
     copy->fd = open(options->path, O_RDONLY | O_CLOEXEC);
     enum fs_status status = copy->fd < 0
                                 ? err_set_errno(err, ST_IO, errno, "journal %s", options->path)
@@ -350,7 +350,7 @@ enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct er
     return status;
 }
 
-bool run_copy_trouble(struct run_copy *copy, char *out, size_t out_bytes)
+bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes)
 {
     out[0] = '\0';
     if (copy != NULL) {
@@ -397,15 +397,15 @@ static bool put_last_word(void *context, const char *old, size_t old_bytes, stru
     return true;
 }
 
-enum fs_status run_copy_last_word(const struct run_copy_options *options, const char *text,
+enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
                                   struct err *err)
 {
     struct last_word word = {options->run, text};
-    const struct told_value value = {.api = options->api,
+    const struct shared_value value = {.api = options->api,
                                      .permit = options->permit,
                                      .region = options->region,
-                                     .key = TOLD_RUN,
+                                     .key = SHARED_KEY_RUN,
                                      .make = put_last_word,
                                      .context = &word};
-    return told_value_change(&value, err);
+    return shared_value_change(&value, err);
 }

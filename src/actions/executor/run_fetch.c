@@ -20,12 +20,12 @@
 
 #define BYTES_MOST ((size_t)256 << 20)
 
-#define SUBJECT_BYTES (sizeof(TOLD_JOURNAL) + JOURNAL_RUN_BYTES)
+#define SUBJECT_BYTES (sizeof(JOURNAL_SUBJECT_PREFIX) + JOURNAL_RUN_BYTES)
 
 /* False: no run has such a name. */
 static bool name_subject(const struct run_source *source, char out[SUBJECT_BYTES])
 {
-    (void)snprintf(out, SUBJECT_BYTES, TOLD_JOURNAL "%s", source->run);
+    (void)snprintf(out, SUBJECT_BYTES, JOURNAL_SUBJECT_PREFIX "%s", source->run);
     return strpbrk(source->run, ".*> ") == NULL && source->run[0] != '\0';
 }
 

@@ -65,9 +65,9 @@ bool run_kube_begin(struct executor *exec)
                                      .state = is_done       ? TASK_DONE
                                               : is_left_out ? TASK_HELD
                                                             : TASK_UNSTARTED,
-                                     .may_have_changed = options->story != NULL &&
-                                                         options->story->steps[index].sent >
-                                                             options->story->steps[index].refused};
+                                     .may_have_changed = options->logged != NULL &&
+                                                         options->logged->steps[index].sent >
+                                                             options->logged->steps[index].refused};
     }
     return true;
 }

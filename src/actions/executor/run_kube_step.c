@@ -52,9 +52,9 @@ static struct run_turn retry(const struct executor *exec, struct run_task *task,
     const struct run_options *options = exec->options;
     int64_t now_ns = clock_mono_ns(), pause_ns = next_pause(attempt);
     bool is_brief = task->node->is_optional && attempt->ctx.kube->setback != KUBE_SETBACK_NONE;
-    int64_t patience_ns = is_brief ? options->kubernetes.timeout_ns : options->patience_ns;
+    int64_t max_wait_ns = is_brief ? options->kubernetes.timeout_ns : options->max_wait_ns;
     attempt->trouble_ns = attempt->trouble_ns != 0 ? attempt->trouble_ns : now_ns;
-    if (least_ns > patience_ns - (now_ns - attempt->trouble_ns)) {
+    if (least_ns > max_wait_ns - (now_ns - attempt->trouble_ns)) {
         return end_with(TASK_FAILED);
     }
     return continue_after(least_ns > pause_ns ? least_ns : pause_ns);
@@ -146,9 +146,9 @@ static struct run_turn advance(struct executor *exec, struct run_task *task)
     }
     attempt->is_judged = true;
     uint64_t progress = ctx->progress;
-    enum step_truth truth = step_ops_of(ctx->step->kind)->check(ctx);
-    if (truth != TRUTH_NO) {
-        return truth == TRUTH_YES ? end_with(TASK_DONE) : handle_setback(exec, task);
+    enum step_check checked = step_ops_of(ctx->step->kind)->check(ctx);
+    if (checked != STEP_CHECK_NO) {
+        return checked == STEP_CHECK_YES ? end_with(TASK_DONE) : handle_setback(exec, task);
     }
     if (ctx->kube->goal.state != KUBE_GOAL_NEEDS_REQUEST) {
         return ctx->kube->goal.state == KUBE_GOAL_PENDING
@@ -202,7 +202,7 @@ static void finish(struct executor *exec, struct run_task *task, struct run_turn
                                            .text = ctx->text,
                                            .took_ns = clock_mono_ns() - task->attempt->begin_ns};
     enum fs_status status = journal_outcome(exec->options->journal, ctx->step->id, &outcome, &err);
-    run_tell(exec, task->node->step, &outcome);
+    run_notify_step(exec, task->node->step, &outcome);
     turn->state = status == ST_OK ? turn->state : TASK_FAILED;
     if (turn->state == TASK_FAILED) {
         char reason[ERR_TEXT_BYTES];
@@ -229,7 +229,7 @@ static bool begin(struct run_task *task)
 
 struct run_turn run_kube_turn(struct executor *exec, struct run_task *task, bool is_ending)
 {
-    const struct journal_story *story = exec->options->story;
+    const struct journal_state *logged = exec->options->logged;
     size_t index = task->node->step;
     if (task->attempt == NULL) {
         task->attempt = malloc(sizeof(*task->attempt));
@@ -238,8 +238,8 @@ struct run_turn run_kube_turn(struct executor *exec, struct run_task *task, bool
         }
         *task->attempt = (struct run_kube_attempt){.ctx = executor_step_ctx(exec, index),
                                                    .begin_ns = clock_mono_ns()};
-        task->attempt->ctx.was_sent = story != NULL && story->steps[index].state == STEP_UNSURE;
-        run_tell(exec, index, NULL);
+        task->attempt->ctx.was_sent = logged != NULL && logged->steps[index].state == STEP_UNSURE;
+        run_notify_step(exec, index, NULL);
     }
     struct run_turn turn = is_ending      ? end_with(TASK_INTERRUPTED)
                            : !begin(task) ? end_with(TASK_FAILED)

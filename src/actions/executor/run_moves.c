@@ -95,12 +95,12 @@ static bool is_lane_finished(const struct executor *exec, size_t lane)
 /* Is the stream as the run found it? */
 static bool is_lane_untouched(const struct executor *exec, size_t lane)
 {
-    const struct journal_story *story = exec->options->story;
+    const struct journal_state *logged = exec->options->logged;
     bool is_touched = exec->lanes[lane].has_sent;
-    for (size_t i = exec->graph.lane_first[lane]; story != NULL && i != RUN_NONE;
+    for (size_t i = exec->graph.lane_first[lane]; logged != NULL && i != RUN_NONE;
          i = exec->graph.nodes[i].next) {
-        is_touched = is_touched || (story->steps[i].state != STEP_NOT_STARTED &&
-                                    step_kind_has(story->steps[i].plan.kind, STEP_SENDS));
+        is_touched = is_touched || (logged->steps[i].state != STEP_NOT_STARTED &&
+                                    step_kind_has(logged->steps[i].plan.kind, STEP_SENDS));
     }
     return !is_touched;
 }

@@ -25,22 +25,22 @@ static bool reread_step(struct executor *exec, size_t index)
     struct strbuf body;
     int64_t begin_ns = clock_mono_ns();
     ctx.was_sent = true;
-    run_tell(exec, index, NULL);
+    run_notify_step(exec, index, NULL);
     strbuf_init(&body, alloc_heap());
     if (run_fill(&ctx, &body, &err) != ST_OK) {
         text_copy(ctx.text, sizeof(ctx.text), err.text);
     } else {
         ctx.body = body.text;
         /* Each read of an API server is a new connection, so there is only one. */
-        int64_t for_ns = step_kind_has(ctx.step->kind, STEP_IN_KUBERNETES) ? 0 : TOLD_NS;
-        bool is_so = run_look_for(&ctx, step_ops_of(ctx.step->kind), for_ns, false) == TRUTH_YES;
+        int64_t for_ns = step_kind_has(ctx.step->kind, STEP_IN_KUBERNETES) ? 0 : CHECK_TIMEOUT_NS;
+        bool is_so = run_find(&ctx, step_ops_of(ctx.step->kind), for_ns, false) == STEP_CHECK_YES;
         outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     strbuf_destroy(&body);
     run_clean_up(&ctx);
     outcome.took_ns = clock_mono_ns() - begin_ns;
     bool is_kept = journal_outcome(exec->options->journal, ctx.step->id, &outcome, &err) == ST_OK;
-    run_tell(exec, index, &outcome);
+    run_notify_step(exec, index, &outcome);
     return is_kept && outcome.outcome == OUTCOME_OK;
 }
 
@@ -48,14 +48,14 @@ void run_reread(const struct run_options *options, struct run_report *report)
 {
     struct executor exec;
     size_t unsure = 0, settled = 0;
-    FS_ASSERT(options->story != NULL);
+    FS_ASSERT(options->logged != NULL);
     *report = (struct run_report){.result = RESULT_STOPPED};
     if (!executor_begin(&exec, options, report)) {
         executor_end(&exec);
         return;
     }
     for (size_t i = 0; i < options->step_count && !run_is_stopping(&exec); i++) {
-        if (can_reread(&options->story->steps[i])) {
+        if (can_reread(&options->logged->steps[i])) {
             unsure++;
             settled += reread_step(&exec, i) ? 1 : 0;
         }

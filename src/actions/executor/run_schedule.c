@@ -59,9 +59,9 @@ static void leave_lane(struct executor *exec, size_t index, bool was_sent)
 
 static void leave_unstarted(struct executor *exec, size_t index)
 {
-    const struct journal_story *story = exec->options->story;
+    const struct journal_state *logged = exec->options->logged;
     if (lane_of(exec, index)->stopped == RUN_NONE) {
-        leave_lane(exec, index, story != NULL && story->steps[index].state == STEP_UNSURE);
+        leave_lane(exec, index, logged != NULL && logged->steps[index].state == STEP_UNSURE);
     }
 }
 

@@ -17,7 +17,7 @@
 
 struct settling {
     struct journal *journal;
-    const struct journal_story *story;
+    const struct journal_state *logged;
     const struct plan_step *steps;
     struct run_graph graph;
     bool is_fetched;
@@ -35,7 +35,7 @@ struct lane {
 static void set_state(struct settling *settling, size_t index, enum step_state state,
                       const char *text)
 {
-    if (settling->status == ST_OK && settling->story->steps[index].state != state) {
+    if (settling->status == ST_OK && settling->logged->steps[index].state != state) {
         settling->status = journal_settle(settling->journal, index, state, text, settling->err);
     }
 }
@@ -79,7 +79,7 @@ static bool has_erased(const struct settling *settling, const struct lane *lane)
     while (at != RUN_NONE && settling->steps[at].kind != DO_ERASE) {
         at = next_of(settling, at);
     }
-    return at == RUN_NONE || settling->story->steps[at].state == STEP_DONE;
+    return at == RUN_NONE || settling->logged->steps[at].state == STEP_DONE;
 }
 
 static void settle_reclaim(struct settling *settling, const struct lane *lane,
@@ -173,7 +173,7 @@ static bool can_repeat_snapshot(const struct settling *settling, size_t snapshot
         const struct plan_step *step = &settling->steps[i];
         if ((step->kind == DO_DELETE || step->kind == DO_REMOVE) &&
             text_equal(step->stream, settling->steps[snapshot].stream)) {
-            return settling->story->steps[i].state == STEP_NOT_STARTED;
+            return settling->logged->steps[i].state == STEP_NOT_STARTED;
         }
     }
     return false;
@@ -182,13 +182,13 @@ static bool can_repeat_snapshot(const struct settling *settling, size_t snapshot
 static void settle_fetched(struct settling *settling)
 {
     /* Older versions start a custom step without waiting for the copy to have its intent. */
-    bool has_all_calls = text_equal(settling->story->head.copy, JOURNAL_COPY_AWAITED);
-    for (size_t i = 0; i < settling->story->step_count; i++) {
+    bool has_all_calls = text_equal(settling->logged->head.copy, JOURNAL_COPY_AWAITED);
+    for (size_t i = 0; i < settling->logged->step_count; i++) {
         enum plan_kind kind = settling->steps[i].kind;
         if (kind == DO_KEEP || (kind == DO_SNAPSHOT && can_repeat_snapshot(settling, i))) {
             set_state(settling, i, STEP_NOT_STARTED, NULL);
         } else if ((kind == DO_COMMAND || kind == DO_HTTP) && !has_all_calls &&
-                   settling->story->steps[i].state == STEP_NOT_STARTED) {
+                   settling->logged->steps[i].state == STEP_NOT_STARTED) {
             set_state(settling, i, STEP_UNSURE, "the journal's copy may lack this step's lines");
         }
     }
@@ -200,11 +200,11 @@ enum fs_status run_settle(struct api *api, struct journal *journal, const struct
     char marker[FILE_PATH_BYTES];
     run_fetched_marker(journal_path(journal), marker);
     struct settling settling = {.journal = journal,
-                                .story = journal_taken_up(journal),
+                                .logged = journal_taken_up(journal),
                                 .steps = steps,
                                 .is_fetched = access(marker, F_OK) == 0,
                                 .err = err};
-    if (run_graph_make(&settling.graph, steps, settling.story->step_count)) {
+    if (run_graph_make(&settling.graph, steps, settling.logged->step_count)) {
         settle_pairs(&settling, api);
     } else {
         settling.status = err_set(err, ST_NO_MEMORY, "out of memory");

@@ -47,7 +47,7 @@ static void reach(const struct executor *exec, const char *point)
     }
 }
 
-void run_tell(const struct executor *exec, size_t index, const struct journal_answer *outcome)
+void run_notify_step(const struct executor *exec, size_t index, const struct journal_answer *outcome)
 {
     const struct run_hooks *hooks = &exec->options->hooks;
     struct run_news news = {.step = index, .plan = &exec->options->steps[index]};
@@ -64,7 +64,7 @@ void run_tell(const struct executor *exec, size_t index, const struct journal_an
     hooks->on_progress(hooks->context, &news);
 }
 
-void run_tell_undone(const struct executor *exec, size_t index)
+void run_notify_undone(const struct executor *exec, size_t index)
 {
     const struct run_hooks *hooks = &exec->options->hooks;
     const struct run_news news = {
@@ -85,7 +85,7 @@ static void run_tell_progress(void *context, const char *text)
     }
 }
 
-enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
+enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                              bool is_told)
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
@@ -94,9 +94,9 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
     for (;;) {
         uint64_t before = ctx->progress;
         ctx->ask_ns = ask_ns;
-        enum step_truth truth = ops->check(ctx);
+        enum step_check checked = ops->check(ctx);
         ctx->ask_ns = 0;
-        if (truth == TRUTH_UNTOLD && ask_ns < ASK_MOST_NS) {
+        if (checked == STEP_CHECK_NO_RESPONSE && ask_ns < ASK_MOST_NS) {
             ask_ns *= 2; /* nobody answered, or the way is long */
         }
         if (ctx->progress > before) {
@@ -104,10 +104,10 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
         }
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
-        bool is_denied = truth == TRUTH_UNTOLD && api_was_denied(ctx->api, ctx->text);
-        if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left || is_denied ||
+        bool is_denied = checked == STEP_CHECK_NO_RESPONSE && api_was_denied(ctx->api, ctx->text);
+        if (checked == STEP_CHECK_YES || (is_told && checked == STEP_CHECK_NO) || is_left || is_denied ||
             ops->is_checked_once || clock_mono_ns() >= until_ns) {
-            return truth;
+            return checked;
         }
         const struct timespec time = {0, (long)wait_ns};
         (void)nanosleep(&time, NULL);
@@ -137,7 +137,7 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
         outcome->outcome = OUTCOME_REFUSED;
         ctx->is_late = status == ST_TIMEOUT; /* the lock's bucket, or a snapshot's parts */
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-    } else if (reply.code == API_LEADERLESS && ops->check != NULL && ops->check(ctx) == TRUTH_YES) {
+    } else if (reply.code == API_LEADERLESS && ops->check != NULL && ops->check(ctx) == STEP_CHECK_YES) {
         outcome->outcome = OUTCOME_OK; /* by a leader that the server did not know */
         outcome->code = 0;
     } else if (reply.is_confirmed && ops->is_one_request) {
@@ -147,8 +147,8 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
         text_copy(ctx->text, sizeof(ctx->text),
                   reply.text[0] != '\0' ? reply.text : "the servers accepted the request");
     } else {
-        enum step_truth truth = run_look_for(ctx, ops, timeout_of(ctx, ops), false);
-        outcome->outcome = truth == TRUTH_YES ? OUTCOME_OK : OUTCOME_UNKNOWN;
+        enum step_check checked = run_find(ctx, ops, timeout_of(ctx, ops), false);
+        outcome->outcome = checked == STEP_CHECK_YES ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     ctx->was_sent =
         ctx->was_sent || (status == ST_OK && !reply.is_unsent && !ctx->step->is_read &&
@@ -160,17 +160,17 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
 static void settle(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
-    enum step_truth truth = TRUTH_NO;
+    enum step_check checked = STEP_CHECK_NO;
     bool is_seen_only = ctx->step->is_read && ops->execute == NULL;
     if (ops->check != NULL) {
         /* What is on its way gets the time to arrive before it is sent again. */
         bool is_waited_for = ctx->was_sent || is_seen_only;
-        truth = run_look_for(ctx, ops, is_seen_only ? ops->timeout_ns : TOLD_NS, !is_waited_for);
+        checked = run_find(ctx, ops, is_seen_only ? ops->timeout_ns : CHECK_TIMEOUT_NS, !is_waited_for);
     }
     reach(exec, "look");
-    if (truth == TRUTH_YES) {
+    if (checked == STEP_CHECK_YES) {
         outcome->outcome = OUTCOME_OK;
-    } else if (truth == TRUTH_UNTOLD) {
+    } else if (checked == STEP_CHECK_NO_RESPONSE) {
         outcome->outcome = ctx->was_sent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
         ctx->is_late = true;
     } else if (is_seen_only) {
@@ -340,7 +340,7 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
 static bool has_patience(const struct attempt *attempt)
 {
     const struct executor *exec = attempt->exec;
-    return exec->has_sent && clock_mono_ns() - attempt->begin_ns < exec->options->patience_ns &&
+    return exec->has_sent && clock_mono_ns() - attempt->begin_ns < exec->options->max_wait_ns &&
            !run_is_stopping(exec);
 }
 
@@ -482,10 +482,10 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     struct step_ctx *ctx = &attempt.ctx;
     struct journal_answer *outcome = &attempt.outcome;
     struct err err = {0};
-    ctx->tell = run_tell_progress;
+    ctx->on_status = run_tell_progress;
     ctx->listener = &attempt;
-    ctx->was_sent = options->story != NULL && options->story->steps[index].state == STEP_UNSURE;
-    run_tell(exec, index, NULL);
+    ctx->was_sent = options->logged != NULL && options->logged->steps[index].state == STEP_UNSURE;
+    run_notify_step(exec, index, NULL);
     if (step_kind_has(step->kind, STEP_DELETES_ORIGIN)) {
         run_withdraw(exec); /* the holds before it needed that */
     }
@@ -500,7 +500,7 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     outcome->took_ns = clock_mono_ns() - attempt.begin_ns;
     enum fs_status status = journal_outcome(options->journal, step->id, outcome, &err);
     reach(exec, "outcome");
-    run_tell(exec, index, outcome);
+    run_notify_step(exec, index, outcome);
     out->end = status == ST_OK ? classify(&attempt) : STEP_END_RUN_FAILED;
     out->was_sent = ctx->was_sent;
     run_describe_failure(ctx, outcome, &err, out->text);

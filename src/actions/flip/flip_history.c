@@ -150,7 +150,7 @@ void flip_history_add(struct flip_history *history, struct json_span stored)
     add_stored(history, stored, add_newest);
 }
 
-static void add_step(struct flip_history *history, const struct journal_story *story,
+static void add_step(struct flip_history *history, const struct journal_state *logged,
                      const struct journal_step *step)
 {
     struct flip_changes changes;
@@ -164,19 +164,19 @@ static void add_step(struct flip_history *history, const struct journal_story *s
     /* 0.1.0 did not write that value, but its step has the sets as the plan read them. */
     if (flip_changes_of_step(&step->plan, &changes, NULL) == ST_OK) {
         strbuf_init(&text, alloc_heap());
-        flip_changes_print(&changes, changes.count, story->head.run, story->begun_at_ns, &text);
+        flip_changes_print(&changes, changes.count, logged->head.run, logged->begun_at_ns, &text);
         add_stored(history, json_span_buf(&text), add_by_time);
         strbuf_destroy(&text);
         flip_changes_free(&changes);
     }
 }
 
-void flip_history_add_run(struct flip_history *history, const struct journal_story *story)
+void flip_history_add_run(struct flip_history *history, const struct journal_state *logged)
 {
-    for (size_t i = 0; i < story->step_count; i++) {
-        const struct journal_step *step = &story->steps[i];
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
         if (step->plan.kind == DO_FLIP && step->sent > step->refused) {
-            add_step(history, story, step);
+            add_step(history, logged, step);
         }
     }
 }
@@ -308,9 +308,9 @@ static bool take_shared(void *context, const char *old, size_t old_bytes, struct
 enum fs_status flip_history_fetch(struct flip_history *history, struct api *api, const char *region,
                                   struct err *err)
 {
-    const struct told_value value = {
-        .api = api, .region = region, .key = TOLD_DNS, .make = take_shared, .context = history};
-    return told_value_read(&value, err);
+    const struct shared_value value = {
+        .api = api, .region = region, .key = SHARED_KEY_DNS, .make = take_shared, .context = history};
+    return shared_value_read(&value, err);
 }
 
 static bool add_to_shared(void *context, const char *old, size_t old_bytes, struct strbuf *out)
@@ -327,11 +327,11 @@ static bool add_to_shared(void *context, const char *old, size_t old_bytes, stru
 enum fs_status flip_history_share(const char *stored, struct api *api, const struct permit *permit,
                                   const char *region, struct err *err)
 {
-    const struct told_value value = {.api = api,
+    const struct shared_value value = {.api = api,
                                      .permit = permit,
                                      .region = region,
-                                     .key = TOLD_DNS,
+                                     .key = SHARED_KEY_DNS,
                                      .make = add_to_shared,
                                      .context = (void *)&stored};
-    return told_value_change(&value, err);
+    return shared_value_change(&value, err);
 }

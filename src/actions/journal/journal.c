@@ -49,7 +49,7 @@ struct journal {
     char chain[JOURNAL_HASH_BYTES];
     struct strbuf line;
     struct json_out json;        /* writes the line */
-    struct journal_story *story; /* that it goes on with; NULL: a new run's */
+    struct journal_state *logged; /* that it goes on with; NULL: a new run's */
     struct err trouble;          /* ST_OK: none */
     bool has_ended;
     bool is_ours; /* the file is locked, and bytes is what stands in it */
@@ -231,7 +231,7 @@ void journal_close(struct journal *journal)
     pthread_cond_destroy(&journal->synced);
     pthread_mutex_destroy(&journal->mutex);
     strbuf_destroy(&journal->line);
-    journal_story_free(journal->story);
+    journal_state_free(journal->logged);
     free(journal);
 }
 
@@ -311,23 +311,23 @@ out:
 }
 
 /* What the story says of where to go on. */
-static enum fs_status take_up(struct journal *journal, const struct journal_story *story,
+static enum fs_status take_up(struct journal *journal, const struct journal_state *logged,
                               struct err *err)
 {
-    if (story->broken_line > 0) {
+    if (logged->broken_line > 0) {
         return err_set(err, ST_CORRUPT,
                        "journal %s: line %" PRIu64
                        " is damaged; start a new run, which skips what is already done",
-                       journal->path, story->broken_line);
+                       journal->path, logged->broken_line);
     }
-    if (story->state != RUN_UNFINISHED) {
+    if (logged->state != RUN_UNFINISHED) {
         return err_set(err, ST_INVALID, "the run has ended: journal %s", journal->path);
     }
-    journal->bytes = (int64_t)story->good_bytes;
-    journal->lines = story->lines;
-    memcpy(journal->chain, story->chain, sizeof(journal->chain));
-    for (size_t i = 0; i < story->step_count; i++) {
-        journal->number += story->steps[i].sent;
+    journal->bytes = (int64_t)logged->good_bytes;
+    journal->lines = logged->lines;
+    memcpy(journal->chain, logged->chain, sizeof(journal->chain));
+    for (size_t i = 0; i < logged->step_count; i++) {
+        journal->number += logged->steps[i].sent;
     }
     if (ftruncate(journal->fd, journal->bytes) != 0) {
         return err_set_errno(err, ST_IO, errno, "journal %s", journal->path);
@@ -393,16 +393,16 @@ enum fs_status journal_resume(struct journal **out, const char *path,
         status = say_held(journal->fd, path, err);
         goto out;
     }
-    status = journal_read(path, &journal->story, err);
+    status = journal_read(path, &journal->logged, err);
     if (status == ST_OK) {
-        status = take_up(journal, journal->story, err);
+        status = take_up(journal, journal->logged, err);
     }
     if (status == ST_OK) {
         line_begin(journal, "resume");
         put_text(&journal->json, "operator", who->operator_);
         put_text(&journal->json, "host", who->host);
         put_text(&journal->json, "reason", who->reason);
-        json_int(&journal->json, "torn_bytes", (int64_t)journal->story->torn_bytes);
+        json_int(&journal->json, "torn_bytes", (int64_t)journal->logged->torn_bytes);
         status = line_end(journal, LINE_SYNCED_WITH_ROOM, err);
     }
 out:
@@ -469,7 +469,7 @@ enum fs_status journal_outcome(struct journal *journal, const char *step,
 enum fs_status journal_settle(struct journal *journal, size_t index, enum step_state state,
                               const char *text, struct err *err)
 {
-    struct journal_step *step = &journal->story->steps[index];
+    struct journal_step *step = &journal->logged->steps[index];
     if (state == STEP_NOT_STARTED) {
         *step = (struct journal_step){.plan = step->plan};
         return journal_value(journal, step->plan.id, JOURNAL_UNDONE, "true", err);
@@ -489,7 +489,7 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
     return line_end(journal, LINE_LAST, err);
 }
 
-const char *journal_trouble(struct journal *journal)
+const char *journal_error(struct journal *journal)
 {
     pthread_mutex_lock(&journal->mutex);
     const char *text = journal->trouble.status == ST_OK ? NULL : journal->trouble.text;
@@ -497,9 +497,9 @@ const char *journal_trouble(struct journal *journal)
     return text;
 }
 
-const struct journal_story *journal_taken_up(const struct journal *journal)
+const struct journal_state *journal_taken_up(const struct journal *journal)
 {
-    return journal->story;
+    return journal->logged;
 }
 
 const char *journal_path(const struct journal *journal)

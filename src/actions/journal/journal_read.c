@@ -39,7 +39,7 @@ static void read_member(struct json_reader *in, void *thing, const struct journa
 }
 
 struct begin {
-    struct journal_story *story;
+    struct journal_state *logged;
     uint64_t format;
     int64_t at_ns;
     bool has_steps;
@@ -50,23 +50,23 @@ struct begin {
 
 static void read_head_text(struct json_reader *in, void *target)
 {
-    struct journal_story *story = ((struct begin *)target)->story;
-    read_member(in, &story->head, journal_head_members, journal_head_member_count, &story->blocks);
+    struct journal_state *logged = ((struct begin *)target)->logged;
+    read_member(in, &logged->head, journal_head_members, journal_head_member_count, &logged->blocks);
 }
 
 static void read_step_text(struct json_reader *in, void *target)
 {
     struct begin *begin = target;
     read_member(in, &begin->step, journal_step_members, journal_step_member_count,
-                &begin->story->blocks);
+                &begin->logged->blocks);
 }
 
 static void read_step_value(struct json_reader *in, void *target)
 {
     struct begin *begin = target;
     struct plan_step *step = &begin->step;
-    const char *name = journal_token(in, false, &begin->story->blocks);
-    const char *json = journal_text(in, true, &begin->story->blocks);
+    const char *name = journal_token(in, false, &begin->logged->blocks);
+    const char *json = journal_text(in, true, &begin->logged->blocks);
     if (step->value_count < PLAN_VALUES_MOST && name != NULL && json != NULL) {
         step->values[step->value_count++] = (struct plan_value){name, json};
     }
@@ -85,16 +85,16 @@ static bool find_kind(const char *name, enum plan_kind *out)
 
 static bool add_step(struct begin *begin)
 {
-    struct journal_story *story = begin->story;
-    if (story->step_count == begin->capacity) {
+    struct journal_state *logged = begin->logged;
+    if (logged->step_count == begin->capacity) {
         begin->capacity = begin->capacity == 0 ? 16 : begin->capacity * 2;
-        struct journal_step *more = realloc(story->steps, begin->capacity * sizeof(*more));
+        struct journal_step *more = realloc(logged->steps, begin->capacity * sizeof(*more));
         if (more == NULL) {
             return false;
         }
-        story->steps = more;
+        logged->steps = more;
     }
-    story->steps[story->step_count++] =
+    logged->steps[logged->step_count++] =
         (struct journal_step){.plan = begin->step, .state = STEP_NOT_STARTED};
     return true;
 }
@@ -116,10 +116,10 @@ static void read_step(struct json_reader *in, void *target)
     begin->kind[0] = '\0';
     in->has_failed = !json_read_object(in, fields, begin) || begin->step.id == NULL ||
                      !find_kind(begin->kind, &begin->step.kind) ||
-                     begin->story->step_count == STEPS_MOST || !add_step(begin);
+                     begin->logged->step_count == STEPS_MOST || !add_step(begin);
 }
 
-static bool read_begin(struct journal_story *story, struct json_span line)
+static bool read_begin(struct journal_state *logged, struct json_span line)
 {
     static const struct json_field fields[] = {
         {"at", JSON_AS_TIME(struct begin, at_ns)},
@@ -127,11 +127,11 @@ static bool read_begin(struct journal_story *story, struct json_span line)
         {"steps", JSON_AS_EACH(read_step), JSON_SEEN(struct begin, has_steps)},
         {JSON_AS_CALL(read_head_text)},
     };
-    struct begin begin = {.story = story};
+    struct begin begin = {.logged = logged};
     bool is_whole = json_decode(line, fields, &begin);
-    story->begun_at_ns = story->last_at_ns = begin.at_ns;
+    logged->begun_at_ns = logged->last_at_ns = begin.at_ns;
     return is_whole && begin.has_steps && begin.format == JOURNAL_FORMAT &&
-           story->head.run != NULL && story->head.verb != NULL;
+           logged->head.run != NULL && logged->head.verb != NULL;
 }
 
 /* ---- the other lines ---- */
@@ -186,15 +186,15 @@ struct reading {
 };
 
 /* Lines follow the plan's order roughly, so the search goes outwards from the last one. */
-static struct journal_step *find_step(struct journal_story *story, struct reading *reading,
+static struct journal_step *find_step(struct journal_state *logged, struct reading *reading,
                                       const char *id)
 {
-    size_t count = story->step_count;
+    size_t count = logged->step_count;
     for (size_t i = 0; id != NULL && i < count; i++) {
         size_t at = (reading->last_step + (i % 2 == 1 ? (i + 1) / 2 : count - i / 2)) % count;
-        if (strcmp(story->steps[at].plan.id, id) == 0) {
+        if (strcmp(logged->steps[at].plan.id, id) == 0) {
             reading->last_step = at;
-            return &story->steps[at];
+            return &logged->steps[at];
         }
     }
     return NULL;
@@ -244,13 +244,13 @@ static bool is_settled(const struct journal_step *step)
     return step->plan.kind == DO_PROVE && step->state == STEP_DONE;
 }
 
-static void take_line(struct journal_story *story, struct reading *reading, const struct line *line)
+static void take_line(struct journal_state *logged, struct reading *reading, const struct line *line)
 {
-    struct journal_step *step = find_step(story, reading, line->step.text);
+    struct journal_step *step = find_step(logged, reading, line->step.text);
     struct open_request *asked = &reading->open[line->request % OPEN_MOST];
-    story->last_at_ns = line->at_ns != 0 ? line->at_ns : story->last_at_ns;
+    logged->last_at_ns = line->at_ns != 0 ? line->at_ns : logged->last_at_ns;
     if (strcmp(line->kind, "intent") == 0) {
-        story->epoch = line->epoch;
+        logged->epoch = line->epoch;
         *asked =
             (struct open_request){line->request, step != NULL && !is_settled(step) ? step : NULL};
         if (step != NULL) {
@@ -267,78 +267,78 @@ static void take_line(struct journal_story *story, struct reading *reading, cons
                line->value.text != NULL) {
         take_value(step, line);
     } else if (strcmp(line->kind, "end") == 0) {
-        story->state = strcmp(line->result, "DONE") == 0 ? RUN_DONE : RUN_STOPPED;
-        story->text = line->text.text;
+        logged->state = strcmp(line->result, "DONE") == 0 ? RUN_DONE : RUN_STOPPED;
+        logged->text = line->text.text;
     }
 }
 
-static bool read_line(struct journal_story *story, struct reading *reading, const char *text,
+static bool read_line(struct journal_state *logged, struct reading *reading, const char *text,
                       size_t length)
 {
-    if (!journal_check_seal(story->chain, text, length)) {
+    if (!journal_check_seal(logged->chain, text, length)) {
         return false;
     }
-    if (story->lines == 0) {
-        return read_begin(story, json_span(text, length));
+    if (logged->lines == 0) {
+        return read_begin(logged, json_span(text, length));
     }
-    const struct line_text clean = {.blocks = &story->blocks};
+    const struct line_text clean = {.blocks = &logged->blocks};
     struct line line = {.step = clean,
                         .name = clean,
                         .text = clean,
-                        .value = {.is_raw = true, .blocks = &story->blocks}};
+                        .value = {.is_raw = true, .blocks = &logged->blocks}};
     if (!json_decode(json_span(text, length), line_fields, &line)) {
         return false;
     }
-    take_line(story, reading, &line);
+    take_line(logged, reading, &line);
     return true;
 }
 
-static void distrust(struct journal_story *story)
+static void distrust(struct journal_state *logged)
 {
-    story->broken_line = story->lines + 1;
-    for (size_t i = 0; i < story->step_count; i++) {
-        struct journal_step *step = &story->steps[i];
+    logged->broken_line = logged->lines + 1;
+    for (size_t i = 0; i < logged->step_count; i++) {
+        struct journal_step *step = &logged->steps[i];
         step->state = step->state == STEP_NOT_STARTED ? STEP_UNSURE : step->state;
     }
 }
 
-enum fs_status journal_parse(const char *text, size_t length, struct journal_story **out,
+enum fs_status journal_parse(const char *text, size_t length, struct journal_state **out,
                              struct err *err)
 {
     struct reading reading = {0};
     if (memchr(text, '\n', length) == NULL) {
         return err_set(err, ST_NOT_FOUND, "the journal ends in its first line: nothing was sent");
     }
-    struct journal_story *story = calloc(1, sizeof(*story));
-    if (story == NULL) {
+    struct journal_state *logged = calloc(1, sizeof(*logged));
+    if (logged == NULL) {
         return err_set(err, ST_NO_MEMORY, "journal: out of memory");
     }
-    memcpy(story->chain, JOURNAL_CHAIN_START, sizeof(story->chain));
+    memcpy(logged->chain, JOURNAL_CHAIN_START, sizeof(logged->chain));
     for (size_t at = 0; at < length;) {
         const char *end = memchr(text + at, '\n', length - at);
         if (end == NULL) {
-            story->torn_bytes = length - at;
+            logged->torn_bytes = length - at;
             break;
         }
         size_t count = (size_t)(end - text) - at;
-        if (!read_line(story, &reading, text + at, count)) {
-            distrust(story);
+        if (!read_line(logged, &reading, text + at, count)) {
+            distrust(logged);
             break;
         }
         at += count + 1;
-        story->lines++;
-        story->good_bytes = at;
+        logged->lines++;
+        logged->good_bytes = at;
     }
-    if (story->lines == 0) {
-        journal_story_free(story);
+    if (logged->lines == 0) {
+        journal_state_free(logged);
         return err_set(err, ST_CORRUPT,
                        "the file is not a run journal, or its first line is damaged");
     }
-    *out = story;
+    *out = logged;
     return ST_OK;
 }
 
-enum fs_status journal_read(const char *path, struct journal_story **out, struct err *err)
+enum fs_status journal_read(const char *path, struct journal_state **out, struct err *err)
 {
     struct stat info;
     struct strbuf text;
@@ -359,11 +359,11 @@ enum fs_status journal_read(const char *path, struct journal_story **out, struct
     return status;
 }
 
-void journal_story_free(struct journal_story *story)
+void journal_state_free(struct journal_state *logged)
 {
-    if (story != NULL) {
-        journal_texts_free(story->blocks);
-        free(story->steps);
-        free(story);
+    if (logged != NULL) {
+        journal_texts_free(logged->blocks);
+        free(logged->steps);
+        free(logged);
     }
 }

@@ -163,7 +163,7 @@ static void explain_wait(struct step_ctx *ctx, struct json_span workload)
     }
 }
 
-static enum step_truth evaluate(struct step_ctx *ctx, const struct kube_response *response)
+static enum step_check evaluate(struct step_ctx *ctx, const struct kube_response *response)
 {
     struct step_kube *kube = ctx->kube;
     char marker[KUBE_VERSION_BYTES];
@@ -178,21 +178,21 @@ static enum step_truth evaluate(struct step_ctx *ctx, const struct kube_response
         kube_goal_of_missing(&kube->step, &kube->goal);
     } else if (response->outcome != KUBE_OK) {
         take_setback(kube, response, ctx->text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     } else if (!kube_goal_read(&kube->step, &history, json_span_buf(&response->body),
                                &kube->goal)) {
         kube->setback = KUBE_SETBACK_UNAVAILABLE;
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "the response of the API server %.100s is not the object that was requested",
                        kube_server(kube->client));
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     text_copy(ctx->text, sizeof(ctx->text), kube->goal.text);
     ctx->progress = kube->goal.progress > ctx->progress ? kube->goal.progress : ctx->progress;
     if (kube->step.kind == DO_KUBE_READY && kube->goal.state == KUBE_GOAL_PENDING) {
         explain_wait(ctx, json_span_buf(&response->body));
     }
-    return kube->goal.state == KUBE_GOAL_REACHED ? TRUTH_YES : TRUTH_NO;
+    return kube->goal.state == KUBE_GOAL_REACHED ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 static void get_object(const struct step_ctx *ctx, const struct kube_step *step,
@@ -228,11 +228,11 @@ static void try_beta_version(struct step_ctx *ctx, struct kube_response *respons
     }
 }
 
-static enum step_truth check(struct step_ctx *ctx)
+static enum step_check check(struct step_ctx *ctx)
 {
     struct kube_response response = {0};
     if (!step_kube_begin(ctx)) {
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     ctx->kube->setback = KUBE_SETBACK_NONE;
     ctx->kube->retry_after_ns = 0;
@@ -240,9 +240,9 @@ static enum step_truth check(struct step_ctx *ctx)
     if (response.status == 404 && ctx->step->kind == DO_KUBE_REFRESH) {
         try_beta_version(ctx, &response);
     }
-    enum step_truth truth = evaluate(ctx, &response);
+    enum step_check checked = evaluate(ctx, &response);
     kube_response_end(&response);
-    return truth;
+    return checked;
 }
 
 /* ---- changing ---- */

@@ -73,18 +73,18 @@ void copying_free(struct copying *copying)
     }
 }
 
-void copying_tell(struct copying *copying, const char *what, uint64_t done, uint64_t all)
+void copying_report_progress(struct copying *copying, const char *what, uint64_t done, uint64_t all)
 {
     char text[ERR_TEXT_BYTES], first[NUMBER_TEXT_BYTES], second[NUMBER_TEXT_BYTES];
     int64_t now_ns = clock_mono_ns();
-    if (copying->options.tell == NULL || now_ns - copying->told_ns < NS_PER_S) {
+    if (copying->options.on_status == NULL || now_ns - copying->told_ns < NS_PER_S) {
         return;
     }
     copying->told_ns = now_ns;
     number_print_grouped(first, (int64_t)done);
     number_print_grouped(second, (int64_t)all);
     (void)snprintf(text, sizeof(text), "%s of %s %s", first, second, what);
-    copying->options.tell(copying->options.context, text);
+    copying->options.on_status(copying->options.context, text);
 }
 
 bool copying_is_stopping(const struct copying *copying)
@@ -176,7 +176,7 @@ static enum fs_status pass(struct copying *copying, const struct passing *passin
         status = passing->take(copying, &message, range->is_bare, err);
         *passing->read = status == ST_OK ? message.seq : *passing->read;
         copying->read++;
-        copying_tell(copying, passing->what, message.seq - range->first + 1,
+        copying_report_progress(copying, passing->what, message.seq - range->first + 1,
                      range->last - range->first + 1);
     }
     stream_reader_close(reader);
@@ -259,9 +259,9 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
         return ST_OK;
     }
     enum fs_status status =
-        stored_message_ask(options->api, copying->way, options->stream, last, &reply, &ours, err);
+        stored_message_query(options->api, copying->way, options->stream, last, &reply, &ours, err);
     if (status == ST_OK && ours.seq <= options->heir_seq) {
-        status = stored_message_ask(options->api, options->heir_region, options->heir,
+        status = stored_message_query(options->api, options->heir_region, options->heir,
                                     options->heir_seq, &reply, &theirs, err);
     }
     int64_t skew_ns = theirs.seq == options->heir_seq ? 0 : SKEW_NS;
@@ -287,7 +287,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
     copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->heir_seq : 0;
     copying->has_sources = own->has_sources && !options->is_tail_mirror;
     copying->is_queue = !own->keeps_all;
-    copying->is_heir_queue = !heirs->keeps_all;
+    copying->is_successor_queue = !heirs->keeps_all;
     copying->is_full = options->is_tail_mirror && own->is_full;
     copying->filter = (struct tail_filter){.api = options->api,
                                            .stream = options->heir,
@@ -297,7 +297,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
                                            .keeps_newest = heirs->keeps_newest,
                                            .after_seq = options->heir_seq};
     copying->stream_read = copying->had;
-    copying->heir_read = heirs->keeps_newest ? 0 : options->heir_seq;
+    copying->successor_read = heirs->keeps_newest ? 0 : options->heir_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
         .expected = behind < own->state.messages ? behind : own->state.messages,
@@ -365,16 +365,16 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         .read = &copying->stream_read};
     const struct passing heir = {.range = {.region = options->heir_region,
                                            .stream = options->heir,
-                                           .first = copying->heir_read + 1,
+                                           .first = copying->successor_read + 1,
                                            .last = heirs.state.last_seq,
                                            .is_bare = true},
                                  .what = "messages compared",
                                  .take = take_heirs,
-                                 .read = &copying->heir_read};
+                                 .read = &copying->successor_read};
     struct copy_counts counts;
     status = pass(copying, &stream, err);
     copy_index_count(copying->index, &counts);
-    status = status == ST_OK && counts.all > 0 && !copying->is_heir_queue
+    status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
                  ? pass(copying, &heir, err)
                  : status;
     return status == ST_OK ? compare_again(copying, err) : status;

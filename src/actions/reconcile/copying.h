@@ -26,7 +26,7 @@ struct copying_options {
     bool is_tail_mirror; /* `stream` is the held tail mirror of the one that was deleted */
     bool reads_queues;   /* `stream` may delete what was consumed: what it has left is copied */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
-    void (*tell)(void *context,
+    void (*on_status)(void *context,
                  const char *text); /* how far it is, each second; NULL nobody asks */
     void *context;
 };

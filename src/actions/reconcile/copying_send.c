@@ -61,7 +61,7 @@ static bool is_refused_by_config(const struct copying *copying, const struct api
 {
     bool is_full = reply->code == STORE_FAILED && strstr(reply->text, "maximum") != NULL;
     return reply->code == SEALED || reply->code == TOO_LARGE ||
-           (is_full && !copying->is_heir_queue);
+           (is_full && !copying->is_successor_queue);
 }
 
 static enum fs_status judge(struct sending *sending, const struct nats_event *part, uint64_t seq,
@@ -76,7 +76,7 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
                        part->status);
     }
     struct json_span ack = json_span(part->bytes, part->length);
-    api_judge(&reply, part->bytes, part->length);
+    api_parse_reply(&reply, part->bytes, part->length);
     if (reply.outcome != OUTCOME_OK) {
         bool is_for_later =
             reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO || reply.code == IN_PROCESS;
@@ -92,7 +92,7 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
     }
     /* Of itself, as the next comparison shows, or of another message with that id. */
     if (json_is_true(ack, "duplicate") &&
-        copying->is_heir_queue) { /* which no comparison can show */
+        copying->is_successor_queue) { /* which no comparison can show */
         copy_index_settle(copying->index, seq, 0);
         return ST_OK;
     }
@@ -126,7 +126,7 @@ static enum fs_status take_answer(struct sending *sending, struct err *err)
            !sending->flights[sending->oldest % FLYING_MOST].is_out) {
         sending->oldest++;
     }
-    copying_tell(sending->copying, "copied", sending->copied, sending->all);
+    copying_report_progress(sending->copying, "copied", sending->copied, sending->all);
     return status;
 }
 

@@ -34,7 +34,7 @@ const struct step_ops *step_ops_of(enum plan_kind kind)
 static bool is_seen(void *context)
 {
     struct step_ctx *ctx = context;
-    return step_ops_of(ctx->step->kind)->check(ctx) == TRUTH_YES;
+    return step_ops_of(ctx->step->kind)->check(ctx) == STEP_CHECK_YES;
 }
 
 static enum fs_status send_body(struct step_ctx *ctx, const char *body, struct api_reply *reply,
@@ -92,27 +92,27 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
     return status;
 }
 
-enum step_truth step_ask_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
+enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
 {
     char subject[NATS_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
-    return step_ask(ctx, subject, NULL, reply);
+    return step_query(ctx, subject, NULL, reply);
 }
 
-enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct stream_state *out)
+enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struct stream_state *out)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, stream, &reply);
-    if (truth == TRUTH_YES &&
+    enum step_check checked = step_query_stream(ctx, stream, &reply);
+    if (checked == STEP_CHECK_YES &&
         !stream_state_read(json_get(json_span_buf(&reply.body), "state"), out)) {
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
-        truth = TRUTH_UNTOLD;
+        checked = STEP_CHECK_NO_RESPONSE;
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
-static enum step_truth ask(struct step_ctx *ctx, const char *subject, const char *body,
+static enum step_check ask(struct step_ctx *ctx, const char *subject, const char *body,
                            bool is_shared, struct api_reply *reply)
 {
     struct err err = {0};
@@ -124,27 +124,27 @@ static enum step_truth ask(struct step_ctx *ctx, const char *subject, const char
                                         .wait_ns = ctx->ask_ns != 0 ? ctx->ask_ns : 2 * NS_PER_S};
     if (api_read(ctx->api, &request, reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     if (reply->outcome == OUTCOME_OK) {
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     text_copy(ctx->text, sizeof(ctx->text), reply->text);
     /* Without a leader, or a way there, nobody said anything about the stream. */
     bool is_answer = reply->outcome == OUTCOME_REFUSED && !reply->is_unsent && reply->status < 500;
-    return is_answer ? TRUTH_NO : TRUTH_UNTOLD;
+    return is_answer ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
 }
 
-enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
+enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
                          struct api_reply *reply)
 {
     return ask(ctx, subject, body, false, reply);
 }
 
-enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject)
+enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
 {
-    enum step_truth truth = TRUTH_NO;
-    for (uint64_t offset = 0, total = 1; truth == TRUTH_NO && offset < total;) {
+    enum step_check checked = STEP_CHECK_NO;
+    for (uint64_t offset = 0, total = 1; checked == STEP_CHECK_NO && offset < total;) {
         struct api_reply reply = {0};
         struct strbuf body;
         strbuf_init(&body, alloc_heap());
@@ -153,18 +153,18 @@ enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject)
         json_uint(&out, "offset", offset);
         json_close(&out, '}');
         bool is_answered = !body.has_failed &&
-                           ask(ctx, "$JS.API.STREAM.NAMES", body.text, true, &reply) == TRUTH_YES;
+                           ask(ctx, "$JS.API.STREAM.NAMES", body.text, true, &reply) == STEP_CHECK_YES;
         struct json_span page = json_span_buf(&reply.body);
         uint64_t limit = json_u64(page, "limit");
-        truth = !is_answered || limit == 0                                 ? TRUTH_UNTOLD
-                : step_lists(json_get(page, "streams"), ctx->step->stream) ? TRUTH_YES
-                                                                           : TRUTH_NO;
+        checked = !is_answered || limit == 0                                 ? STEP_CHECK_NO_RESPONSE
+                : step_lists(json_get(page, "streams"), ctx->step->stream) ? STEP_CHECK_YES
+                                                                           : STEP_CHECK_NO;
         total = json_u64(page, "total");
         offset += limit;
         api_reply_end(&reply);
         strbuf_destroy(&body);
     }
-    return truth;
+    return checked;
 }
 
 enum fs_status step_await_record(struct step_ctx *ctx, struct err *err)
@@ -172,23 +172,23 @@ enum fs_status step_await_record(struct step_ctx *ctx, struct err *err)
     return ctx->await_record != NULL ? ctx->await_record(ctx->executor, err) : ST_OK;
 }
 
-enum step_truth step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
+enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
                                 uint64_t goal)
 {
     struct stored_message next;
     struct api_reply reply = {0};
     struct err err = {0};
     if (copied >= goal) {
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     enum fs_status status =
-        stored_message_ask(ctx->api, ctx->step->region, source, copied + 1, &reply, &next, &err);
+        stored_message_query(ctx->api, ctx->step->region, source, copied + 1, &reply, &next, &err);
     api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
-    return status == ST_END || next.seq > goal ? TRUTH_YES : TRUTH_NO;
+    return status == ST_END || next.seq > goal ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 /* Servers write ">" as an escape, others do not: what is meant is compared. */

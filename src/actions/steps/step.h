@@ -18,10 +18,10 @@
 #define STEP_SUBJECT_BYTES                                                                         \
     ((size_t)2 * NATS_SUBJECT_BYTES) /* longest subject that can be read back */
 
-enum step_truth {
-    TRUTH_NO,
-    TRUTH_YES,
-    TRUTH_UNTOLD, /* nobody answered */
+enum step_check {
+    STEP_CHECK_NO,
+    STEP_CHECK_YES,
+    STEP_CHECK_NO_RESPONSE, /* nobody answered */
 };
 
 /* Named values that steps read, each for the later steps of its stream. */
@@ -51,7 +51,7 @@ struct step_clone {
 
 /* What a flip knows of its provider, which is polled far less often than the step is checked. */
 struct step_flip {
-    enum step_truth truth;     /* of the last poll; YES: the provider has propagated the change */
+    enum step_check checked;     /* of the last poll; YES: the provider has propagated the change */
     int64_t poll_ns, pause_ns; /* the next poll, and the pause before it; 0: at once */
     int64_t read_ns;           /* when the records were read last */
     int64_t led_ns;            /* when the provider first had the new values; 0 not yet */
@@ -72,9 +72,9 @@ struct step_ctx {
     bool was_sent;             /* a request of it left, now or before an interruption */
     bool is_answered;      /* a nudge: the leader has stepped down; a config: a limit was raised */
     struct api_reply seen; /* a promotion: STREAM.INFO of the look before its request */
-    bool was_looked_at;    /* a fence: once at least */
+    bool was_checked;    /* a fence: once at least */
     bool has_leader;       /* and the stream's own leader answered then */
-    int64_t ask_ns;        /* how long a question of step_ask() waits; 0 as long as any */
+    int64_t ask_ns;        /* how long a question of step_query() waits; 0 as long as any */
     struct step_drain drain; /* of DO_DRAIN */
     struct step_clone clone;
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
@@ -88,7 +88,7 @@ struct step_ctx {
     struct copying *copying;           /* a copy: what was compared so far */
     bool has_saved_refused;            /* a copy: this process has saved the rest to a file */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */
-    void (*tell)(void *listener, const char *text); /* how far it is, where that takes long */
+    void (*on_status)(void *listener, const char *text); /* how far it is, where that takes long */
     void *listener;
     enum fs_status (*await_record)(void *executor, struct err *err); /* NULL: there is none */
     void *executor;
@@ -97,7 +97,7 @@ struct step_ctx {
 struct step_ops {
     /* Is the step's goal reached? Only reads, is called repeatedly, and describes what it saw in
      * ctx->text. NULL: an acknowledged request is enough. */
-    enum step_truth (*check)(struct step_ctx *ctx);
+    enum step_check (*check)(struct step_ctx *ctx);
     /* Send what it takes. NULL: step_send(). */
     enum fs_status (*execute)(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
     /* Fill in the template of its body. NULL: step_fill(). */
@@ -141,14 +141,14 @@ void step_values_free(struct step_value **values);
 /* The usual `execute`: subject and body of the step, once, with its account's login. */
 enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
-/* Ask a question by the step's region and account. TRUTH_YES: reply holds an answer without an
+/* Ask a question by the step's region and account. STEP_CHECK_YES: reply holds an answer without an
  * error; NO: refused; UNTOLD. Fills text unless YES. */
-enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
+enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
                          struct api_reply *reply);
 
 /* Is the step's stream in the meta leader's list of all streams, or of those with this subject? Steps that ask at
  * the same time share the request. */
-enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject);
+enum step_check step_query_listed(struct step_ctx *ctx, const char *subject);
 
 /*
  * A write of the meta group that changes nothing, made by ctx->proof's request: only right
@@ -157,9 +157,9 @@ enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject);
 enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
 /* What a stream holds now. */
-enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct stream_state *out);
+enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struct stream_state *out);
 /* STREAM.INFO of a stream. */
-enum step_truth step_ask_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
+enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
 
 /* Wait until the servers have the record of the stream's move (core/move.h). */
 enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
@@ -168,7 +168,7 @@ enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
  * Has a copy that ends at `copied` each message that the source still holds up to `goal`? It cannot reach
  * the source's last sequence if the message there is gone.
  */
-enum step_truth step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
+enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
                                 uint64_t goal);
 
 /* Does the JSON array contain this string? */
@@ -202,7 +202,7 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 /* ---- step_promote.c ---- */
 
 /* The config of the step's stream as its leader reports it now; out points into reply. */
-enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
+enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
                                struct err *err);
 /* Send the step's request with that config, except for the members that renew (plan_renew(), ...) takes from the plan. */
 enum fs_status step_send_renewed(struct step_ctx *ctx,
@@ -221,9 +221,9 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err);
 bool step_is_restored_apart(const struct step_ctx *ctx);
 /* Is this the STREAM.INFO of no mirror, with exactly the subjects of the step's request? */
 bool step_has_subjects(const struct step_ctx *ctx, struct json_span info);
-/* The same, and does it have a leader? step_look_promoted() asks for the info first. */
-enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info);
-enum step_truth step_look_promoted(struct step_ctx *ctx);
+/* The same, and does it have a leader? step_check_promoted() asks for the info first. */
+enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info);
+enum step_check step_check_promoted(struct step_ctx *ctx);
 
 /* ---- step_copy.c and step_mirror.c ---- */
 
@@ -240,25 +240,25 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 /* ---- step_fence.c ---- */
 
 /* Does the meta group assign the subjects of the step's request to its stream, and not the old ones? */
-enum step_truth step_look_assigned(struct step_ctx *ctx);
+enum step_check step_check_assigned(struct step_ctx *ctx);
 
 /* ---- step_drain.c and step_history.c ---- */
 
 /* Does each replica of the stream in this STREAM.INFO report only the parking subject? */
-enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info);
+enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info);
 /* What servers themselves know of the account's streams: one of them, or with NULL all that answer in time, a line
  * each. False: it could not be asked. */
-bool step_ask_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
+bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
                       struct api_reply *reply);
 /* Write down what a fenced origin held when its successor had all of it: later steps hold on to it. */
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
                                  uint64_t heir_seq, struct err *err);
 /* Has only its server written to the step's stream after this message? count: how many that one wrote. */
-enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
+enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
                                   uint64_t *count);
 /* Is `expect` a copy of the step's stream, by the time of that one's message last_seq? One that has
  * consumed or replaced that message since counts as one. */
-enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq);
+enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq);
 /* Refuses where the successor has less than what its origin had when it was taken over. */
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 
@@ -278,7 +278,7 @@ struct meta_leader {
     char name[128], cluster[128];
 };
 /* The meta leader, if it reports a quorum within a moment. */
-bool step_hear_leader(struct step_ctx *ctx, struct meta_leader *out);
+bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out);
 /* Is a quorum that was rescued gone? rescued_ns: when; 0 unknown. Waits where the end is near. Far from
  * it nobody is asked, unless it is unsure. */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure);

@@ -50,13 +50,13 @@ struct adoption {
 
 /* ---- requests ---- */
 
-static enum step_truth ask(struct step_ctx *ctx, const char *stream, const char *name,
+static enum step_check ask(struct step_ctx *ctx, const char *stream, const char *name,
                            struct api_reply *reply)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%.255s", stream, name);
-    enum step_truth truth = step_ask(ctx, subject, NULL, reply);
-    return truth == TRUTH_NO && reply->code != NO_CONSUMER ? TRUTH_UNTOLD : truth;
+    enum step_check checked = step_query(ctx, subject, NULL, reply);
+    return checked == STEP_CHECK_NO && reply->code != NO_CONSUMER ? STEP_CHECK_NO_RESPONSE : checked;
 }
 
 /* verb: such as "DELETE". ST_OK only if the servers did it. */
@@ -198,17 +198,17 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
     const struct timespec pause = {0, AGAIN_NS};
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply info = {0};
-    enum step_truth truth = ask(ctx, ctx->step->stream, adoption->name, &info);
+    enum step_check checked = ask(ctx, ctx->step->stream, adoption->name, &info);
     for (int64_t until_ns = clock_mono_ns() + SETTLE_NS;
-         (truth != TRUTH_YES || json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
+         (checked != STEP_CHECK_YES || json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
          clock_mono_ns() < until_ns;) {
         (void)nanosleep(&pause, NULL);
-        truth = ask(ctx, ctx->step->stream, adoption->name, &info);
+        checked = ask(ctx, ctx->step->stream, adoption->name, &info);
     }
     out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
     out->max_batch = json_u64(json_span_buf(&info.body), "config.max_batch");
     api_reply_end(&info);
-    return truth == TRUTH_YES
+    return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s does not respond: %.200s",
                          adoption->name, ctx->text);
@@ -255,7 +255,7 @@ static enum fs_status check_start_time(const struct adoption *adoption, uint64_t
         !json_get_time(adoption->config, "opt_start_time", &start_ns)) {
         return ST_OK;
     }
-    enum fs_status status = stored_message_ask(ctx->api, ctx->step->region, ctx->step->stream,
+    enum fs_status status = stored_message_query(ctx->api, ctx->step->region, ctx->step->stream,
                                                adoption->floor + 1, &reply, &next, adoption->err);
     api_reply_end(&reply);
     if (status != ST_OK) {
@@ -336,7 +336,7 @@ static enum fs_status lower_floor(struct adoption *adoption)
     uint64_t held = 0, high = adoption->floor;
     for (uint64_t from = high; held < high && (status == ST_OK || status == ST_END);
          from = held + (high - held + 1) / 2) {
-        status = stored_message_ask(ctx->api, ctx->step->region, adoption->interim, from, &reply,
+        status = stored_message_query(ctx->api, ctx->step->region, adoption->interim, from, &reply,
                                     &next, adoption->err);
         high = status == ST_END ? from - 1 : high;
         held = status != ST_OK ? held : next.seq < high ? next.seq : high;
@@ -352,17 +352,17 @@ static enum fs_status read_facts(struct adoption *adoption)
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply reply = {0};
     uint64_t done = 0;
-    enum step_truth truth = is_reader(ctx->step, adoption->name)
-                                ? TRUTH_NO
+    enum step_check checked = is_reader(ctx->step, adoption->name)
+                                ? STEP_CHECK_NO
                                 : ask(ctx, adoption->interim, adoption->name, &reply);
-    if (truth == TRUTH_YES && step_read_done(json_span_buf(&reply.body), &done) &&
+    if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
         done > adoption->floor) {
         adoption->floor = done;
     }
-    truth = truth != TRUTH_UNTOLD ? step_ask_stream(ctx, ctx->step->stream, &reply) : truth;
+    checked = checked != STEP_CHECK_NO_RESPONSE ? step_query_stream(ctx, ctx->step->stream, &reply) : checked;
     struct json_span info = json_span_buf(&reply.body);
     bool is_known =
-        truth == TRUTH_YES && stream_state_read(json_get(info, "state"), &adoption->state);
+        checked == STEP_CHECK_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
     adoption->replaces = json_u64(info, "config.max_msgs_per_subject") > 0;
     adoption->may_reuse = json_is_true(info, "config.allow_msg_ttl");
@@ -373,16 +373,16 @@ static enum fs_status read_facts(struct adoption *adoption)
 }
 
 /* YES: it is there, and open. config: the one that it should have. */
-static enum step_truth look_at(struct step_ctx *ctx, const char *name, struct json_span config,
+static enum step_check look_at(struct step_ctx *ctx, const char *name, struct json_span config,
                                bool *is_begun)
 {
     struct api_reply reply = {0};
     char policy[32] = "all";
-    enum step_truth truth = ask(ctx, ctx->step->stream, name, &reply);
+    enum step_check checked = ask(ctx, ctx->step->stream, name, &reply);
     struct json_span info = json_span_buf(&reply.body);
-    *is_begun = truth == TRUTH_YES && json_is_text(info, "config.description", MARK);
+    *is_begun = checked == STEP_CHECK_YES && json_is_text(info, "config.description", MARK);
     (void)json_get_text(config, "deliver_policy", policy, sizeof(policy));
-    if (truth == TRUTH_YES) {
+    if (checked == STEP_CHECK_YES) {
         bool is_kept = json_is_text(info, "config.deliver_policy", policy) &&
                        json_u64(info, "config.opt_start_seq") == json_u64(config, "opt_start_seq");
         (void)snprintf(
@@ -394,15 +394,15 @@ static enum step_truth look_at(struct step_ctx *ctx, const char *name, struct js
                         "application's own create or update of it");
     }
     api_reply_end(&reply);
-    return *is_begun ? TRUTH_NO : truth;
+    return *is_begun ? STEP_CHECK_NO : checked;
 }
 
 static enum fs_status adopt(struct adoption *adoption)
 {
     bool is_begun = false;
-    enum step_truth truth = look_at(adoption->ctx, adoption->name, adoption->config, &is_begun);
-    if (truth != TRUTH_NO) {
-        return truth == TRUTH_YES ? ST_OK
+    enum step_check checked = look_at(adoption->ctx, adoption->name, adoption->config, &is_begun);
+    if (checked != STEP_CHECK_NO) {
+        return checked == STEP_CHECK_YES ? ST_OK
                                   : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s",
                                             adoption->name, adoption->ctx->text);
     }
@@ -434,7 +434,7 @@ static bool next_follower(const struct plan_step *step, struct json_list *rows,
     return false;
 }
 
-static enum step_truth look_at_rest(struct step_ctx *ctx)
+static enum step_check look_at_rest(struct step_ctx *ctx)
 {
     char interim[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
     struct strbuf list;
@@ -445,18 +445,18 @@ static enum step_truth look_at_rest(struct step_ctx *ctx)
     strbuf_init(&list, alloc_heap());
     bool is_listed =
         api_list_consumers(ctx->api, ctx->step->region, interim, &list, NULL, &err) == ST_OK;
-    enum step_truth truth = is_listed ? TRUTH_YES : TRUTH_UNTOLD;
+    enum step_check checked = is_listed ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
     text_copy(ctx->text, sizeof(ctx->text), err.text);
     for (struct json_list rows = json_list(json_span_buf(&list), "");
-         truth == TRUTH_YES && next_follower(ctx->step, &rows, name); count++) {
-        truth = look_at(ctx, name, json_get(rows.item, "config"), &is_begun);
+         checked == STEP_CHECK_YES && next_follower(ctx->step, &rows, name); count++) {
+        checked = look_at(ctx, name, json_get(rows.item, "config"), &is_begun);
     }
-    if (truth == TRUTH_YES) {
+    if (checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has every consumer of %.200s (%zu)",
                        ctx->step->stream, interim, count);
     }
     strbuf_destroy(&list);
-    return truth;
+    return checked;
 }
 
 static enum fs_status adopt_rest(const struct adoption *common)
@@ -478,7 +478,7 @@ static enum fs_status adopt_rest(const struct adoption *common)
     return status;
 }
 
-static enum step_truth look_adopted(struct step_ctx *ctx)
+static enum step_check look_adopted(struct step_ctx *ctx)
 {
     bool is_begun = false;
     return ctx->step->consumer == NULL

@@ -29,7 +29,7 @@ static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
     const struct timespec pause = {0, AGAIN_NS};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + COPIED_NS;
-    while ((step_ask_state(ctx, ctx->step->expect, &copy) != TRUTH_YES || copy.last_seq < seq) &&
+    while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES || copy.last_seq < seq) &&
            clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
     }
@@ -75,8 +75,8 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     const struct plan_step *step = ctx->step;
     struct stored_message last;
     struct stream_state copy = {0};
-    if (step_ask_state(ctx, step->expect, &copy) != TRUTH_YES ||
-        step_ask_stream(ctx, step->stream, reply) != TRUTH_YES) {
+    if (step_query_state(ctx, step->expect, &copy) != STEP_CHECK_YES ||
+        step_query_stream(ctx, step->stream, reply) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     }
     struct json_span info = json_span_buf(&reply->body);
@@ -84,7 +84,7 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     out->can_publish = !applies_to(json_get(info, "config.subject_transform"), parking) &&
                        !applies_to(json_get(info, "config.republish"), parking);
     enum fs_status status =
-        stored_message_ask(ctx->api, step->region, step->stream,
+        stored_message_query(ctx->api, step->region, step->stream,
                            out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
     out->has_expired = status == ST_END && copy.last_seq < out->last_seq;
     out->has_marker =

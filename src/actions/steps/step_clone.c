@@ -43,12 +43,12 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
         return true;
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%s", step->expect, name);
-    enum step_truth truth = step_ask(ctx, subject, NULL, &reply);
-    if (truth == TRUTH_YES && step_read_done(json_span_buf(&reply.body), &done) && done >= *out) {
+    enum step_check checked = step_query(ctx, subject, NULL, &reply);
+    if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) && done >= *out) {
         *out = done + 1;
     }
     api_reply_end(&reply);
-    return truth != TRUTH_UNTOLD;
+    return checked != STEP_CHECK_NO_RESPONSE;
 }
 
 /* The config as planned, with this start and one replica, or with those planned. */
@@ -108,9 +108,9 @@ static void report_progress(struct step_ctx *ctx, const struct stream_state *ori
                    "%.1f of %.1f MB, %.1f MB/s, %s messages and %s left",
                    (double)clone->bytes / 1e6, ((double)clone->bytes + missing) / 1e6,
                    seconds > 0 ? copied / 1e6 / seconds : 0, done, left);
-    if (now_ns - seen->reported_ns >= NS_PER_S && ctx->tell != NULL) {
+    if (now_ns - seen->reported_ns >= NS_PER_S && ctx->on_status != NULL) {
         seen->reported_ns = now_ns;
-        ctx->tell(ctx->listener, ctx->text);
+        ctx->on_status(ctx->listener, ctx->text);
     }
 }
 
@@ -130,7 +130,7 @@ static bool drops_oldest(struct json_span config)
 }
 
 /* Has it each message of its origin up to its own last one, apart from those that its limits drop? */
-static enum step_truth compare(struct step_ctx *ctx, struct json_span config,
+static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                const struct stream_state *clone)
 {
     const struct plan_step *step = ctx->step;
@@ -145,7 +145,7 @@ static enum step_truth compare(struct step_ctx *ctx, struct json_span config,
         status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;
         if (status != ST_OK) {
             text_copy(ctx->text, sizeof(ctx->text), err.text);
-            return TRUTH_UNTOLD;
+            return STEP_CHECK_NO_RESPONSE;
         }
     }
     bool is_whole = clone->messages + later >= all;
@@ -154,15 +154,15 @@ static enum step_truth compare(struct step_ctx *ctx, struct json_span config,
                             : "the mirror lacks messages of %.255s, and has %" PRIu64
                               " (%.1f MB): delete it, and resume",
                    step->expect, clone->messages, (double)clone->bytes / 1e6);
-    return is_whole ? TRUTH_YES : TRUTH_NO;
+    return is_whole ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_truth judge_catch_up(struct step_ctx *ctx, struct json_span info,
+static enum step_check judge_catch_up(struct step_ctx *ctx, struct json_span info,
                                       const struct stream_state *clone)
 {
     struct stream_state origin = {0};
-    if (step_ask_state(ctx, ctx->step->expect, &origin) != TRUTH_YES) {
-        return TRUTH_UNTOLD;
+    if (step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
     }
     uint64_t goal = ctx->clone.begun_ns != 0 ? ctx->clone.goal : origin.last_seq;
     ctx->clone.goal = origin.last_seq;
@@ -172,10 +172,10 @@ static enum step_truth judge_catch_up(struct step_ctx *ctx, struct json_span inf
     uint64_t start = json_u64(info, "config.mirror.opt_start_seq");
     start = origin.first_seq > start ? origin.first_seq : start;
     if (clone->last_seq + 1 < start && clock_mono_ns() - ctx->clone.begun_ns < SKIP_NS) {
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
-    enum step_truth truth = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
-    return truth == TRUTH_YES ? compare(ctx, json_get(info, "config"), clone) : truth;
+    enum step_check checked = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
+    return checked == STEP_CHECK_YES ? compare(ctx, json_get(info, "config"), clone) : checked;
 }
 
 /* A majority of its replicas, the leader included, has what the leader has. */
@@ -188,41 +188,41 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
     return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
 }
 
-static enum step_truth look_cloned(struct step_ctx *ctx)
+static enum step_check look_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     struct stream_state clone = {0};
-    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
+    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
-    if (truth == TRUTH_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
+    if (checked == STEP_CHECK_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
                                !stream_state_read(json_get(info, "state"), &clone))) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "a stream with that name exists, but is not a mirror of %.255s",
                        step->expect);
-        truth = TRUTH_NO;
-    } else if (truth == TRUTH_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
-        truth = judge_catch_up(ctx, info, &clone);
-    } else if (truth == TRUTH_YES && json_has(info, "mirror.error")) {
+        checked = STEP_CHECK_NO;
+    } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
+        checked = judge_catch_up(ctx, info, &clone);
+    } else if (checked == STEP_CHECK_YES && json_has(info, "mirror.error")) {
         (void)snprintf(
             ctx->text, sizeof(ctx->text),
             "the mirror of %.255s exists, BUT CANNOT CONNECT TO IT: see `farshore check`",
             step->expect);
-    } else if (truth == TRUTH_YES) {
+    } else if (checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "the mirror of %.255s exists, and catches up in the background",
                        step->expect);
     }
     bool is_awaited = plan_step_value(step, PLAN_CATCH_UP) != NULL;
-    if (truth == TRUTH_YES &&
+    if (checked == STEP_CHECK_YES &&
         (is_awaited ? !is_replicated(ctx, info)
                     : json_u64(info, "config.num_replicas") <
                           json_u64(json_span_text(step->body), "num_replicas"))) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's replicas have not caught up yet");
-        truth = TRUTH_NO;
+        checked = STEP_CHECK_NO;
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* ---- creating it ---- */
@@ -233,11 +233,11 @@ static void wait_begun(struct step_ctx *ctx)
     const struct timespec pause = {0, AGAIN_NS};
     for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;) {
         struct stream_state origin = {0}, clone = {0};
-        if (step_ask_state(ctx, ctx->step->expect, &origin) == TRUTH_YES &&
-            step_ask_state(ctx, ctx->step->stream, &clone) == TRUTH_YES &&
+        if (step_query_state(ctx, ctx->step->expect, &origin) == STEP_CHECK_YES &&
+            step_query_state(ctx, ctx->step->stream, &clone) == STEP_CHECK_YES &&
             (clone.messages > 0 || clone.last_seq >= origin.last_seq ||
              (clone.last_seq > 0 && step_has_copied(ctx, ctx->step->expect, clone.last_seq,
-                                                    origin.last_seq) == TRUTH_YES))) {
+                                                    origin.last_seq) == STEP_CHECK_YES))) {
             return;
         }
         (void)nanosleep(&pause, NULL);
@@ -326,7 +326,7 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
     struct stream_state origin = {0};
     uint64_t first_seq = 0;
     if (!read_first_seq(ctx, &first_seq) ||
-        step_ask_state(ctx, ctx->step->expect, &origin) != TRUTH_YES) {
+        step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
@@ -356,10 +356,10 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
 {
     const struct plan_step *step = ctx->step;
     struct api_reply found = {0};
-    enum step_truth truth = step_ask_stream(ctx, step->stream, &found);
+    enum step_check checked = step_query_stream(ctx, step->stream, &found);
     struct json_span config = json_get(json_span_buf(&found.body), "config");
     enum fs_status status = ST_OK;
-    if (truth != TRUTH_YES) {
+    if (checked != STEP_CHECK_YES) {
         status = create(ctx, reply, err);
     } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL &&
                (move_is_half_restored(config) ||

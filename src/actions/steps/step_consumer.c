@@ -39,16 +39,16 @@ static bool read_origin(const struct plan_step *step, char out[STREAM_NAME_BYTES
                          STREAM_NAME_BYTES);
 }
 
-static enum step_truth ask_old(struct step_ctx *ctx, struct api_reply *reply)
+static enum step_check ask_old(struct step_ctx *ctx, struct api_reply *reply)
 {
     char subject[STEP_SUBJECT_BYTES]; /* a longer one than can be sent is refused there */
     char origin[STREAM_NAME_BYTES];
     if (!read_origin(ctx->step, origin)) {
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", origin,
                    ctx->step->consumer);
-    return step_ask(ctx, subject, NULL, reply);
+    return step_query(ctx, subject, NULL, reply);
 }
 
 /* What it is done with. One that waits for nobody's word is done with all that it gave out. */
@@ -74,11 +74,11 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
     uint64_t done = 0;
     enum fs_status status = ST_OK;
     if (known == NULL || !ctx->was_sent) {
-        enum step_truth truth = ask_old(ctx, &reply);
-        bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
+        enum step_check checked = ask_old(ctx, &reply);
+        bool is_gone = checked == STEP_CHECK_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
         if (!is_gone &&
-            (truth != TRUTH_YES || !step_read_done(json_span_buf(&reply.body), &done))) {
-            status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
+            (checked != STEP_CHECK_YES || !step_read_done(json_span_buf(&reply.body), &done))) {
+            status = err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                              "cannot read the ack floor of %s: %.300s", step->consumer, ctx->text);
         } else {
             number_print_u64(text, done + 1);
@@ -125,20 +125,20 @@ static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *rep
  * already stays what it is, an earlier failover's or a reader's of the mirror: whoever waits for writes must not wait
  * for its owner.
  */
-static enum step_truth ask_new(struct step_ctx *ctx)
+static enum step_check ask_new(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", step->stream,
                    step->consumer);
-    enum step_truth truth = step_ask(ctx, subject, NULL, &reply);
-    if (truth == TRUTH_YES) {
+    enum step_check checked = step_query(ctx, subject, NULL, &reply);
+    if (checked == STEP_CHECK_YES) {
         struct json_span has = json_get(json_span_buf(&reply.body), "config");
         struct json_span wants = json_get(json_span_text(ctx->body), "config");
         bool is_it = has.length > 0 && wants.length > 0 && has_same(has, wants, "opt_start_seq");
         bool is_kept = !is_it && plan_step_value(step, "ack_seq") != NULL;
-        truth = is_it || is_kept ? TRUTH_YES : TRUTH_NO;
+        checked = is_it || is_kept ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(
             ctx->text, sizeof(ctx->text),
             is_kept
@@ -154,7 +154,7 @@ static enum step_truth ask_new(struct step_ctx *ctx)
                 : "the consumer exists, and resumes where the old one stopped");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, struct api_reply *reply,
@@ -188,7 +188,7 @@ static enum fs_status make_consumer(struct step_ctx *ctx, struct api_reply *repl
 {
     char origin[STREAM_NAME_BYTES];
     /* Of an interrupted run's two requests the first may be all that was made. */
-    if (!ctx->was_sent || ask_new(ctx) != TRUTH_YES) {
+    if (!ctx->was_sent || ask_new(ctx) != STEP_CHECK_YES) {
         enum fs_status status = make_new(ctx, reply, err);
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {
             return status;
@@ -200,28 +200,28 @@ static enum fs_status make_consumer(struct step_ctx *ctx, struct api_reply *repl
 
 /* ---- any ---- */
 
-static enum step_truth look_consumer(struct step_ctx *ctx)
+static enum step_check look_consumer(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = ask_new(ctx);
+    enum step_check checked = ask_new(ctx);
     bool is_moved = plan_step_value(ctx->step, "origin") != NULL;
-    if (truth == TRUTH_NO && is_moved && !ctx->was_sent) {
-        truth = ask_old(ctx, &reply);
-        bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER;
+    if (checked == STEP_CHECK_NO && is_moved && !ctx->was_sent) {
+        checked = ask_old(ctx, &reply);
+        bool is_gone = checked == STEP_CHECK_NO && reply.code == NO_CONSUMER;
         if (is_gone) {
             text_copy(ctx->text, sizeof(ctx->text),
                       "the consumer was deleted by its owner: nothing to move");
         }
-        truth = truth == TRUTH_UNTOLD ? truth : is_gone ? TRUTH_YES : TRUTH_NO;
-    } else if (truth == TRUTH_YES && is_moved) {
-        truth = ask_old(ctx, &reply) == TRUTH_YES ? TRUTH_NO : TRUTH_YES;
+        checked = checked == STEP_CHECK_NO_RESPONSE ? checked : is_gone ? STEP_CHECK_YES : STEP_CHECK_NO;
+    } else if (checked == STEP_CHECK_YES && is_moved) {
+        checked = ask_old(ctx, &reply) == STEP_CHECK_YES ? STEP_CHECK_NO : STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES
+                  checked == STEP_CHECK_YES
                       ? "the consumer resumes at its old position, and the old one is deleted"
                       : "the old consumer still exists");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* A start_seq is a consumer's own: those that others of its stream read are not looked at. */

@@ -84,7 +84,7 @@ static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
         ctx->copying =
             copying_for_step(ctx->step, &(struct copying_options){.api = ctx->api,
                                                                   .is_stopping = ctx->is_stopping,
-                                                                  .tell = ctx->tell,
+                                                                  .on_status = ctx->on_status,
                                                                   .context = ctx->listener});
     }
     return ctx->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
@@ -101,20 +101,20 @@ static bool is_tail_renewed(struct step_ctx *ctx)
     struct api_reply reply = {0};
     struct json_span config = {0};
     bool is_so = reads_tail_mirror(ctx) && ctx->copying == NULL &&
-                 step_ask_config(ctx, &reply, &config, NULL) == ST_OK &&
+                 step_query_config(ctx, &reply, &config, NULL) == ST_OK &&
                  json_has(config, "sources") && !tail_mirror_is_held(config, NULL);
     api_reply_end(&reply);
     return is_so;
 }
 
-static enum step_truth look_tail(struct step_ctx *ctx)
+static enum step_check look_tail(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
     struct stream_state heir = {0};
     struct err err = {0};
-    if (ctx->options != NULL && ctx->options->story != NULL && is_tail_renewed(ctx)) {
+    if (ctx->options != NULL && ctx->options->logged != NULL && is_tail_renewed(ctx)) {
         text_copy(ctx->text, sizeof(ctx->text), "the tail mirror was already replaced");
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     enum fs_status status = begin_copying(ctx, &err);
     status = status == ST_OK ? copying_compare(ctx->copying, &err) : status;
@@ -127,10 +127,10 @@ static enum step_truth look_tail(struct step_ctx *ctx)
         say(ctx, &state);
         if ((state.counts.missing > 0 && !ctx->has_saved_refused) ||
             (reads_tail_mirror(ctx) && state.held.messages > 0)) {
-            return TRUTH_NO;
+            return STEP_CHECK_NO;
         }
-        if (step_ask_state(ctx, ctx->step->expect, &heir) != TRUTH_YES) {
-            return TRUTH_UNTOLD;
+        if (step_query_state(ctx, ctx->step->expect, &heir) != STEP_CHECK_YES) {
+            return STEP_CHECK_NO_RESPONSE;
         }
         status = step_keep_drained(ctx, &state.held, heir.last_seq, &err);
         if (status == ST_OK && !reads_tail_mirror(ctx)) {
@@ -139,9 +139,9 @@ static enum step_truth look_tail(struct step_ctx *ctx)
     }
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return status == ST_REFUSED || status == ST_NOT_FOUND ? TRUTH_NO : TRUTH_UNTOLD;
+        return status == ST_REFUSED || status == ST_NOT_FOUND ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* ---- making it so ---- */

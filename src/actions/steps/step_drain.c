@@ -36,7 +36,7 @@
 
 struct asked_server {
     const struct plan_step *step;
-    enum step_truth truth;
+    enum step_check checked;
 };
 
 static void take_config(void *context, const struct listed_config *row)
@@ -44,24 +44,24 @@ static void take_config(void *context, const struct listed_config *row)
     struct asked_server *asked = context;
     if (listed_is_stream(row, asked->step->account_key, asked->step->account,
                          asked->step->stream)) {
-        asked->truth = config_is_fenced(row->config, row->length) ? TRUTH_YES : TRUTH_NO;
+        asked->checked = config_is_fenced(row->config, row->length) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
 }
 
 /* Does this answer to JSZ come from the server, and show the fence there? */
-static enum step_truth judge_server(const struct step_ctx *ctx, const struct api_reply *reply,
+static enum step_check judge_server(const struct step_ctx *ctx, const struct api_reply *reply,
                                     const char *server)
 {
-    struct asked_server asked = {.step = ctx->step, .truth = TRUTH_UNTOLD};
+    struct asked_server asked = {.step = ctx->step, .checked = STEP_CHECK_NO_RESPONSE};
     struct json_span answer = json_span_buf(&reply->body);
     struct json_span data = json_get(answer, "data");
     if (json_is_text(answer, "server.name", server)) {
         listed_configs(data.text, data.length, take_config, &asked);
     }
-    return asked.truth;
+    return asked.checked;
 }
 
-bool step_ask_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
+bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
                       struct api_reply *reply)
 {
     struct strbuf body;
@@ -87,18 +87,18 @@ bool step_ask_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
     return is_asked;
 }
 
-static enum step_truth ask_server(struct step_ctx *ctx, const char *server)
+static enum step_check ask_server(struct step_ctx *ctx, const char *server)
 {
     struct api_reply reply = {0};
-    bool is_told = step_ask_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
-    enum step_truth truth = is_told ? judge_server(ctx, &reply, server) : TRUTH_UNTOLD;
-    if (truth != TRUTH_YES) {
+    bool is_told = step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
+    enum step_check checked = is_told ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
+    if (checked != STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
-                       truth == TRUTH_NO ? "still has the old subjects"
+                       checked == STEP_CHECK_NO ? "still has the old subjects"
                                          : "has not reported the stream's subjects");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* ---- all of a stream's ---- */
@@ -120,41 +120,41 @@ static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
 }
 
 /* An account cannot query a follower's config: the leader's counts, once every replica is current. */
-static enum step_truth judge_leader_fence(struct step_ctx *ctx, struct json_span info)
+static enum step_check judge_leader_fence(struct step_ctx *ctx, struct json_span info)
 {
     struct json_span config = json_get(info, "config");
     if (!config_is_fenced(config.text, config.length)) {
         text_copy(ctx->text, sizeof(ctx->text), "the stream's leader still has the old subjects");
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
         if (!json_is_true(peers.item, "current")) {
             text_copy(ctx->text, sizeof(ctx->text), "a replica of the stream is not current");
-            return TRUTH_UNTOLD;
+            return STEP_CHECK_NO_RESPONSE;
         }
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
-enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
+enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
 {
     char names[REPLICAS_MOST][NAME_BYTES] = {{0}};
     size_t count = read_replicas(info, names);
     if (count == 0) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the stream has no leader that reports its replicas");
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     if (ctx->options != NULL && ctx->options->has_no_system_account) {
         return judge_leader_fence(ctx, info);
     }
     for (size_t i = 0; i < count; i++) {
-        enum step_truth truth = ask_server(ctx, names[i]);
-        if (truth != TRUTH_YES) {
-            return truth;
+        enum step_check checked = ask_server(ctx, names[i]);
+        if (checked != STEP_CHECK_YES) {
+            return checked;
         }
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* ---- after the fence ---- */
@@ -163,7 +163,7 @@ enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
  * A fence keeps clients away, but the server goes on writing a marker for each key that expires, and scheduled
  * messages. Neither is missing elsewhere, and neither ever stops.
  */
-enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
+enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
                                   uint64_t *count)
 {
     const struct plan_step *step = ctx->step;
@@ -188,13 +188,13 @@ enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "message %" PRIu64 " of %.200s was written after the fence", message.seq,
                        step->stream);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     if (status != ST_END) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* ---- the step ---- */
@@ -215,20 +215,20 @@ struct held {
     bool keeps_all, replaces;
 };
 
-static enum step_truth ask_held(struct step_ctx *ctx, const char *stream, struct held *out)
+static enum step_check ask_held(struct step_ctx *ctx, const char *stream, struct held *out)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, stream, &reply);
+    enum step_check checked = step_query_stream(ctx, stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
-    if (truth == TRUTH_YES && !stream_state_read(json_get(info, "state"), &out->state)) {
+    if (checked == STEP_CHECK_YES && !stream_state_read(json_get(info, "state"), &out->state)) {
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
-        truth = TRUTH_UNTOLD;
+        checked = STEP_CHECK_NO_RESPONSE;
     }
-    out->keeps_all = truth == TRUTH_YES && json_is_text(info, "config.retention", "limits");
+    out->keeps_all = checked == STEP_CHECK_YES && json_is_text(info, "config.retention", "limits");
     out->replaces = out->keeps_all && (json_u64(info, "config.max_msgs_per_subject") > 0 ||
                                        json_is_true(info, "config.allow_rollup_hdrs"));
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* Has the stream so many messages from there on? err: why they could not be counted. */
@@ -243,30 +243,30 @@ static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
                                          count == other->messages;
 }
 
-enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
+enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
 {
     const struct plan_step *step = ctx->step;
     struct stored_message ours = {0}, theirs = {0};
     struct api_reply reply = {0};
     struct err err = {0};
     enum fs_status status =
-        stored_message_ask(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
+        stored_message_query(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
     if (status == ST_OK) {
-        status = stored_message_ask(ctx->api, step->region, step->expect, ours.seq, &reply, &theirs,
+        status = stored_message_query(ctx->api, step->region, step->expect, ours.seq, &reply, &theirs,
                                     &err);
     }
     api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     if (status == ST_OK && theirs.seq == ours.seq && theirs.at_ns != ours.at_ns) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%.200s is not a copy of %.200s: its message %" PRIu64 " differs",
                        step->expect, step->stream, ours.seq);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* Has the mirror all that its origin has by now? Neither gets anything new. */
@@ -277,12 +277,12 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     struct held again = {0};
     if (mirror->state.last_seq > origin->state.last_seq ||
         step_has_copied(ctx, step->stream, mirror->state.last_seq, origin->state.last_seq) !=
-            TRUTH_YES) {
+            STEP_CHECK_YES) {
         return false;
     }
     /* A clone was compared when it caught up. Clients purge old chunks by the stream's name. */
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
-        return step_is_copied(ctx, mirror->state.last_seq) == TRUTH_YES;
+        return step_is_copied(ctx, mirror->state.last_seq) == STEP_CHECK_YES;
     }
     if (origin->state.first_seq == mirror->state.first_seq || !origin->keeps_all ||
         !mirror->keeps_all) {
@@ -294,20 +294,20 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     /* The origin must not have gone beyond it while it was counted. */
     return origin->state.first_seq >= ctx->drain.mirror_first &&
            has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
-           ask_held(ctx, step->stream, &again) == TRUTH_YES &&
+           ask_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
            again.state.first_seq <= mirror->state.first_seq;
 }
 
-static enum step_truth show_fence(struct step_ctx *ctx)
+static enum step_check show_fence(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = step_ask_replicas(ctx, json_span_buf(&reply.body));
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = step_query_replicas(ctx, json_span_buf(&reply.body));
     }
     api_reply_end(&reply);
-    ctx->drain.is_shown = truth == TRUTH_YES;
-    return truth;
+    ctx->drain.is_shown = checked == STEP_CHECK_YES;
+    return checked;
 }
 
 /* Both were equal a moment ago: it is too early to read them once more. */
@@ -324,7 +324,7 @@ static bool stood_still(struct step_ctx *ctx, const struct stream_state *origin)
     bool is_still =
         drain->since_ns != 0 &&
         (drain->last_seq == origin->last_seq ||
-         step_is_untouched(ctx, drain->last_seq, origin->last_seq, &count) == TRUTH_YES);
+         step_is_untouched(ctx, drain->last_seq, origin->last_seq, &count) == STEP_CHECK_YES);
     drain->since_ns = clock_mono_ns();
     drain->last_seq = origin->last_seq;
     return is_still;
@@ -353,27 +353,27 @@ static void say_more(struct step_ctx *ctx, int64_t more)
  * Will both be equal once the origin stands still? While it takes writes its mirror is a little behind, but
  * has the same holes. Where the oldest just go, or new ones replace old ones, only the drain can tell.
  */
-static enum step_truth look_before(struct step_ctx *ctx)
+static enum step_check look_before(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct held origin = {0}, mirror = {0};
-    enum step_truth truth = ask_held(ctx, step->stream, &origin);
-    truth = truth == TRUTH_YES ? ask_held(ctx, step->expect, &mirror) : truth;
-    if (truth != TRUTH_YES) {
-        return truth;
+    enum step_check checked = ask_held(ctx, step->stream, &origin);
+    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->expect, &mirror) : checked;
+    if (checked != STEP_CHECK_YES) {
+        return checked;
     }
     bool is_told = origin.state.first_seq == mirror.state.first_seq && mirror.state.messages > 0 &&
                    (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
     int64_t more = holes(&origin.state) - holes(&mirror.state);
     if (is_told && more != 0) {
         say_more(ctx, more);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s matches its origin", step->expect);
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
-static enum step_truth look_drained(struct step_ctx *ctx)
+static enum step_check look_drained(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     if (plan_step_value(step, PLAN_BEFORE) != NULL) {
@@ -382,11 +382,11 @@ static enum step_truth look_drained(struct step_ctx *ctx)
     struct step_drain *drain = &ctx->drain;
     struct held origin = {0}, mirror = {0};
     struct err err = {0};
-    enum step_truth truth = drain->is_shown ? TRUTH_YES : show_fence(ctx);
-    truth = truth == TRUTH_YES ? ask_held(ctx, step->stream, &origin) : truth;
-    truth = truth == TRUTH_YES ? ask_held(ctx, step->expect, &mirror) : truth;
-    if (truth != TRUTH_YES) {
-        return truth;
+    enum step_check checked = drain->is_shown ? STEP_CHECK_YES : show_fence(ctx);
+    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->stream, &origin) : checked;
+    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->expect, &mirror) : checked;
+    if (checked != STEP_CHECK_YES) {
+        return checked;
     }
     drain->goal = drain->goal == 0 ? origin.state.last_seq : drain->goal;
     ctx->progress = mirror.state.last_seq < drain->goal ? mirror.state.last_seq : drain->goal;
@@ -395,33 +395,33 @@ static enum step_truth look_drained(struct step_ctx *ctx)
     if (is_read_again && !is_whole(ctx, &origin, &mirror, &err)) {
         if (err.text[0] != '\0') {
             text_copy(ctx->text, sizeof(ctx->text), err.text);
-            return TRUTH_NO;
+            return STEP_CHECK_NO;
         }
         int64_t more = (int64_t)(mirror.state.messages - origin.state.messages);
         if (more != 0 && origin.state.first_seq == mirror.state.first_seq &&
             origin.state.last_seq == mirror.state.last_seq) {
             say_more(ctx, more);
-            return TRUTH_NO;
+            return STEP_CHECK_NO;
         }
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s has %" PRIu64 " messages up to %" PRIu64 ", %s %" PRIu64
                        " up to %" PRIu64,
                        step->expect, mirror.state.messages, mirror.state.last_seq, step->stream,
                        origin.state.messages, origin.state.last_seq);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     if (!is_read_again || !stood_still(ctx, &origin.state)) {
         text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     if (step_keep_drained(ctx, &origin.state, mirror.state.last_seq, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%s has all %" PRIu64 " message%s up to %" PRIu64,
                    step->expect, origin.state.messages, origin.state.messages == 1 ? "" : "s",
                    origin.state.last_seq);
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* Writes fail meanwhile: after a drain that fails, the origin is unfenced at once. */

@@ -22,14 +22,14 @@
 
 /* ---- HOLD ---- */
 
-static enum step_truth look_held(struct step_ctx *ctx)
+static enum step_check look_held(struct step_ctx *ctx)
 {
-    enum step_truth truth = step_look_assigned(ctx);
-    if (truth == TRUTH_YES) {
+    enum step_check checked = step_check_assigned(ctx);
+    if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the tail mirror keeps its messages until they are reconciled");
     }
-    return truth;
+    return checked;
 }
 
 const struct step_ops step_ops_hold = {
@@ -37,15 +37,15 @@ const struct step_ops step_ops_hold = {
 
 /* ---- what the meta leader knows ---- */
 
-static enum step_truth look_erased(struct step_ctx *ctx)
+static enum step_check look_erased(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
     char copied[NUMBER_TEXT_BYTES];
-    enum step_truth truth = step_ask_listed(ctx, NULL);
-    if (truth == TRUTH_UNTOLD) {
-        return truth;
+    enum step_check checked = step_query_listed(ctx, NULL);
+    if (checked == STEP_CHECK_NO_RESPONSE) {
+        return checked;
     }
-    if (truth == TRUTH_NO && ctx->copying != NULL) {
+    if (checked == STEP_CHECK_NO && ctx->copying != NULL) {
         copying_state(ctx->copying, &state);
         number_print_grouped(copied, (int64_t)state.copied);
         (void)snprintf(
@@ -54,20 +54,20 @@ static enum step_truth look_erased(struct step_ctx *ctx)
             copied, ctx->step->expect);
     } else {
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_NO ? "the origin is deleted" : "the origin still exists");
+                  checked == STEP_CHECK_NO ? "the origin is deleted" : "the origin still exists");
     }
-    return truth == TRUTH_NO ? TRUTH_YES : TRUTH_NO;
+    return checked == STEP_CHECK_NO ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
-    enum step_truth truth = step_ask_listed(ctx, subject);
-    if (truth == TRUTH_UNTOLD) {
+    enum step_check checked = step_query_listed(ctx, subject);
+    if (checked == STEP_CHECK_NO_RESPONSE) {
         return err_set(err, ST_TIMEOUT, "the meta leader did not respond: %.300s", ctx->text);
     }
-    return truth == TRUTH_YES
+    return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(err, ST_REFUSED,
                          "the stream %.255s is not fenced, so it is not the old origin and is not "
@@ -86,7 +86,7 @@ static bool is_answering(struct step_ctx *ctx)
     struct strbuf body;
     (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home));
     if (ctx->options->has_no_system_account) { /* only the origin itself can show that */
-        bool is_alive = step_ask_stream(ctx, step->stream, &reply) == TRUTH_YES &&
+        bool is_alive = step_query_stream(ctx, step->stream, &reply) == STEP_CHECK_YES &&
                         json_is_text(json_span_buf(&reply.body), "cluster.name", home);
         api_reply_end(&reply);
         return is_alive;
@@ -120,10 +120,10 @@ static bool is_answering(struct step_ctx *ctx)
 static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply info = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &info);
-    truth = truth == TRUTH_YES ? step_ask_replicas(ctx, json_span_buf(&info.body)) : truth;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
+    checked = checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
     api_reply_end(&info);
-    return truth == TRUTH_YES
+    return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(err, ST_TIMEOUT,
                          "the region is back, but the origin cannot be reconciled yet: %.300s",

@@ -14,7 +14,7 @@
 #include "step.h"
 
 /* Does the step's stream have this subject? */
-static enum step_truth look_at(struct step_ctx *ctx, struct json_span subject)
+static enum step_check look_at(struct step_ctx *ctx, struct json_span subject)
 {
     char text[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
@@ -22,83 +22,83 @@ static enum step_truth look_at(struct step_ctx *ctx, struct json_span subject)
     strbuf_init(&body, alloc_heap());
     strbuf_printf(&body, "{\"subject\":%.*s}", (int)subject.length, subject.text);
     (void)json_get_text(subject, "", text, sizeof(text));
-    enum step_truth truth =
-        body.has_failed ? TRUTH_UNTOLD : step_ask(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
+    enum step_check checked =
+        body.has_failed ? STEP_CHECK_NO_RESPONSE : step_query(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
     strbuf_destroy(&body);
-    if (truth == TRUTH_YES) {
+    if (checked == STEP_CHECK_YES) {
         struct json_span names = json_get(json_span_buf(&reply.body), "streams");
-        truth = step_lists(names, ctx->step->expect) ? TRUTH_YES : TRUTH_NO;
+        checked = step_lists(names, ctx->step->expect) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %.250s%s", ctx->step->expect,
-                       truth == TRUTH_YES ? "has the subject" : "does not have the subject", text,
-                       truth == TRUTH_YES ? "" : " yet");
+                       checked == STEP_CHECK_YES ? "has the subject" : "does not have the subject", text,
+                       checked == STEP_CHECK_YES ? "" : " yet");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* Are all subjects of a configuration the stream's, or none? */
-static enum step_truth look_at_all(struct step_ctx *ctx, const char *config, bool is_wanted)
+static enum step_check look_at_all(struct step_ctx *ctx, const char *config, bool is_wanted)
 {
     size_t count = 0;
     struct json_list subjects = json_list(json_span_text(config), "subjects");
     while (json_list_string(&subjects)) {
-        enum step_truth truth = look_at(ctx, subjects.item);
-        if (truth == TRUTH_UNTOLD || (truth == TRUTH_YES) != is_wanted) {
-            return truth == TRUTH_UNTOLD ? truth : TRUTH_NO;
+        enum step_check checked = look_at(ctx, subjects.item);
+        if (checked == STEP_CHECK_NO_RESPONSE || (checked == STEP_CHECK_YES) != is_wanted) {
+            return checked == STEP_CHECK_NO_RESPONSE ? checked : STEP_CHECK_NO;
         }
         count++;
     }
-    return count > 0 || !is_wanted ? TRUTH_YES : TRUTH_UNTOLD;
+    return count > 0 || !is_wanted ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
 }
 
 /* What the stream's own leader says of its subjects. */
-static enum step_truth ask_leader(struct step_ctx *ctx)
+static enum step_check ask_leader(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = TRUTH_UNTOLD;
-    if (step_ask_stream(ctx, ctx->step->stream, &reply) == TRUTH_YES) {
-        truth = step_judge_info(ctx, json_span_buf(&reply.body));
+    enum step_check checked = STEP_CHECK_NO_RESPONSE;
+    if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
+        checked = step_evaluate_info(ctx, json_span_buf(&reply.body));
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
-enum step_truth step_look_assigned(struct step_ctx *ctx)
+enum step_check step_check_assigned(struct step_ctx *ctx)
 {
-    enum step_truth truth = look_at_all(ctx, ctx->body, true);
-    return truth == TRUTH_YES ? look_at_all(ctx, ctx->step->undo_body, false) : truth;
+    enum step_check checked = look_at_all(ctx, ctx->body, true);
+    return checked == STEP_CHECK_YES ? look_at_all(ctx, ctx->step->undo_body, false) : checked;
 }
 
 /* The same for a fence. Until it has committed, one request serves all fences that are on their way. */
-static enum step_truth look_fenced(struct step_ctx *ctx)
+static enum step_check look_fenced(struct step_ctx *ctx)
 {
-    enum step_truth truth = step_ask_listed(ctx, "_FENCED.>");
-    truth = truth == TRUTH_YES ? look_at_all(ctx, ctx->step->undo_body, false) : truth;
-    if (truth != TRUTH_UNTOLD) {
+    enum step_check checked = step_query_listed(ctx, "_FENCED.>");
+    checked = checked == STEP_CHECK_YES ? look_at_all(ctx, ctx->step->undo_body, false) : checked;
+    if (checked != STEP_CHECK_NO_RESPONSE) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
-                       truth == TRUTH_YES ? "no longer has its subjects" : "is not fenced yet");
+                       checked == STEP_CHECK_YES ? "no longer has its subjects" : "is not fenced yet");
     }
-    return truth;
+    return checked;
 }
 
-static enum step_truth look_subjects(struct step_ctx *ctx)
+static enum step_check look_subjects(struct step_ctx *ctx)
 {
     char text[ERR_TEXT_BYTES];
-    enum step_truth truth =
-        ctx->step->kind == DO_FENCE ? look_fenced(ctx) : step_look_assigned(ctx);
+    enum step_check checked =
+        ctx->step->kind == DO_FENCE ? look_fenced(ctx) : step_check_assigned(ctx);
     /* A dead one would be waited for: it is asked once, and never while its request is on its way. */
-    bool is_asked = truth == TRUTH_YES && (ctx->has_leader || !ctx->was_looked_at);
-    ctx->was_looked_at = true;
+    bool is_asked = checked == STEP_CHECK_YES && (ctx->has_leader || !ctx->was_checked);
+    ctx->was_checked = true;
     if (!is_asked) {
-        return truth;
+        return checked;
     }
     text_copy(text, sizeof(text), ctx->text);
-    truth = ask_leader(ctx);
-    ctx->has_leader = truth != TRUTH_UNTOLD;
-    if (truth != TRUTH_NO) {
+    checked = ask_leader(ctx);
+    ctx->has_leader = checked != STEP_CHECK_NO_RESPONSE;
+    if (checked != STEP_CHECK_NO) {
         text_copy(ctx->text, sizeof(ctx->text), text);
     }
-    return truth == TRUTH_NO ? TRUTH_NO : TRUTH_YES;
+    return checked == STEP_CHECK_NO ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
 /* With the config that the origin has by now. A dead one does not respond: it gets the plan's. */
@@ -109,7 +109,7 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     enum fs_status status = ST_TIMEOUT;
     if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins ||
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
-        status = step_ask_config(ctx, &info, &config, NULL);
+        status = step_query_config(ctx, &info, &config, NULL);
         if (status == ST_TIMEOUT) {
             *ctx->asks_origins = false;
         }
@@ -136,19 +136,19 @@ const struct step_ops step_ops_unfence = {
 
 /* ---- steps that the executor performs itself: only it knows whether a fence was refused ---- */
 
-static enum step_truth look_announced(struct step_ctx *ctx)
+static enum step_check look_announced(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
               ctx->step->kind == DO_ANNOUNCE ? "not needed unless the servers refuse a fence"
                                              : "nothing was announced");
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
-static enum step_truth look_keeper(struct step_ctx *ctx)
+static enum step_check look_keeper(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
               "no fence watchdog was started: servers older than 2.9.12 may lose the fence");
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 const struct step_ops step_ops_announce = {.check = look_announced};

@@ -78,7 +78,7 @@ static enum fs_status judge_again(const struct step_ctx *ctx, struct err *err)
     bool is_of_stream = false;
     const struct run_options *options = ctx->options;
     size_t index = (size_t)(ctx->step - options->steps);
-    int64_t until_ns = clock_mono_ns() + options->patience_ns;
+    int64_t until_ns = clock_mono_ns() + options->max_wait_ns;
     for (;;) {
         enum fs_status status =
             options->hooks.judge != NULL
@@ -108,8 +108,8 @@ static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, c
     (void)time_print_clock(time, clock_wall_ns() + flipping->retry_ns);
     (void)snprintf(text, sizeof(text), "%.64s is rate limiting requests: retrying at %s", provider,
                    time);
-    if (ctx->tell != NULL) {
-        ctx->tell(ctx->listener, text);
+    if (ctx->on_status != NULL) {
+        ctx->on_status(ctx->listener, text);
     }
     pause_until(ctx, free_ns);
     return is_stopping(ctx)
@@ -380,26 +380,26 @@ static void remember_results(struct flipping *flipping)
 /* ---- is it so? ---- */
 
 /* At all servers of the provider, by its own word. */
-static enum step_truth look_settled(struct flipping *flipping)
+static enum step_check look_settled(struct flipping *flipping)
 {
     struct step_ctx *ctx = flipping->ctx;
     char change[sizeof(((struct provider_reply *)0)->change)] = "";
     struct err err = {0};
     if (!kept_text(ctx, CHANGE, change, sizeof(change))) {
-        return TRUTH_YES; /* nothing was sent, or it tells of no change: the answers show it */
+        return STEP_CHECK_YES; /* nothing was sent, or it tells of no change: the answers show it */
     }
     switch ((int)provider_settle(flipping->provider, change, &err)) {
     case ST_OK:
     case ST_UNSUPPORTED:
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     case ST_AGAIN:
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s accepted the change, but not all of its servers have it yet",
                        flipping->changes.provider);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     default:
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
 }
 
@@ -413,7 +413,7 @@ static void append_kept(struct step_ctx *ctx, const char *name, const char *labe
 }
 
 /* By what the zone's servers answer. */
-static enum step_truth look_served(struct flipping *flipping)
+static enum step_check look_served(struct flipping *flipping)
 {
     struct step_ctx *ctx = flipping->ctx;
     const struct run_hooks *hooks = &ctx->options->hooks;
@@ -430,48 +430,48 @@ static enum step_truth look_served(struct flipping *flipping)
     append_kept(ctx, UNRESTORED, "edited since the plan, so earlier settings were NOT restored");
     append_kept(ctx, NO_ZONE, "the zone was not backed up");
     append_kept(ctx, UNSHARED, "only this machine can restore the earlier settings");
-    return status == ST_AGAIN ? TRUTH_NO : TRUTH_YES;
+    return status == ST_AGAIN ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
 /* Ask the provider what is still open, and set the time of the next poll. */
 static void poll_provider(struct flipping *flipping)
 {
     struct step_flip *flip = &flipping->ctx->flip;
-    bool was_settled = flip->truth == TRUTH_YES;
+    bool was_settled = flip->checked == STEP_CHECK_YES;
     enum found found = flip->is_written ? reread_records(flipping) : read_records(flipping);
     int64_t most_ns = READ_PAUSE_NS;
     flip->is_written = found == FOUND_AFTER;
-    flip->truth = found == FOUND_NOTHING ? TRUTH_UNTOLD : TRUTH_NO;
+    flip->checked = found == FOUND_NOTHING ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
     if (flip->is_written) {
         flip->led_ns = flip->led_ns == 0 ? clock_mono_ns() : flip->led_ns;
         if (flip->needs_result) {
             flip->needs_result = false;
             remember_results(flipping);
         }
-        flip->truth = was_settled ? TRUTH_YES : look_settled(flipping);
-        most_ns = flip->truth == TRUTH_UNTOLD ? REREAD_NS : SETTLE_PAUSE_NS;
+        flip->checked = was_settled ? STEP_CHECK_YES : look_settled(flipping);
+        most_ns = flip->checked == STEP_CHECK_NO_RESPONSE ? REREAD_NS : SETTLE_PAUSE_NS;
     }
     flip->pause_ns = next_pause(flip->pause_ns, most_ns);
     flip->poll_ns = clock_mono_ns() + flip->pause_ns;
 }
 
-static enum step_truth look_flipped(struct step_ctx *ctx)
+static enum step_check look_flipped(struct step_ctx *ctx)
 {
     struct step_flip *flip = &ctx->flip;
     struct flipping flipping;
     struct err err = {0};
     if (begin(ctx, &flipping, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     if (clock_mono_ns() >= flip->poll_ns) {
         poll_provider(&flipping);
     }
-    enum step_truth truth = flip->truth == TRUTH_YES ? look_served(&flipping) : flip->truth;
+    enum step_check checked = flip->checked == STEP_CHECK_YES ? look_served(&flipping) : flip->checked;
     /* A change that is there and spreads is waited for longer than an answer that never came. */
     ctx->progress += flip->is_written && clock_mono_ns() - flip->led_ns < SPREAD_MOST_NS ? 1 : 0;
     end(&flipping);
-    return truth;
+    return checked;
 }
 
 /* ---- making it so ---- */

@@ -35,7 +35,7 @@ static int count_current(struct json_span info)
     return count;
 }
 
-static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
+static enum step_check judge(struct step_ctx *ctx, struct json_span info)
 {
     const struct plan_step *step = ctx->step;
     char region[NAME_BYTES], leader[NAME_BYTES];
@@ -43,7 +43,7 @@ static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
     read_text(info, "cluster.leader", leader);
     if (!json_has(info, "config") || region[0] == '\0') {
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no config or cluster name");
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     uint64_t replicas = json_u64(info, "config.num_replicas");
     struct json_list tags = json_list(info, "config.placement.tags");
@@ -53,27 +53,27 @@ static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
     if (!is_there && (!is_away || json_list_string(&tags))) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "the stream stays in %.100s%s", region,
                        is_away ? ", because of its placement tags" : "");
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     bool is_whole = is_there && leader[0] != '\0' && current >= 0 &&
                     (uint64_t)current + 1 == (replicas > 0 ? replicas : 1);
     (void)snprintf(ctx->text, sizeof(ctx->text), "the stream is in %.100s%s%.100s", region,
                    leader[0] != '\0' ? ", leader " : ", without a leader", leader);
-    return is_whole ? TRUTH_YES : TRUTH_NO;
+    return is_whole ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_truth look_followed(struct step_ctx *ctx)
+static enum step_check look_followed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = judge(ctx, json_span_buf(&reply.body));
-    } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
-        truth = TRUTH_YES;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = judge(ctx, json_span_buf(&reply.body));
+    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+        checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the stream does not exist: nothing to move");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status move_stream(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

@@ -61,9 +61,9 @@ static enum fs_status ask(struct step_ctx *ctx, const char *stream, struct histo
 {
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
-    enum step_truth truth = step_ask_stream(ctx, stream, &reply);
+    enum step_check checked = step_query_stream(ctx, stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
-    if (truth != TRUTH_YES || !json_has(info, "config") ||
+    if (checked != STEP_CHECK_YES || !json_has(info, "config") ||
         !stream_state_read(json_get(info, "state"), &out->state)) {
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", stream, ctx->text);
     } else {

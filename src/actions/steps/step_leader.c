@@ -40,7 +40,7 @@ static bool read_hearing(struct json_span info, struct hearing *out)
            stream_state_read(json_get(info, "state"), &out->state);
 }
 
-static enum step_truth judge_hearing(struct step_ctx *ctx, const struct hearing *mirror,
+static enum step_check judge_hearing(struct step_ctx *ctx, const struct hearing *mirror,
                                      uint64_t origin_seq)
 {
     const struct plan_step *step = ctx->step;
@@ -53,40 +53,40 @@ static enum step_truth judge_hearing(struct step_ctx *ctx, const struct hearing 
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is connected to %s, lag %" PRIu64,
                        step->stream, step->expect, mirror->is_partial ? 0 : behind);
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not connected to %s yet", step->stream,
                    step->expect);
-    return TRUTH_NO;
+    return STEP_CHECK_NO;
 }
 
-static enum step_truth look_awake(struct step_ctx *ctx)
+static enum step_check look_awake(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
     struct hearing mirror = {0};
     struct api_reply reply = {0};
     if (ctx->is_answered) {
-        return TRUTH_YES; /* what came of it is looked at behind the others */
+        return STEP_CHECK_YES; /* what came of it is looked at behind the others */
     }
     if (plan_step_value(step, PLAN_ALWAYS) != NULL) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader has not stepped down");
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
-    if (step_ask_state(ctx, step->expect, &origin) != TRUTH_YES) {
+    if (step_query_state(ctx, step->expect, &origin) != STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s does not respond: a nudge cannot help until it does", step->expect);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
-    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
-    if (truth == TRUTH_YES && !read_hearing(json_span_buf(&reply.body), &mirror)) {
+    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
+    if (checked == STEP_CHECK_YES && !read_hearing(json_span_buf(&reply.body), &mirror)) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not a mirror", step->stream);
-        truth = TRUTH_UNTOLD;
-    } else if (truth == TRUTH_YES) {
-        truth = judge_hearing(ctx, &mirror, origin.last_seq);
+        checked = STEP_CHECK_NO_RESPONSE;
+    } else if (checked == STEP_CHECK_YES) {
+        checked = judge_hearing(ctx, &mirror, origin.last_seq);
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -105,29 +105,29 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
 
 /* ---- the meta group ---- */
 
-static enum step_truth look_led(struct step_ctx *ctx)
+static enum step_check look_led(struct step_ctx *ctx)
 {
     struct meta_leader leader = {0};
-    if (!step_hear_leader(ctx, &leader)) {
+    if (!step_query_meta_leader(ctx, &leader)) {
         text_copy(ctx->text, sizeof(ctx->text), "no server reports being the meta leader");
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%s in %s is the meta leader", leader.name,
                    leader.cluster);
-    return strcmp(leader.cluster, ctx->step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
+    return strcmp(leader.cluster, ctx->step->expect) == 0 ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 /* An election takes a moment, in which the old one may still speak. */
-static enum step_truth await_leader(struct step_ctx *ctx)
+static enum step_check await_leader(struct step_ctx *ctx)
 {
     const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t begun_ns = clock_mono_ns();
     for (;;) {
-        enum step_truth truth = look_led(ctx);
+        enum step_check checked = look_led(ctx);
         int64_t for_ns = clock_mono_ns() - begun_ns;
-        if (truth == TRUTH_YES || (truth == TRUTH_NO && for_ns >= ELECTED_NS) ||
+        if (checked == STEP_CHECK_YES || (checked == STEP_CHECK_NO && for_ns >= ELECTED_NS) ||
             for_ns >= PATIENCE_NS) {
-            return truth;
+            return checked;
         }
         (void)nanosleep(&pause, NULL);
     }
@@ -141,7 +141,7 @@ static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply
         /* A leader that is new itself may not have heard of all servers. */
         bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == NO_PEER;
         bool is_refused = reply->outcome == OUTCOME_REFUSED && !has_no_peer;
-        if (status != ST_OK || is_refused || await_leader(ctx) == TRUTH_YES) {
+        if (status != ST_OK || is_refused || await_leader(ctx) == STEP_CHECK_YES) {
             return status;
         }
         if (clock_mono_ns() >= until_ns) {

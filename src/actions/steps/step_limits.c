@@ -49,10 +49,10 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
 {
     char size[NUMBER_TEXT_BYTES];
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask(ctx, "$JS.API.INFO", NULL, &reply);
+    enum step_check checked = step_query(ctx, "$JS.API.INFO", NULL, &reply);
     *tier = account_tier_of(json_span_buf(&reply.body), replicas);
     api_reply_end(&reply);
-    if (truth != TRUTH_YES) {
+    if (checked != STEP_CHECK_YES) {
         return err_set(err, api_was_denied(ctx->api, ctx->text) ? ST_REFUSED : ST_TIMEOUT,
                        "cannot read the account's limits: %.300s", ctx->text);
     }
@@ -152,7 +152,7 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 
 /* ---- CONFIGURE ---- */
 
-static enum step_truth judge_config(struct step_ctx *ctx, struct json_span info)
+static enum step_check judge_config(struct step_ctx *ctx, struct json_span info)
 {
     char retention[32] = "limits";
     struct json_span wanted = json_span_text(ctx->body), config = json_get(info, "config");
@@ -178,13 +178,13 @@ static enum step_truth judge_config(struct step_ctx *ctx, struct json_span info)
         text_copy(ctx->text, sizeof(ctx->text),
                   "the stream's config still differs from its origin's");
     }
-    return is_so ? TRUTH_YES : TRUTH_NO;
+    return is_so ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_truth check_configured(struct step_ctx *ctx)
+static enum step_check check_configured(struct step_ctx *ctx)
 {
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
-    return truth == TRUTH_YES ? judge_config(ctx, json_span_buf(&ctx->seen.body)) : truth;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
+    return checked == STEP_CHECK_YES ? judge_config(ctx, json_span_buf(&ctx->seen.body)) : checked;
 }
 
 static bool is_any_exceeded(struct json_span wanted, struct json_span info)
@@ -207,7 +207,7 @@ static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply
         send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_PRESENT, reply, err);
     int64_t until_ns = clock_mono_ns() + CLEANUP_NS;
     while (status == ST_OK && reply->outcome == OUTCOME_OK) {
-        if (step_ask_stream(ctx, ctx->step->stream, &ctx->seen) != TRUTH_YES) {
+        if (step_query_stream(ctx, ctx->step->stream, &ctx->seen) != STEP_CHECK_YES) {
             return err_set(err, ST_TIMEOUT, "%s", ctx->text);
         }
         if (!is_any_exceeded(json_span_text(ctx->body), json_span_buf(&ctx->seen.body)) ||
@@ -245,20 +245,20 @@ const struct step_ops step_ops_configure = {.check = check_configured,
 
 /* ---- RETAIN ---- */
 
-static enum step_truth check_retention(struct step_ctx *ctx)
+static enum step_check check_retention(struct step_ctx *ctx)
 {
     char wanted[32] = "";
     struct api_reply reply = {0};
     (void)json_get_text(json_span_text(ctx->body), "retention", wanted, sizeof(wanted));
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = json_is_text(json_span_buf(&reply.body), "config.retention", wanted) ? TRUTH_YES
-                                                                                     : TRUTH_NO;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = json_is_text(json_span_buf(&reply.body), "config.retention", wanted) ? STEP_CHECK_YES
+                                                                                     : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "the stream's retention is %s%s",
-                       truth == TRUTH_YES ? "" : "not ", wanted);
+                       checked == STEP_CHECK_YES ? "" : "not ", wanted);
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status execute_retain(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

@@ -49,7 +49,7 @@ static bool is_spread(const struct step_ctx *ctx, struct json_span info)
 static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state heir = {0};
-    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
+    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
            heir.first_seq >= first_seq;
 }
 
@@ -57,34 +57,34 @@ static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state heir = {0};
-    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES && heir.first_seq < first_seq;
+    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES && heir.first_seq < first_seq;
 }
 
 /* Its successor is asked first: that one goes on taking writes. */
-static enum step_truth look_mirrored(struct step_ctx *ctx)
+static enum step_check look_mirrored(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state heir = {0}, copy = {0};
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_state(ctx, step->expect, &heir);
-    truth = truth == TRUTH_YES ? step_ask_stream(ctx, step->stream, &reply) : truth;
-    if (truth == TRUTH_YES &&
+    enum step_check checked = step_query_state(ctx, step->expect, &heir);
+    checked = checked == STEP_CHECK_YES ? step_query_stream(ctx, step->stream, &reply) : checked;
+    if (checked == STEP_CHECK_YES &&
         (!json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect) ||
          !stream_state_read(json_get(json_span_buf(&reply.body), "state"), &copy))) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the stream is not a mirror of the promoted stream");
-        truth = TRUTH_NO;
-    } else if (truth == TRUTH_YES) {
+        checked = STEP_CHECK_NO;
+    } else if (checked == STEP_CHECK_YES) {
         bool is_whole =
-            step_has_copied(ctx, step->expect, copy.last_seq, heir.last_seq) == TRUTH_YES &&
+            step_has_copied(ctx, step->expect, copy.last_seq, heir.last_seq) == STEP_CHECK_YES &&
             (copy.messages >= heir.messages || begins_with(ctx, copy.first_seq));
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, heir.messages);
-        truth = is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? TRUTH_YES : TRUTH_NO;
+        checked = is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /*
@@ -101,9 +101,9 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
     enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", step->expect);
-    enum step_truth truth = step_ask_stream(ctx, step->expect, &told);
+    enum step_check checked = step_query_stream(ctx, step->expect, &told);
     struct json_span config = json_get(json_span_buf(&told.body), "config");
-    if (truth != TRUTH_YES || config.length == 0 || json_has(config, "mirror")) {
+    if (checked != STEP_CHECK_YES || config.length == 0 || json_has(config, "mirror")) {
         status =
             err_set(err, ST_REFUSED, "cannot confirm that %.100s accepts writes", step->expect);
     }
@@ -141,8 +141,8 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 static bool has_begun(struct step_ctx *ctx)
 {
     struct stream_state heir = {0}, copy = {0};
-    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
-           step_ask_state(ctx, ctx->step->stream, &copy) == TRUTH_YES &&
+    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
+           step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_YES &&
            (copy.messages > 0 || heir.messages == 0);
 }
 
@@ -186,7 +186,7 @@ static bool is_listed(struct step_ctx *ctx)
 {
     struct listing listing = {.step = ctx->step};
     struct api_reply reply = {0};
-    if (step_ask_servers(ctx, NULL, LISTS_NS, &reply)) {
+    if (step_query_servers(ctx, NULL, LISTS_NS, &reply)) {
         for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
             size_t length = strcspn(line, "\n");
             struct json_span data = json_get(json_span(line, length), "data");
@@ -214,7 +214,7 @@ static bool has_gap(struct step_ctx *ctx)
     while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
     }
-    if (step_ask_state(ctx, ctx->step->stream, &copy) != TRUTH_YES || copy.messages == 0) {
+    if (step_query_state(ctx, ctx->step->stream, &copy) != STEP_CHECK_YES || copy.messages == 0) {
         return false;
     }
     until_ns = clock_mono_ns() + DROP_NS;
@@ -237,7 +237,7 @@ static bool drop(struct step_ctx *ctx, struct err *err)
     struct api_reply reply = {0};
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", step->stream);
     const struct api_request request = {.region = step->region, .subject = subject};
-    bool is_copy = step_ask_stream(ctx, step->stream, &reply) == TRUTH_YES &&
+    bool is_copy = step_query_stream(ctx, step->stream, &reply) == STEP_CHECK_YES &&
                    json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect);
     bool is_proven =
         is_copy && step_prove(ctx, &reply, err) == ST_OK && reply.outcome == OUTCOME_OK;
@@ -270,7 +270,7 @@ static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_
 {
     struct stream_state heir = {0};
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
-        (!is_there && step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
+        (!is_there && step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
          heir.first_seq <= 1)) {
         return step_create_mirror(ctx, reply, err);
     }
@@ -286,7 +286,7 @@ static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_
 static bool is_missing(struct step_ctx *ctx)
 {
     struct stream_state copy = {0};
-    return step_ask_state(ctx, ctx->step->stream, &copy) == TRUTH_NO;
+    return step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_NO;
 }
 
 static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -294,7 +294,7 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
     const struct plan_step *step = ctx->step;
     struct api_reply info = {0};
     enum fs_status status = ST_OK;
-    bool is_there = step_ask_stream(ctx, step->stream, &info) == TRUTH_YES &&
+    bool is_there = step_query_stream(ctx, step->stream, &info) == STEP_CHECK_YES &&
                     json_is_text(json_span_buf(&info.body), "config.mirror.name", step->expect);
     api_reply_end(&info);
     for (int made = 0; made < MADE_MOST; made++) {

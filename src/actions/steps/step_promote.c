@@ -80,13 +80,13 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
            (has.messages >= had.messages || has.first_seq > had.first_seq || has_each_subject);
 }
 
-enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info)
+enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
 {
     const char *text = "the stream has its subjects and a leader";
-    enum step_truth truth = TRUTH_NO;
+    enum step_check checked = STEP_CHECK_NO;
     if (!json_has(info, "config") || wanted_subjects(ctx).length == 0) {
         text = "STREAM.INFO returned no config";
-        truth = TRUTH_UNTOLD;
+        checked = STEP_CHECK_NO_RESPONSE;
     } else if (json_has(info, "config.mirror")) {
         text = "the stream is still a mirror";
     } else if (!step_has_subjects(ctx, info)) {
@@ -96,29 +96,29 @@ enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info)
     } else if (!has_content(ctx, info)) {
         text = "the stream's contents differ from its snapshot";
     } else {
-        truth = TRUTH_YES;
+        checked = STEP_CHECK_YES;
     }
     text_copy(ctx->text, sizeof(ctx->text), text);
-    return truth;
+    return checked;
 }
 
-enum step_truth step_look_promoted(struct step_ctx *ctx)
+enum step_check step_check_promoted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = step_judge_info(ctx, json_span_buf(&reply.body));
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = step_evaluate_info(ctx, json_span_buf(&reply.body));
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
-enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
+enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
                                struct err *err)
 {
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, reply);
-    if (truth != TRUTH_YES) {
-        return err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, reply);
+    if (checked != STEP_CHECK_YES) {
+        return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                        "cannot read the config of %.100s: %.300s", ctx->step->stream, ctx->text);
     }
     *out = json_get(json_span_buf(&reply->body), "config");
@@ -152,17 +152,17 @@ enum fs_status step_update(struct step_ctx *ctx,
 {
     struct json_span config = {0};
     struct api_reply info = {0};
-    enum fs_status status = step_ask_config(ctx, &info, &config, err);
+    enum fs_status status = step_query_config(ctx, &info, &config, err);
     status = status == ST_OK ? step_send_renewed(ctx, renew, config, reply, err) : status;
     api_reply_end(&info);
     return status;
 }
 
 /* Keeps the answer, so that the request after it needs no second read of the config. */
-static enum step_truth look_and_keep(struct step_ctx *ctx)
+static enum step_check look_and_keep(struct step_ctx *ctx)
 {
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
-    return truth == TRUTH_YES ? step_judge_info(ctx, json_span_buf(&ctx->seen.body)) : truth;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
+    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->seen.body)) : checked;
 }
 
 static void drop_seen(struct step_ctx *ctx)
@@ -189,7 +189,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     do {
         while (ctx->seen.code == API_NO_STREAM && clock_mono_ns() < until_ns) {
             (void)nanosleep(&pause, NULL);
-            (void)step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
+            (void)step_query_stream(ctx, ctx->step->stream, &ctx->seen);
         }
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
@@ -197,7 +197,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     drop_seen(ctx);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
-                          step_judge_info(ctx, json_span_buf(&reply->body)) == TRUTH_YES;
+                          step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;
     return status;
 }
 
@@ -218,7 +218,7 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
     struct api_reply told = {0};
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = step_ask_config(ctx, &told, &config, err);
+    enum fs_status status = step_query_config(ctx, &told, &config, err);
     if (status == ST_OK) {
         strbuf_put_bytes(&text, config.text, config.length);
         status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
@@ -232,47 +232,47 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
 }
 
 /* Where no write can be tried (that is waived by then, G16) its leader's word must do. */
-static enum step_truth look_unprobed(struct step_ctx *ctx)
+static enum step_check look_unprobed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->expect, &reply);
-    if (truth == TRUTH_YES) {
+    enum step_check checked = step_query_stream(ctx, ctx->step->expect, &reply);
+    if (checked == STEP_CHECK_YES) {
         struct json_span info = json_span_buf(&reply.body);
         bool is_well =
             json_has(info, "config") && !json_has(info, "config.mirror") && has_leader(info);
-        truth = is_well ? TRUTH_YES : TRUTH_NO;
+        checked = is_well ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
                   is_well
                       ? "the stream has its subjects and a leader; a write probe is not possible"
                       : "the stream is a mirror, or has no leader");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* Who answers a write that is stored nowhere? */
-static enum step_truth look_owner(struct step_ctx *ctx)
+static enum step_check look_owner(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct err err = {0};
     struct api_reply reply = {0};
     char owner[STREAM_NAME_BYTES];
-    enum step_truth truth = TRUTH_NO;
+    enum step_check checked = STEP_CHECK_NO;
     if (step->subject == NULL) {
         return look_unprobed(ctx);
     }
     if (api_probe(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        truth = TRUTH_UNTOLD;
+        checked = STEP_CHECK_NO_RESPONSE;
     } else if (reply.outcome != OUTCOME_OK) {
         text_copy(ctx->text, sizeof(ctx->text), reply.text);
-        truth = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? TRUTH_UNTOLD : TRUTH_NO;
+        checked = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
     } else if (json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner))) {
-        truth = strcmp(owner, step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
+        checked = strcmp(owner, step->expect) == 0 ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s accepts writes", owner);
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 const struct step_ops step_ops_verify = {.check = look_owner, .timeout_ns = 15 * NS_PER_S};

@@ -86,21 +86,21 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
     out->has_quorum = 2 * current > peers;
 }
 
-/* TRUTH_YES: the stream's leader has reported its position. Else out is a follower's, or zeroed. */
-static enum step_truth query_position(struct step_ctx *ctx, struct position *out)
+/* STEP_CHECK_YES: the stream's leader has reported its position. Else out is a follower's, or zeroed. */
+static enum step_check query_position(struct step_ctx *ctx, struct position *out)
 {
     struct api_reply reply = {0};
     *out = (struct position){0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
         read_position(ctx, json_span_buf(&reply.body), out);
     }
-    if (truth == TRUTH_YES && (out->leader[0] == '\0' || out->region[0] == '\0')) {
+    if (checked == STEP_CHECK_YES && (out->leader[0] == '\0' || out->region[0] == '\0')) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has no leader", ctx->step->stream);
-        truth = TRUTH_UNTOLD;
+        checked = STEP_CHECK_NO_RESPONSE;
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
@@ -119,17 +119,17 @@ static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
            !text_equal(at->region, ctx->step->expect);
 }
 
-static enum step_truth check_moved(struct step_ctx *ctx)
+static enum step_check check_moved(struct step_ctx *ctx)
 {
     struct position at;
-    enum step_truth truth = query_position(ctx, &at);
-    if (truth != TRUTH_YES) {
-        return is_cancelled(ctx, &at) ? TRUTH_NO : truth;
+    enum step_check checked = query_position(ctx, &at);
+    if (checked != STEP_CHECK_YES) {
+        return is_cancelled(ctx, &at) ? STEP_CHECK_NO : checked;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
                    ctx->step->stream, at.is_moving ? "moving, with its leader in" : "in", at.region,
                    at.leader);
-    return has_arrived(ctx, &at) ? TRUTH_YES : TRUTH_NO;
+    return has_arrived(ctx, &at) ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 /* ---- space for the new replicas: servers check only a stream's max_bytes ---- */
@@ -200,8 +200,8 @@ static void report_progress(struct step_ctx *ctx, const struct watch *watch,
         (void)snprintf(text, sizeof(text), "moving %s, leader %.100s%s%.200s", all, at->leader,
                        at->status[0] != '\0' ? ": " : "", at->status);
     }
-    if (ctx->tell != NULL) {
-        ctx->tell(ctx->listener, text);
+    if (ctx->on_status != NULL) {
+        ctx->on_status(ctx->listener, text);
     }
 }
 
@@ -300,21 +300,21 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     for (;; (void)nanosleep(&pause, NULL)) {
         struct position at;
         ctx->step = &routed;
-        enum step_truth truth = query_position(ctx, &at);
+        enum step_check checked = query_position(ctx, &at);
         ctx->step = step;
-        if (truth == TRUTH_YES && has_arrived(ctx, &at)) {
+        if (checked == STEP_CHECK_YES && has_arrived(ctx, &at)) {
             return ST_OK;
         }
-        if (truth == TRUTH_YES) {
+        if (checked == STEP_CHECK_YES) {
             note_position(ctx, watch, &at);
             force_handover(ctx, watch, &at);
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
-        note_leader(watch, truth == TRUTH_YES);
+        note_leader(watch, checked == STEP_CHECK_YES);
         int64_t now_ns = clock_mono_ns();
         if (now_ns - watch->led_ns >= LEADERLESS_NS) {
-            return truth == TRUTH_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
+            return checked == STEP_CHECK_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
                                      : cancel_move(ctx, watch, source, err);
         }
         bool is_stopping = ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
@@ -344,12 +344,12 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
                        &configured_ns);
     int64_t age_ns = configured_ns > 0 ? clock_wall_ns() - configured_ns : COMPACTED_NS;
     int64_t left_ns = at->replicas > 1 ? COMPACTED_NS - (age_ns > 0 ? age_ns : 0) : 0;
-    if (left_ns > 0 && ctx->tell != NULL) {
+    if (left_ns > 0 && ctx->on_status != NULL) {
         (void)snprintf(
             text, sizeof(text),
             "waiting %d s until the servers have compacted the Raft log of the failover's copy",
             (int)(left_ns / NS_PER_S) + 1);
-        ctx->tell(ctx->listener, text);
+        ctx->on_status(ctx->listener, text);
     }
     for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
         if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
@@ -406,7 +406,7 @@ static enum fs_status check_kept(struct step_ctx *ctx, const struct position *be
                                  struct err *err)
 {
     struct position now;
-    if (before->messages == 0 || query_position(ctx, &now) != TRUTH_YES ||
+    if (before->messages == 0 || query_position(ctx, &now) != STEP_CHECK_YES ||
         (now.last_seq >= before->last_seq && (now.messages > 0 || !before->keeps_newest))) {
         return ST_OK;
     }
@@ -419,9 +419,9 @@ static enum fs_status check_kept(struct step_ctx *ctx, const struct position *be
 static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
-    enum step_truth truth = query_position(ctx, &at);
-    if (truth != TRUTH_YES && !is_cancelled(ctx, &at)) {
-        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    enum step_check checked = query_position(ctx, &at);
+    if (checked != STEP_CHECK_YES && !is_cancelled(ctx, &at)) {
+        return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
     }
     enum fs_status status = start_move(ctx, &at, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
@@ -441,21 +441,21 @@ const struct step_ops step_ops_move = {
 
 /* ---- the origin's placement in its mirror's metadata ---- */
 
-static enum step_truth check_home(struct step_ctx *ctx)
+static enum step_check check_home(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
         struct json_span has = plan_find_home(json_get(json_span_buf(&reply.body), "config"));
         char wanted[PLAN_HOME_BYTES];
         bool is_set =
             json_get_text(plan_find_home(json_span_text(ctx->body)), "", wanted, sizeof(wanted));
-        truth = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? TRUTH_YES : TRUTH_NO;
+        checked = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has %s " PLAN_HOME, ctx->step->stream,
                        has.length > 0 ? "the metadata" : "no metadata");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status execute_home(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

@@ -24,24 +24,24 @@
 
 /* ---- REMOVE ---- */
 
-static enum step_truth look_removed(struct step_ctx *ctx)
+static enum step_check look_removed(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect)
-                    ? TRUTH_YES
-                    : TRUTH_NO;
+    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect)
+                    ? STEP_CHECK_YES
+                    : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES ? "the stream is already a mirror"
+                  checked == STEP_CHECK_YES ? "the stream is already a mirror"
                                      : "the stream still exists");
-    } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
-        truth = TRUTH_YES;
+    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+        checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the stream is deleted");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /*
@@ -53,16 +53,16 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
     const struct plan_step *step = ctx->step;
     struct stream_state heir = {0};
     uint64_t by_server = 0;
-    enum step_truth truth = step_ask_state(ctx, step->stream, found) == TRUTH_YES &&
-                                    step_ask_state(ctx, step->expect, &heir) == TRUTH_YES
+    enum step_check checked = step_query_state(ctx, step->stream, found) == STEP_CHECK_YES &&
+                                    step_query_state(ctx, step->expect, &heir) == STEP_CHECK_YES
                                 ? step_is_copied(ctx, heir.first_seq > 0 ? heir.first_seq : 1)
-                                : TRUTH_UNTOLD;
-    if (truth == TRUTH_YES && heir.last_seq < found->last_seq) {
-        truth = step_is_untouched(ctx, heir.last_seq, found->last_seq, &by_server);
+                                : STEP_CHECK_NO_RESPONSE;
+    if (checked == STEP_CHECK_YES && heir.last_seq < found->last_seq) {
+        checked = step_is_untouched(ctx, heir.last_seq, found->last_seq, &by_server);
     }
-    return truth == TRUTH_YES
+    return checked == STEP_CHECK_YES
                ? ST_OK
-               : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
+               : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
                          "cannot confirm that %.60s has all messages of %.60s: %.300s",
                          step->expect, step->stream, ctx->text);
 }
@@ -94,16 +94,16 @@ static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *f
     const struct plan_step *step = ctx->step;
     struct stream_state now = {0};
     uint64_t by_server = 0;
-    enum step_truth truth = step_ask_state(ctx, step->stream, &now);
-    if (truth == TRUTH_YES && now.last_seq > found->last_seq) {
-        truth = step_is_untouched(ctx, found->last_seq, now.last_seq, &by_server);
-    } else if (truth == TRUTH_NO) {
-        truth = TRUTH_UNTOLD;
+    enum step_check checked = step_query_state(ctx, step->stream, &now);
+    if (checked == STEP_CHECK_YES && now.last_seq > found->last_seq) {
+        checked = step_is_untouched(ctx, found->last_seq, now.last_seq, &by_server);
+    } else if (checked == STEP_CHECK_NO) {
+        checked = STEP_CHECK_NO_RESPONSE;
     }
-    if (truth == TRUTH_UNTOLD) {
+    if (checked == STEP_CHECK_NO_RESPONSE) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->stream, ctx->text);
     }
-    if (truth == TRUTH_NO || now.last_seq < found->last_seq ||
+    if (checked == STEP_CHECK_NO || now.last_seq < found->last_seq ||
         now.messages > found->messages + by_server) { /* old ones may be dropped by age */
         return err_set(err, ST_REFUSED,
                        "%s has %" PRIu64 " messages up to %" PRIu64 ", and %" PRIu64
@@ -119,7 +119,7 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct 
 {
     const struct plan_step *step = ctx->step;
     struct stream_state heir = {0};
-    if (step_ask_state(ctx, step->expect, &heir) != TRUTH_YES) {
+    if (step_query_state(ctx, step->expect, &heir) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
     if (heir.last_seq < heir_seq) { /* one in memory, whose servers began anew */
@@ -129,12 +129,12 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct 
                        step->expect, heir_seq, heir.last_seq, step->stream);
     }
     /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
-    enum step_truth truth = plan_step_value(step, PLAN_INTERIM) != NULL && heir_seq > 0
+    enum step_check checked = plan_step_value(step, PLAN_INTERIM) != NULL && heir_seq > 0
                                 ? step_is_copied(ctx, heir_seq)
-                                : TRUTH_YES;
-    return truth == TRUTH_YES
+                                : STEP_CHECK_YES;
+    return checked == STEP_CHECK_YES
                ? ST_OK
-               : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+               : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
 }
 
 /* Is any subject of this JSON array one that a fence or a restore gave the stream? */
@@ -157,9 +157,9 @@ static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
-    enum step_truth truth = step_ask_stream(ctx, step->expect, &reply);
+    enum step_check checked = step_query_stream(ctx, step->expect, &reply);
     struct json_span config = json_get(json_span_buf(&reply.body), "config");
-    if (truth != TRUTH_YES || config.length == 0) {
+    if (checked != STEP_CHECK_YES || config.length == 0) {
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     } else if (json_has(config, "mirror") || !json_has(config, "subjects") ||
                has_placeholder(json_get(config, "subjects"))) {
@@ -171,23 +171,23 @@ static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
 
 /* ---- its consumers ---- */
 
-static enum step_truth ask_consumer(struct step_ctx *ctx, const char *stream, const char *name,
+static enum step_check ask_consumer(struct step_ctx *ctx, const char *stream, const char *name,
                                     struct api_reply *reply)
 {
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.INFO.%s.%s", stream, name);
-    enum step_truth truth =
-        subject.has_failed ? TRUTH_UNTOLD : step_ask(ctx, subject.text, NULL, reply);
+    enum step_check checked =
+        subject.has_failed ? STEP_CHECK_NO_RESPONSE : step_query(ctx, subject.text, NULL, reply);
     strbuf_destroy(&subject);
-    return truth;
+    return checked;
 }
 
 /* Does the consumer itself report a config that ends with its client? */
 static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
     struct api_reply reply = {0};
-    bool is_it = ask_consumer(ctx, ctx->step->stream, name, &reply) == TRUTH_YES &&
+    bool is_it = ask_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
                  json_has(json_span_buf(&reply.body), "config") &&
                  !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
     api_reply_end(&reply);
@@ -207,9 +207,9 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_truth truth = ask_consumer(ctx, step->expect, name, &reply);
+    enum step_check checked = ask_consumer(ctx, step->expect, name, &reply);
     api_reply_end(&reply);
-    if (truth == TRUTH_YES || (is_missing && is_ephemeral(ctx, name))) {
+    if (checked == STEP_CHECK_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
     }
     if (is_missing) {
@@ -218,13 +218,13 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                        "found on %.120s. Create it there or delete it, then resume the run",
                        name, step->stream, step->expect);
     }
-    if (truth == TRUTH_NO && plan_step_value(step, PLAN_INTERIM) != NULL) {
+    if (checked == STEP_CHECK_NO && plan_step_value(step, PLAN_INTERIM) != NULL) {
         return err_set(err, ST_REFUSED,
                        "consumer %.120s of %.120s is not on %.120s. Create it there or delete it, "
                        "then resume the run",
                        name, step->stream, step->expect);
     }
-    return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
+    return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
                    "consumer %s is missing on %s: create it with `farshore run consumers --to %s`",
                    name, step->expect, step->region);
 }
@@ -305,12 +305,12 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     struct api_reply info = {0};
     struct stream_state found = {0};
     uint64_t heir_seq = 0;
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &info);
-    truth = truth == TRUTH_YES ? step_ask_replicas(ctx, json_span_buf(&info.body)) : truth;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
+    checked = checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
     api_reply_end(&info);
-    enum fs_status status = truth == TRUTH_YES
+    enum fs_status status = checked == STEP_CHECK_YES
                                 ? ST_OK
-                                : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
+                                : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
                                           "%s: %.300s", ctx->step->stream, ctx->text);
     status = status == ST_OK ? check_snapshot(ctx, err) : status;
     status = status == ST_OK ? check_heir(ctx, err) : status;

@@ -26,31 +26,31 @@ static bool is_renewed(const struct step_ctx *ctx, struct json_span info)
            !tail_mirror_is_held(json_get(info, "config"), NULL);
 }
 
-static enum step_truth check_renewed(struct step_ctx *ctx)
+static enum step_check check_renewed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = is_renewed(ctx, json_span_buf(&reply.body)) ? TRUTH_YES : TRUTH_NO;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = is_renewed(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
-                       truth == TRUTH_YES ? "mirrors its origin in the same region"
+                       checked == STEP_CHECK_YES ? "mirrors its origin in the same region"
                                           : "was not replaced");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 /* The outcome is OK when there is none. */
 static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    enum step_truth truth = step_ask_stream(ctx, step->stream, reply);
-    if (truth == TRUTH_NO && reply->code == API_NO_STREAM) {
+    enum step_check checked = step_query_stream(ctx, step->stream, reply);
+    if (checked == STEP_CHECK_NO && reply->code == API_NO_STREAM) {
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
-    if (truth != TRUTH_YES) {
-        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    if (checked != STEP_CHECK_YES) {
+        return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
     }
     if (tail_mirror_is_held(json_get(json_span_buf(&reply->body), "config"), NULL) &&
         step_value(ctx, "drained") == NULL) {
@@ -96,9 +96,9 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
 static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct stream_state mirror;
-    enum step_truth truth = step_ask_state(ctx, ctx->step->expect, &mirror);
-    if (truth != TRUTH_YES) {
-        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%.100s: %.300s",
+    enum step_check checked = step_query_state(ctx, ctx->step->expect, &mirror);
+    if (checked != STEP_CHECK_YES) {
+        return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%.100s: %.300s",
                        ctx->step->expect, ctx->text);
     }
     enum fs_status status = delete_old(ctx, reply, err);
@@ -115,17 +115,17 @@ const struct step_ops step_ops_renew_tail = {
     .timeout_ns = 20 * NS_PER_S,
 };
 
-static enum step_truth check_detached(struct step_ctx *ctx)
+static enum step_check check_detached(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    bool is_gone = truth == TRUTH_NO && reply.code == API_NO_STREAM;
-    if (is_gone || truth == TRUTH_YES) {
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    bool is_gone = checked == STEP_CHECK_NO && reply.code == API_NO_STREAM;
+    if (is_gone || checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
                        is_gone ? "is deleted" : "still exists");
     }
     api_reply_end(&reply);
-    return is_gone ? TRUTH_YES : truth == TRUTH_YES ? TRUTH_NO : truth;
+    return is_gone ? STEP_CHECK_YES : checked == STEP_CHECK_YES ? STEP_CHECK_NO : checked;
 }
 
 /* The mirror is deleted after the tail mirror, so one wait covers the consumers of both. */

@@ -62,7 +62,7 @@ static bool is_said(const struct api_reply *reply)
 }
 
 /* It comes in a moment; without a leader nobody answers this. */
-bool step_hear_leader(struct step_ctx *ctx, struct meta_leader *out)
+bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
 {
     struct api_reply reply = {0};
     const struct api_request request = {.region = ctx->step->region,
@@ -82,7 +82,7 @@ bool step_hear_leader(struct step_ctx *ctx, struct meta_leader *out)
     return is_there;
 }
 
-static enum step_truth look_quorum(struct step_ctx *ctx)
+static enum step_check look_quorum(struct step_ctx *ctx)
 {
     struct err err = {0};
     struct api_reply reply = {0};
@@ -92,22 +92,22 @@ static enum step_truth look_quorum(struct step_ctx *ctx)
                                         .is_gathered = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .wait_ns = GATHER_NS};
-    enum step_truth truth = TRUTH_UNTOLD;
-    if (step_hear_leader(ctx, &leader)) {
+    enum step_check checked = STEP_CHECK_NO_RESPONSE;
+    if (step_query_meta_leader(ctx, &leader)) {
         text_copy(ctx->text, sizeof(ctx->text), HEARD);
-        return TRUTH_YES;
+        return STEP_CHECK_YES;
     }
     if (api_read(ctx->api, &request, &reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else if (reply.body.length == 0) {
         text_copy(ctx->text, sizeof(ctx->text), reply.text);
     } else {
-        truth = is_said(&reply) ? TRUTH_YES : TRUTH_NO;
+        checked = is_said(&reply) ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES ? HEARD : "the meta group has no leader with a quorum");
+                  checked == STEP_CHECK_YES ? HEARD : "the meta group has no leader with a quorum");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status make_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -127,7 +127,7 @@ static enum fs_status make_rescue(struct step_ctx *ctx, struct api_reply *reply,
         if (is_over) {
             return status;
         }
-        if (look_quorum(ctx) == TRUTH_YES) { /* all by itself */
+        if (look_quorum(ctx) == STEP_CHECK_YES) { /* all by itself */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
@@ -152,12 +152,12 @@ bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
     if (rescued_ns != 0 && !is_near && !is_unsure) {
         return false;
     }
-    enum step_truth truth = look_quorum(ctx);
-    while (is_near && truth != TRUTH_NO && clock_mono_ns() < end_ns + LAPSE_NS) {
+    enum step_check checked = look_quorum(ctx);
+    while (is_near && checked != STEP_CHECK_NO && clock_mono_ns() < end_ns + LAPSE_NS) {
         (void)nanosleep(&pause, NULL);
-        truth = look_quorum(ctx);
+        checked = look_quorum(ctx);
     }
-    return truth == TRUTH_NO;
+    return checked == STEP_CHECK_NO;
 }
 
 int64_t step_note_rescue(struct step_ctx *ctx)

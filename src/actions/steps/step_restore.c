@@ -47,10 +47,10 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
     if (proof == NULL) {
         return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
     }
-    enum step_truth truth = step_ask_stream(ctx, proof->stream, reply);
+    enum step_check checked = step_query_stream(ctx, proof->stream, reply);
     struct json_span found = json_get(json_span_buf(&reply->body), "config");
-    if (truth != TRUTH_YES || found.length == 0) {
-        return err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
+    if (checked != STEP_CHECK_YES || found.length == 0) {
+        return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                        "cannot read the config of %s: %.300s", proof->stream, ctx->text);
     }
     strbuf_init(&config, alloc_heap());
@@ -90,19 +90,19 @@ enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct 
 
 /* ---- DELETE ---- */
 
-static enum step_truth look_deleted(struct step_ctx *ctx)
+static enum step_check look_deleted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
-    if (truth == TRUTH_YES) {
-        truth = TRUTH_NO;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text), "the mirror still exists");
-    } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
-        truth = TRUTH_YES;
+    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+        checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the mirror is deleted");
     }
     api_reply_end(&reply);
-    return truth;
+    return checked;
 }
 
 static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -213,10 +213,10 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
 static bool is_left(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     bool is_it = step_is_restored_apart(ctx) &&
-                 (truth == TRUTH_YES ? step_has_subjects(ctx, json_span_buf(&reply.body))
-                                     : truth == TRUTH_NO && reply.code == API_NO_STREAM);
+                 (checked == STEP_CHECK_YES ? step_has_subjects(ctx, json_span_buf(&reply.body))
+                                     : checked == STEP_CHECK_NO && reply.code == API_NO_STREAM);
     api_reply_end(&reply);
     return is_it;
 }
@@ -265,7 +265,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         bool is_taken = reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
         (void)nanosleep(&pause, NULL);
-        if (step_look_promoted(ctx) == TRUTH_YES) { /* by an earlier process */
+        if (step_check_promoted(ctx) == STEP_CHECK_YES) { /* by an earlier process */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
@@ -313,7 +313,7 @@ const struct step_ops step_ops_delete = {
 };
 
 const struct step_ops step_ops_restore = {
-    .check = step_look_promoted,
+    .check = step_check_promoted,
     .execute = execute_restore,
     .render = fill_restore,
     .timeout_ns = 60 * NS_PER_S,

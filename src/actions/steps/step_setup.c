@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
-static enum step_truth look_setup(struct step_ctx *ctx)
+static enum step_check look_setup(struct step_ctx *ctx)
 {
     struct own_stream_report reports[OWN_STREAM_COUNT];
     const struct own_streams_options options = {
@@ -22,7 +22,7 @@ static enum step_truth look_setup(struct step_ctx *ctx)
     if (reports[OWN_LOCK].state != OWN_EXISTS) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "cannot read the %s: %.300s",
                        own_stream_table[OWN_LOCK].title, reports[OWN_LOCK].why);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
     text_copy(ctx->text, sizeof(ctx->text), "the buckets and the journal stream exist");
     for (enum own_stream which = OWN_STATE; which < OWN_STREAM_COUNT; which++) {
@@ -33,7 +33,7 @@ static enum step_truth look_setup(struct step_ctx *ctx)
             break;
         }
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 const struct step_ops step_ops_setup = {.check = look_setup};

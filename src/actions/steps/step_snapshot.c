@@ -106,7 +106,7 @@ enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err
     return status;
 }
 
-static enum step_truth look_snapshot(struct step_ctx *ctx)
+static enum step_check look_snapshot(struct step_ctx *ctx)
 {
     struct snapshot_note note = {0};
     struct err err = {0};
@@ -114,11 +114,11 @@ static enum step_truth look_snapshot(struct step_ctx *ctx)
     if (step_own_value(ctx, "snapshot") == NULL || snapshot_find(ctx, &note, &err) != ST_OK ||
         snapshot_verify(&note, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.1f MB in %.400s", (double)note.bytes / 1e6,
                    note.path);
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* ---- taking it ---- */
@@ -190,7 +190,7 @@ static enum fs_status ask(const struct step_ctx *ctx, struct bulk *bulk, struct 
                                         .subject = step->subject,
                                         .body = body.text,
                                         .wait_ns = PART_WAIT_NS};
-    status = status == ST_OK ? bulk_ask(bulk, &request, reply, err) : status;
+    status = status == ST_OK ? bulk_request(bulk, &request, reply, err) : status;
     strbuf_destroy(&inbox);
     strbuf_destroy(&body);
     return status;
@@ -274,7 +274,7 @@ static bool is_saved(struct step_ctx *ctx, struct json_span config, const struct
         config_is_fenced(config.text, config.length) || step_value(ctx, "drained") != NULL;
     if (now->last_seq > then->last_seq &&
         (!is_fenced ||
-         step_is_untouched(ctx, then->last_seq, now->last_seq, &by_server) != TRUTH_YES)) {
+         step_is_untouched(ctx, then->last_seq, now->last_seq, &by_server) != STEP_CHECK_YES)) {
         return false;
     }
     bool is_thinned = now->first_seq > then->first_seq || has_ttl;
@@ -288,10 +288,10 @@ enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct 
     struct api_reply reply = {0};
     struct stream_state then = {0}, now = {0};
     enum fs_status status = ST_OK;
-    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
-    if (truth != TRUTH_YES) {
-        status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED, "%s: %s",
+    if (checked != STEP_CHECK_YES) {
+        status = err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED, "%s: %s",
                          ctx->step->stream, ctx->text);
     } else if (!json_has(config, "mirror") && !config_is_fenced(config.text, config.length)) {
         status = err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it accepts writes",

@@ -23,31 +23,31 @@
 
 /* ---- the copy ---- */
 
-static enum step_truth look_copied(struct step_ctx *ctx)
+static enum step_check look_copied(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state copy = {0}, mirror = {0};
     char last[NUMBER_TEXT_BYTES];
     struct err err = {0};
-    enum step_truth truth = step_ask_state(ctx, step->stream, &copy);
-    if (truth != TRUTH_YES) {
-        return truth;
+    enum step_check checked = step_query_state(ctx, step->stream, &copy);
+    if (checked != STEP_CHECK_YES) {
+        return checked;
     }
-    if (step_ask_state(ctx, step->expect, &mirror) != TRUTH_YES) {
-        return TRUTH_UNTOLD;
+    if (step_query_state(ctx, step->expect, &mirror) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
     }
     ctx->progress = copy.last_seq;
     (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                    copy.messages, mirror.messages);
     if (copy.messages < mirror.messages) {
-        return TRUTH_NO;
+        return STEP_CHECK_NO;
     }
     number_print_u64(last, copy.last_seq);
     if (step_value(ctx, "copied") == NULL && step_keep(ctx, "copied", last, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return TRUTH_UNTOLD;
+        return STEP_CHECK_NO_RESPONSE;
     }
-    return TRUTH_YES;
+    return STEP_CHECK_YES;
 }
 
 /* ---- where a consumer goes on ---- */
@@ -105,7 +105,7 @@ static enum fs_status find_next(struct step_ctx *ctx, uint64_t from, struct copi
     struct api_reply reply = {0};
     struct stored_message message;
     enum fs_status status =
-        stored_message_ask(ctx->api, step->region, step->stream, from, &reply, &message, err);
+        stored_message_query(ctx->api, step->region, step->stream, from, &reply, &message, err);
     *out = (struct copied){.seq = message.seq};
     if (message.headers != NULL) {
         out->source = step_source_of(message.headers, message.header_bytes);

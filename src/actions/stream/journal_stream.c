@@ -56,7 +56,7 @@ static enum fs_status get(struct api *api, const char *region, const char *subje
     }
     json_text(&json, *seq > 0 ? "next_by_subj" : "last_by_subj", subject);
     json_close(&json, '}');
-    const struct api_request request = {.region = api_way_to(api, region),
+    const struct api_request request = {.region = api_route_to(api, region),
                                         .subject = "$JS.API.STREAM.MSG.GET.FARSHORE_JOURNAL",
                                         .body = body.text,
                                         .wait_ns = ANSWER_NS};
@@ -87,7 +87,7 @@ enum fs_status journal_stream_last(struct api *api, const char *region, const ch
     }
     (void)snprintf(direct, sizeof(direct), "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.%s", subject);
     const struct api_request request = {
-        .region = api_way_to(api, region), .subject = direct, .wait_ns = ANSWER_NS};
+        .region = api_route_to(api, region), .subject = direct, .wait_ns = ANSWER_NS};
     if (api_read(api, &request, &reply, NULL) == ST_OK) {
         status = reply.outcome == OUTCOME_OK ? ST_OK : reply.status == NOT_FOUND ? ST_END : status;
     }

@@ -80,7 +80,7 @@ static enum move_presence query_fence(struct api *api, const char *region, const
 static void query_pair(struct api *api, struct move_pair *pair)
 {
     api = api_in_account(api, pair->account_key);
-    const char *region = api_way_to(api, pair->region);
+    const char *region = api_route_to(api, pair->region);
     pair->mirror_now = query_info(api, region, pair->mirror, pair->texts);
     pair->stream_now.presence = query_fence(api, region, pair->stream);
     if (pair->stream_now.presence == MOVE_PRESENT) {

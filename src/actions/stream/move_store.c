@@ -17,8 +17,8 @@
 #include "journal_stream.h"
 
 #define FORMAT 1
-#define SUBJECT TOLD_JOURNAL "moves"
-#define PART_SUBJECT TOLD_JOURNAL "moves-part"
+#define SUBJECT JOURNAL_SUBJECT_PREFIX "moves"
+#define PART_SUBJECT JOURNAL_SUBJECT_PREFIX "moves-part"
 #define PART_BYTES ((size_t)128 << 10)
 #define ANSWER_NS (2 * NS_PER_S)
 #define SUMMARY_MOST 500
@@ -90,13 +90,13 @@ static enum fs_status publish(const struct writer *writer, const char *subject,
                               const struct strbuf *body, uint64_t *seq, struct err *err)
 {
     struct api_reply reply = {0};
-    const struct api_request request = {.region = api_way_to(writer->api, writer->region),
+    const struct api_request request = {.region = api_route_to(writer->api, writer->region),
                                         .subject = subject,
                                         .body = body->text,
                                         .wait_ns = ANSWER_NS};
     enum fs_status status = body->has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : api_tell(writer->api, writer->permit, &request, &reply, err);
+                                : api_publish(writer->api, writer->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
                          "cannot publish to %s: %.300s", subject, reply.text);
@@ -172,7 +172,7 @@ enum fs_status move_store_write(struct api *api, const struct permit *permit, co
     put_summary(moves, &value);
     /* Only the alarm depends on it, and the login of an older set-up may not write that key. */
     for (int i = 0; status == ST_OK && i < 3; i++) {
-        if (publish(&writer, told_subject(TOLD_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
+        if (publish(&writer, shared_subject(SHARED_KEY_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
             break;
         }
     }

@@ -31,7 +31,7 @@ static bool read_message(const struct strbuf *body, struct stored_message *out)
     return json_get_time(message, "time", &out->at_ns) && out->seq > 0;
 }
 
-enum fs_status stored_message_ask(struct api *api, const char *region, const char *stream,
+enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
                                   uint64_t from, struct api_reply *reply,
                                   struct stored_message *out, struct err *err)
 {
@@ -120,7 +120,7 @@ enum fs_status stored_message_fetch(struct api *api, const char *region, const c
 {
     struct api_reply reply = {0};
     struct stored_message found;
-    enum fs_status status = stored_message_ask(api, region, stream, from, &reply, &found, err);
+    enum fs_status status = stored_message_query(api, region, stream, from, &reply, &found, err);
     if (status == ST_OK && !stored_message_decode(json_span_buf(&reply.body), storage, out)) {
         status = err_set(err, ST_CORRUPT, "message %" PRIu64 " of %s cannot be decoded", found.seq,
                          stream);

@@ -20,7 +20,7 @@ struct stored_message {
  * reply    api_reply_end() it, whatever is returned.
  * Returns  ST_OK; ST_END: there is none; ST_TIMEOUT: nobody told, err says why.
  */
-enum fs_status stored_message_ask(struct api *api, const char *region, const char *stream,
+enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
                                   uint64_t from, struct api_reply *reply,
                                   struct stored_message *out, struct err *err);
 

@@ -12,7 +12,7 @@
 
 #include "stored_message.h"
 
-enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask,
+enum fs_status stream_end_find(struct api *api, const struct stream_end_query *ask,
                                struct evt_stream_end *out, struct err *err)
 {
     uint64_t low = 1, high = ask->last_seq + 1; /* the first one since lies in here */
@@ -25,7 +25,7 @@ enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask
         enum fs_status status =
             ask->is_over(ask->context)
                 ? err_set(err, ST_TIMEOUT, "the search was stopped")
-                : stored_message_ask(api, ask->region, ask->stream, middle, &reply, &message, err);
+                : stored_message_query(api, ask->region, ask->stream, middle, &reply, &message, err);
         api_reply_end(&reply); /* its headers are not looked at */
         if (status == ST_END) {
             high = middle;

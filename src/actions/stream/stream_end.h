@@ -7,7 +7,7 @@
 #include "farshore/actions/api.h"
 #include "farshore/core/event.h"
 
-struct stream_end_ask {
+struct stream_end_query {
     const char *region; /* by whose connection */
     const char *account, *account_key, *stream;
     uint64_t last_seq;              /* of it */
@@ -22,7 +22,7 @@ struct stream_end_ask {
  * out      borrows the texts of ask.
  * Returns  ST_OK; ST_TIMEOUT: its leader did not tell, or does not have it yet.
  */
-enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask,
+enum fs_status stream_end_find(struct api *api, const struct stream_end_query *ask,
                                struct evt_stream_end *out, struct err *err);
 
 #endif

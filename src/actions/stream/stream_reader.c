@@ -321,7 +321,7 @@ static bool is_end(const struct stream_reader *reader)
     uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
     struct stored_message message;
     struct api_reply reply = {0};
-    enum fs_status status = stored_message_ask(reader->api, reader->region, reader->stream, next,
+    enum fs_status status = stored_message_query(reader->api, reader->region, reader->stream, next,
                                                &reply, &message, NULL);
     api_reply_end(&reply);
     return status == ST_END || (status == ST_OK && message.seq > reader->last);

@@ -55,7 +55,7 @@ struct console_run {
     struct live_run *live; /* NULL: none */
     struct options options;
     struct ask ask;
-    struct journal_story *story; /* it goes on with; NULL */
+    struct journal_state *logged; /* it goes on with; NULL */
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
     char *reasons; /* that its form showed as waived; NULL: it is resumed */
@@ -76,7 +76,7 @@ struct taking_up {
     char how;              /* what was chosen */
     char run[JOURNAL_RUN_BYTES], operator_name[64], host[64];
     struct plan_asked asked;
-    struct journal_story *story;
+    struct journal_state *logged;
     enum fs_status status;
     struct err err;
     /* Of one that is given up by an armed console, for all others; else NULL. */
@@ -92,7 +92,7 @@ struct unfinished {
     struct worker *worker; /* NULL: it is not looked for now */
     char cluster[PAST_CLUSTER_BYTES];
     struct plan_past past;
-    const struct journal_story *story; /* of past; NULL none */
+    const struct journal_state *logged; /* of past; NULL none */
 };
 
 /* A decision on the approval that a run waits for. */

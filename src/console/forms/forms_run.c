@@ -192,10 +192,10 @@ static void on_told(void *context, const struct run_news *news)
 
 static void forget(struct console_run *current)
 {
-    journal_story_free(current->story);
+    journal_state_free(current->logged);
     free(current->reasons);
     current->reasons = NULL;
-    current->story = NULL;
+    current->logged = NULL;
     current->live = NULL;
     current->is_stopping = false;
 }
@@ -244,7 +244,7 @@ void run_begin(struct forms *forms)
         .config = forms->host.config,
         .options = &current->options,
         .asked = &current->ask.asked,
-        .story = current->story,
+        .logged = current->logged,
         .shown = current->reasons,
         .hooks = {.context = forms, .on_progress = on_told, .ended = on_ended}};
 

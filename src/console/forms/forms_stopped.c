@@ -41,7 +41,7 @@ static void tell_others(struct forms *forms, struct taking_up *job)
                                              .permit = job->permit,
                                              .region = region != NULL ? region->name : NULL,
                                              .run = job->run};
-    job->told = run_copy_last_word(&options, job->last_word.text, &job->err);
+    job->told = run_copy_last_state(&options, job->last_word.text, &job->err);
 }
 
 static void read_or_end(void *context)
@@ -56,8 +56,8 @@ static void read_or_end(void *context)
             return;
         }
     }
-    job->status = job->how == 'x' ? live_run_give_up(job->run, &who, &job->story, &job->err)
-                                  : live_run_find(job->run, &job->asked, &job->story, &job->err);
+    job->status = job->how == 'x' ? live_run_give_up(job->run, &who, &job->logged, &job->err)
+                                  : live_run_find(job->run, &job->asked, &job->logged, &job->err);
     if (job->status == ST_OK && job->permit != NULL) {
         tell_others(forms, job);
     }
@@ -111,14 +111,14 @@ static void say_given_up(struct forms *forms)
 /* Another console went on with it, or gave it up, while its form stood here. */
 static void say_ended(struct forms *forms)
 {
-    const struct journal_story *story = forms->taking_up.story;
+    const struct journal_state *logged = forms->taking_up.logged;
 
-    live_run_tell_ended(forms->host.session, story);
+    live_run_tell_ended(forms->host.session, logged);
     if (forms->form == OPEN_FORM_RUN) {
         run_open_form(forms, '\0');
     }
     ui_say(forms->host.ui, SEV_INFO,
-           story->state == RUN_DONE ? "another console has finished this run; nothing was sent"
+           logged->state == RUN_DONE ? "another console has finished this run; nothing was sent"
                                     : "another console has given up this run; nothing was sent");
 }
 
@@ -131,8 +131,8 @@ static void go_on(struct forms *forms)
     memset(&current->options, 0, sizeof(current->options));
     memset(&current->ask, 0, sizeof(current->ask));
     current->ask.asked = job->asked;
-    current->story = job->story;
-    job->story = NULL;
+    current->logged = job->logged;
+    job->logged = NULL;
     current->options.reread = job->how == 'r';
     char stream[STREAM_REF_BYTES];
     run_form_stream(session_model(forms->host.session), RUN_HERE, stream, sizeof(stream));
@@ -164,14 +164,14 @@ static void taken_up(void *context)
     job->worker = NULL;
     if (job->status != ST_OK) {
         ui_say(forms->host.ui, SEV_WARN, job->err.text);
-    } else if (job->story->state != RUN_UNFINISHED) {
+    } else if (job->logged->state != RUN_UNFINISHED) {
         say_ended(forms);
     } else if (job->how == RUN_KEY_TAKE_OVER) {
-        live_run_tell_story(forms->host.session, job->story);
+        live_run_tell_story(forms->host.session, job->logged);
         forms->unfinished.wants_form = true;
         show_found(forms);
     } else if (job->how == 'x') {
-        live_run_tell_given_up(forms->host.session, job->story);
+        live_run_tell_given_up(forms->host.session, job->logged);
         say_given_up(forms);
     } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
                forms->current.live != NULL) {
@@ -179,8 +179,8 @@ static void taken_up(void *context)
     } else {
         go_on(forms);
     }
-    journal_story_free(job->story);
-    job->story = NULL;
+    journal_state_free(job->logged);
+    job->logged = NULL;
     forget_last_word(job);
     arm_close(forms); /* it may have waited for us */
     forms_refresh(forms);
@@ -321,11 +321,11 @@ static void look_for_one(void *context)
         return;
     }
     plan_past_read(folder, unfinished->cluster, &unfinished->past);
-    for (size_t i = 0; i < unfinished->past.run_count && unfinished->story == NULL; i++) {
-        const struct journal_story *story = unfinished->past.runs[i];
-        if (story->state == RUN_UNFINISHED && story->broken_line == 0 &&
-            story->head.sentence != NULL && !is_written(folder, story->head.run)) {
-            unfinished->story = story;
+    for (size_t i = 0; i < unfinished->past.run_count && unfinished->logged == NULL; i++) {
+        const struct journal_state *logged = unfinished->past.runs[i];
+        if (logged->state == RUN_UNFINISHED && logged->broken_line == 0 &&
+            logged->head.sentence != NULL && !is_written(folder, logged->head.run)) {
+            unfinished->logged = logged;
         }
     }
 }
@@ -346,15 +346,15 @@ static void looked(void *context)
 
     worker_join(unfinished->worker);
     unfinished->worker = NULL;
-    if (unfinished->story != NULL && forms->current.live == NULL &&
-        !is_known(forms, unfinished->story->head.run)) {
-        live_run_tell_story(forms->host.session, unfinished->story);
+    if (unfinished->logged != NULL && forms->current.live == NULL &&
+        !is_known(forms, unfinished->logged->head.run)) {
+        live_run_tell_story(forms->host.session, unfinished->logged);
         unfinished->wants_form = true;
         show_found(forms);
         forms_watch(forms);
     }
     plan_past_end(&unfinished->past);
-    unfinished->story = NULL;
+    unfinished->logged = NULL;
 }
 
 void run_look_for_unfinished(struct forms *forms)
@@ -382,7 +382,7 @@ void run_stopped_finish(struct forms *forms)
 
     if (job->worker != NULL) {
         worker_join(job->worker);
-        journal_story_free(job->story);
+        journal_state_free(job->logged);
         forget_last_word(job);
     }
     if (unfinished->worker != NULL) {

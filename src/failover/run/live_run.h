@@ -75,7 +75,7 @@ struct live_run_order {
      * assert_death, waive, parallel; with a story also skip and reread. */
     const struct options *options;
     struct plan_asked *asked;    /* verb, regions, streams, waivers */
-    struct journal_story *story; /* go on with this one: live_run_find(); NULL: a new run */
+    struct journal_state *logged; /* go on with this one: live_run_find(); NULL: a new run */
     /* The waived reasons that a form showed (guard_accepted_print()); NULL: those of the run's own plan. */
     const char *shown;
     const struct live_run_canary *canary; /* NULL: an ordinary run */
@@ -105,33 +105,33 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
  * Read a run's journal on this machine, and put its verb and regions into asked.
  *
  * run  its id.
- * Returns  ST_OK: journal_story_free() gives it back, after ended(); ST_NOT_FOUND; ST_CORRUPT;
+ * Returns  ST_OK: journal_state_free() gives it back, after ended(); ST_NOT_FOUND; ST_CORRUPT;
  *          ST_INVALID for a run that this program cannot go on with.
  */
-enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
+enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_state **out,
                              struct err *err);
 
 /* Tell a session's bus of such a run: STOPPED, with its steps. For a console that starts. */
-void live_run_tell_story(struct session *session, const struct journal_story *story);
+void live_run_tell_story(struct session *session, const struct journal_state *logged);
 
 /*
  * End such a run where it stopped: it never goes on. Only its journal is written, nothing is sent; then
  * a session is told.
  *
  * who      of it only operator_ and host are written.
- * out      the run as it was: journal_story_free().
+ * out      the run as it was: journal_state_free().
  * Returns  ST_OK; ST_REFUSED while another process makes it; ST_INVALID when it has ended; ST_IO;
  *          ST_NOT_FOUND; ST_CORRUPT.
  * Thread   any, as for live_run_find(): the disk may let it wait.
  */
 enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
-                                struct journal_story **out, struct err *err);
+                                struct journal_state **out, struct err *err);
 /* One that another process has ended since: as its journal says by now. */
-void live_run_tell_ended(struct session *session, const struct journal_story *story);
-void live_run_tell_given_up(struct session *session, const struct journal_story *story);
+void live_run_tell_ended(struct session *session, const struct journal_state *logged);
+void live_run_tell_given_up(struct session *session, const struct journal_state *logged);
 
 /* ST_OK if --run-again and --take-as-done name only unfinished command and HTTP steps of the run. */
-enum fs_status live_run_check_decisions(const struct journal_story *story,
+enum fs_status live_run_check_decisions(const struct journal_state *logged,
                                         const struct options *options, struct err *err);
 
 #endif

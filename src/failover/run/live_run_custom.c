@@ -31,25 +31,25 @@ static bool is_listed(const struct plan_step *step, const struct option_list *na
     return false;
 }
 
-static enum fs_status check_names(const struct journal_story *story, const char *option,
+static enum fs_status check_names(const struct journal_state *logged, const char *option,
                                   const struct option_list *names,
                                   const struct option_list *opposite, struct err *err)
 {
     for (size_t i = 0; i < names->count; i++) {
         const char *name = names->rows[i];
         size_t at = 0;
-        while (at < story->step_count && !is_named(&story->steps[at].plan, name)) {
+        while (at < logged->step_count && !is_named(&logged->steps[at].plan, name)) {
             at++;
         }
-        if (at == story->step_count) {
+        if (at == logged->step_count) {
             return err_set(err, ST_NOT_FOUND,
                            "%s %s: that run has no command or HTTP step of this name", option,
                            name);
         }
-        if (story->steps[at].state == STEP_DONE) {
+        if (logged->steps[at].state == STEP_DONE) {
             return err_set(err, ST_INVALID, "%s %s: this step is already done", option, name);
         }
-        if (is_listed(&story->steps[at].plan, opposite)) {
+        if (is_listed(&logged->steps[at].plan, opposite)) {
             return err_set(err, ST_INVALID, "%s: give --run-again or --take-as-done, not both",
                            name);
         }
@@ -57,12 +57,12 @@ static enum fs_status check_names(const struct journal_story *story, const char 
     return ST_OK;
 }
 
-enum fs_status live_run_check_decisions(const struct journal_story *story,
+enum fs_status live_run_check_decisions(const struct journal_state *logged,
                                         const struct options *options, struct err *err)
 {
     const struct option_list *again = &options->run_again, *done = &options->take_as_done;
-    enum fs_status status = check_names(story, "--run-again", again, done, err);
-    return status == ST_OK ? check_names(story, "--take-as-done", done, again, err) : status;
+    enum fs_status status = check_names(logged, "--run-again", again, done, err);
+    return status == ST_OK ? check_names(logged, "--take-as-done", done, again, err) : status;
 }
 
 static enum custom_decision decision_of(void *context, const struct plan_step *step)

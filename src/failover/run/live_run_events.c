@@ -57,7 +57,7 @@ static struct teller teller_of(const struct live_run *live)
                            .operator_name = live->user,
                            .host = live->host,
                            .reason = live->order.options->reason,
-                           .sentence = live->order.story != NULL ? live->order.story->head.sentence
+                           .sentence = live->order.logged != NULL ? live->order.logged->head.sentence
                                                                  : live->order.options->confirm,
                            .steps = live->judged.step_count};
 }
@@ -90,7 +90,7 @@ static void put_story_step(struct session *session, const char *run, size_t inde
 
 static void tell_begin(struct live_run *live, void *context)
 {
-    const struct journal_story *story = live->story;
+    const struct journal_state *logged = live->logged;
     const struct teller teller = teller_of(live);
     (void)context;
     if (live->order.options->reread) { /* nothing begins: it stays where it stopped */
@@ -106,8 +106,8 @@ static void tell_begin(struct live_run *live, void *context)
                                        .run = live->run}});
     }
     for (size_t i = 0; i < live->judged.step_count; i++) {
-        if (story != NULL) {
-            put_story_step(live->order.session, live->run, i, &story->steps[i]);
+        if (logged != NULL) {
+            put_story_step(live->order.session, live->run, i, &logged->steps[i]);
         } else {
             put_step(live->order.session, live->run, i, &live->judged.steps[i],
                      &(struct evt_step){.state = ACT_STEP_NOT_STARTED});
@@ -167,9 +167,9 @@ void live_run_tell_end(struct live_run *live)
 
 /* ---- one that was interrupted ---- */
 
-static struct teller teller_of_story(struct session *session, const struct journal_story *story)
+static struct teller teller_of_story(struct session *session, const struct journal_state *logged)
 {
-    const struct journal_head *head = &story->head;
+    const struct journal_head *head = &logged->head;
     return (struct teller){.session = session,
                            .run = head->run,
                            .verb = head->verb,
@@ -179,33 +179,33 @@ static struct teller teller_of_story(struct session *session, const struct journ
                            .host = head->host,
                            .reason = head->reason,
                            .sentence = head->sentence,
-                           .steps = story->step_count};
+                           .steps = logged->step_count};
 }
 
-void live_run_tell_story(struct session *session, const struct journal_story *story)
+void live_run_tell_story(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, story);
-    int64_t age_ns = clock_wall_ns() - story->last_at_ns;
+    const struct teller teller = teller_of_story(session, logged);
+    int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
     put_run(&teller, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "the run was interrupted");
-    for (size_t i = 0; i < story->step_count; i++) {
-        put_story_step(session, story->head.run, i, &story->steps[i]);
+    for (size_t i = 0; i < logged->step_count; i++) {
+        put_story_step(session, logged->head.run, i, &logged->steps[i]);
     }
 }
 
-void live_run_tell_ended(struct session *session, const struct journal_story *story)
+void live_run_tell_ended(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, story);
-    int64_t age_ns = clock_wall_ns() - story->last_at_ns;
-    put_run(&teller, story->state == RUN_DONE ? ACT_DONE : ACT_GIVEN_UP, age_ns > 0 ? age_ns : 0,
-            story->text);
-    for (size_t i = 0; i < story->step_count; i++) {
-        put_story_step(session, story->head.run, i, &story->steps[i]);
+    const struct teller teller = teller_of_story(session, logged);
+    int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
+    put_run(&teller, logged->state == RUN_DONE ? ACT_DONE : ACT_GIVEN_UP, age_ns > 0 ? age_ns : 0,
+            logged->text);
+    for (size_t i = 0; i < logged->step_count; i++) {
+        put_story_step(session, logged->head.run, i, &logged->steps[i]);
     }
 }
 
-void live_run_tell_given_up(struct session *session, const struct journal_story *story)
+void live_run_tell_given_up(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, story);
+    const struct teller teller = teller_of_story(session, logged);
     put_run(&teller, ACT_GIVEN_UP, 0, "completed steps stay in effect");
 }
 
@@ -249,7 +249,7 @@ void live_run_share_begin(struct live_run *live, const struct permit *permit,
                                              .region = live->lock_region,
                                              .run = live->run,
                                              .path = journal_path(journal),
-                                             .is_resumed = live->order.story != NULL};
+                                             .is_resumed = live->order.logged != NULL};
     (void)run_copy_begin(&live->copy, &options, NULL);
 }
 
@@ -271,7 +271,7 @@ void live_run_share(struct live_run *live)
         return;
     }
     share(live, NULL);
-    if (run_copy_trouble(live->copy, why, sizeof(why))) {
+    if (run_copy_error(live->copy, why, sizeof(why))) {
         say(live, why);
     }
     double pause_s = SHARE_STEP_S * live->judged.step_count;

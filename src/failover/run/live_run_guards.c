@@ -188,7 +188,7 @@ static void make_plan(struct live_run *live, void *context)
         judging->status = err_set(judging->err, ST_NO_MEMORY, "out of memory for the plan");
         return;
     }
-    if (live->order.story != NULL) {
+    if (live->order.logged != NULL) {
         return; /* its steps are the journal's, each judged at its turn */
     }
     if (live->plan->lack != NULL) {
@@ -224,7 +224,7 @@ static void draft_first(struct live_run *live)
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + WRITERS_NS;
     live_run_on_loop(live, draft_plan, NULL);
-    while (live->plan != NULL && live->order.story == NULL &&
+    while (live->plan != NULL && live->order.logged == NULL &&
            verb_has(live->plan->verb, VERB_ONLY_DNS) && live->plan->lack == NULL &&
            live->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
@@ -278,7 +278,7 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 {
     const struct live_run_order *order = &live->order;
     struct plan_wait wait;
-    if (order->hooks.waiting == NULL || order->story != NULL) {
+    if (order->hooks.waiting == NULL || order->logged != NULL) {
         return ST_OK;
     }
     plan_wait_begin(&wait, order->options, order->config, &order->asked->request, live->api);
@@ -298,8 +298,8 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     struct judging judging = {.step = GUARD_ALL, .heard = &live->heard, .err = err};
     plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
     live_run_take_waivers(live);
-    if (live->order.story != NULL && live->facts.death_reason == NULL) {
-        live->facts.death_reason = live->order.story->head.death;
+    if (live->order.logged != NULL && live->facts.death_reason == NULL) {
+        live->facts.death_reason = live->order.logged->head.death;
     }
     live->facts.is_armed = true;
     live->facts.armed_left_ns = ARMED_NS;
@@ -322,7 +322,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
         return err_set(err, ST_REFUSED, "the run was interrupted while it read the DNS records");
     }
     draft_first(live);
-    if (live->plan != NULL && live->order.story == NULL) {
+    if (live->plan != NULL && live->order.logged == NULL) {
         hear_plan(live);
     }
     if (plan_heard_more(&live->heard)) {
@@ -398,7 +398,7 @@ static enum fs_status hear_and_judge(struct live_run *live, struct judging *judg
     const struct timespec pause = {0, AGAIN_NS};
     const struct plan_step *step = &live->judged.steps[judging->step];
     /* The first judgement of a resumed run may accept findings of the whole plan. */
-    bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->story != NULL);
+    bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
     struct plan_heard heard = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + BEHIND_NS;

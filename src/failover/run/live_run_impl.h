@@ -74,7 +74,7 @@ struct live_run {
     struct run_move *moves; /* room for the record of each stream */
     char run[JOURNAL_RUN_BYTES];
     /* As the journal tells it since it is ours: the order's own may be old. NULL: a new run. */
-    const struct journal_story *story;
+    const struct journal_state *logged;
     struct run_copy *copy; /* for all others; NULL before the lock, and behind the end */
     ev_timer share_pause;  /* the loop's: the state is not shared again while it runs */
     bool is_share_due;

@@ -29,17 +29,17 @@ static bool path_of(const char *run, char *out, size_t out_bytes)
     return true;
 }
 
-static bool is_keeping_names(const struct journal_story *story)
+static bool is_keeping_names(const struct journal_state *logged)
 {
-    for (size_t i = 0; i < story->step_count; i++) {
-        if (step_kind_has(story->steps[i].plan.kind, STEP_KEEPS_NAMES)) {
+    for (size_t i = 0; i < logged->step_count; i++) {
+        if (step_kind_has(logged->steps[i].plan.kind, STEP_KEEPS_NAMES)) {
             return true;
         }
     }
     return false;
 }
 
-enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
+enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_state **out,
                              struct err *err)
 {
     char path[PATH_BYTES];
@@ -55,7 +55,7 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
     }
     const struct journal_head *head = &(*out)->head;
     if (head->sentence == NULL || !name_value(&names_plan_verb, head->verb, &verb)) {
-        journal_story_free(*out);
+        journal_state_free(*out);
         *out = NULL;
         return err_set(
             err, ST_INVALID,
@@ -69,7 +69,7 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
 }
 
 enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
-                                struct journal_story **out, struct err *err)
+                                struct journal_state **out, struct err *err)
 {
     char path[PATH_BYTES];
     struct journal *journal = NULL;
@@ -87,7 +87,7 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
         status == ST_OK ? journal_end(journal, false, "given up by its operator", err) : status;
     journal_close(journal);
     if (status != ST_OK) {
-        journal_story_free(*out);
+        journal_state_free(*out);
         *out = NULL;
     }
     return status;
@@ -130,15 +130,15 @@ enum fs_status live_run_update_journal(const struct live_run *live, struct err *
     const struct run_source source = {live->api, live->lock_region, live->run, path};
     enum fs_status status =
         path_of(live->run, path, sizeof(path)) ? run_fetch_journal(&source, err) : ST_OK;
-    struct journal_story *story = NULL;
-    if (status == ST_OK && live->order.story->state == RUN_UNFINISHED &&
-        journal_read(path, &story, NULL) == ST_OK && story->state != RUN_UNFINISHED) {
-        bool is_done = story->state == RUN_DONE;
-        journal_story_free(story);
+    struct journal_state *logged = NULL;
+    if (status == ST_OK && live->order.logged->state == RUN_UNFINISHED &&
+        journal_read(path, &logged, NULL) == ST_OK && logged->state != RUN_UNFINISHED) {
+        bool is_done = logged->state == RUN_DONE;
+        journal_state_free(logged);
         return err_set(err, ST_END, "the run was %s on another machine",
                        is_done ? "finished" : "given up");
     }
-    journal_story_free(story);
+    journal_state_free(logged);
     /* Without the copy, this machine's journal counts, and the servers correct it. */
     return status == ST_IO || status == ST_NO_MEMORY ? status : ST_OK;
 }

@@ -83,7 +83,7 @@ enum fs_status live_run_setup(struct live_run *live, const struct permit *permit
     struct own_stream_report reports[OWN_STREAM_COUNT];
     uint64_t number = 0;
     if (live->judged.step_count == 0 || step->kind != DO_SETUP ||
-        (live->story != NULL && live->story->steps[0].state == STEP_DONE)) {
+        (live->logged != NULL && live->logged->steps[0].state == STEP_DONE)) {
         return ST_OK;
     }
     struct own_streams_options options = {.api = live->api, .region = step->region};

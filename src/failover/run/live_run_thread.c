@@ -40,13 +40,13 @@ static void find_actor(struct live_run *live)
 
 static void name_run(struct live_run *live)
 {
-    const struct journal_story *story = live->order.story;
+    const struct journal_state *logged = live->order.logged;
     unsigned random = 0;
     (void)!getrandom(&random, sizeof(random), 0);
     if (live->order.canary != NULL) {
         text_copy(live->run, sizeof(live->run), live->order.canary->run);
-    } else if (story != NULL) {
-        text_copy(live->run, sizeof(live->run), story->head.run);
+    } else if (logged != NULL) {
+        text_copy(live->run, sizeof(live->run), logged->head.run);
     } else {
         /* Keepers of every release send nothing while a run of an unfamiliar verb has the lock, and
          * then drop the fences that are gone (lock.h). They must not fence a reclaimed stream. */
@@ -61,8 +61,8 @@ static void name_run(struct live_run *live)
 /* Before anything was sent, by this process at least. A run that was interrupted stays open. */
 static void refuse(struct live_run *live, const char *text)
 {
-    const struct journal_story *story = live->order.story;
-    bool is_open = story != NULL && story->state == RUN_UNFINISHED;
+    const struct journal_state *logged = live->order.logged;
+    bool is_open = logged != NULL && logged->state == RUN_UNFINISHED;
     live->report.result = is_open ? RESULT_STOPPED : RESULT_REFUSED;
     text_copy(live->report.text, sizeof(live->report.text), text);
 }
@@ -73,8 +73,8 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
 {
     const struct options *options = live->order.options;
     struct permit_grounds grounds = {.reason = options->reason};
-    if (live->order.story != NULL) {
-        strbuf_put(sentence, live->order.story->head.sentence);
+    if (live->order.logged != NULL) {
+        strbuf_put(sentence, live->order.logged->head.sentence);
         grounds.typed = sentence->text;
     } else {
         plan_sentence(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);
@@ -112,7 +112,7 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
         return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
     }
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, live->run);
-    return live->order.story != NULL ? journal_resume(out, path, &head, err)
+    return live->order.logged != NULL ? journal_resume(out, path, &head, err)
                                      : journal_begin(out, folder, &head, live->judged.steps,
                                                      live->judged.step_count, err);
 }
@@ -188,7 +188,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .permit = permit,
         .steps = live->judged.steps,
         .step_count = live->judged.step_count,
-        .story = live->story,
+        .logged = live->logged,
         .is_stopping = &live->is_stopping,
         .providers = providers,
         .provider_count = provider_count,
@@ -211,13 +211,13 @@ static enum fs_status await_copy(void *context, bool is_required, struct err *er
 /* The plan of a resumed run is a new one, and may have streams that the run has nothing left to do for. */
 static bool has_open_steps(const struct live_run *live, const struct plan_stream *stream)
 {
-    for (uint32_t i = 0; live->story != NULL && i < live->judged.step_count; i++) {
-        if (live->story->steps[i].state != STEP_DONE &&
+    for (uint32_t i = 0; live->logged != NULL && i < live->judged.step_count; i++) {
+        if (live->logged->steps[i].state != STEP_DONE &&
             plan_is_about(&live->judged.steps[i], stream)) {
             return true;
         }
     }
-    return live->story == NULL;
+    return live->logged == NULL;
 }
 
 static struct run_moves list_moves(const struct live_run *live)
@@ -262,7 +262,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .permit = permit,
         .steps = live->judged.steps,
         .step_count = live->judged.step_count,
-        .story = live->story,
+        .logged = live->logged,
         .parallel = parallel->is_given ? (size_t)parallel->value : choose_parallel(&live->judged),
         .parallel_moves = (size_t)live->order.options->parallel_moves.value,
         .moves = list_moves(live),
@@ -271,7 +271,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .is_aborting = live->order.options->abort,
         .has_no_system_account = live->order.config->has_no_system_account,
         .is_stopping = &live->is_stopping,
-        .patience_ns = live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
+        .max_wait_ns = live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
         .providers = providers,
         .provider_count = provider_count,
         .kubernetes = live->kubernetes,
@@ -303,13 +303,13 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
                                          .permit = permit};
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||
         lock_take(&lock, &locking, &err) != ST_OK) {
-        if (live->order.story == NULL) {
+        if (live->order.logged == NULL) {
             (void)journal_end(journal, false, err.text, NULL);
         }
         refuse(live, err.text);
         return;
     }
-    if (live->story != NULL && live_run_settle(live, journal, &err) != ST_OK) {
+    if (live->logged != NULL && live_run_settle(live, journal, &err) != ST_OK) {
         refuse(live, err.text);
         lock_give(lock);
         return;
@@ -326,24 +326,24 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
 /* The steps that are run: the plan's, or those of the journal. */
 static enum fs_status take_steps(struct live_run *live, struct plan_step **steps, struct err *err)
 {
-    const struct journal_story *story = live->order.story;
+    const struct journal_state *logged = live->order.logged;
     live->moves = calloc(live->plan->stream_count + 1, sizeof(*live->moves));
     if (live->moves == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (story != NULL) {
-        *steps = alloc_zeroed(alloc_heap(), story->step_count + 1, sizeof(**steps));
+    if (logged != NULL) {
+        *steps = alloc_zeroed(alloc_heap(), logged->step_count + 1, sizeof(**steps));
         if (*steps == NULL) {
             return err_set(err, ST_NO_MEMORY, "out of memory");
         }
-        for (size_t i = 0; i < story->step_count; i++) {
-            (*steps)[i] = story->steps[i].plan;
+        for (size_t i = 0; i < logged->step_count; i++) {
+            (*steps)[i] = logged->steps[i].plan;
         }
-        plan_fill_account_keys(live->plan, *steps, story->step_count);
-        plan_take_up(live->plan, *steps, story->step_count);
+        plan_fill_account_keys(live->plan, *steps, logged->step_count);
+        plan_take_up(live->plan, *steps, logged->step_count);
         live->judged = *live->plan;
         live->judged.steps = *steps;
-        live->judged.step_count = (uint32_t)story->step_count;
+        live->judged.step_count = (uint32_t)logged->step_count;
     } else {
         live->judged = *live->plan;
     }
@@ -390,7 +390,7 @@ static bool is_lock_missing(const struct live_run *live)
 static enum fs_status find_cluster(struct live_run *live, struct err *err)
 {
     static const struct timespec pause = {0, CLUSTER_AGAIN_NS};
-    const struct journal_story *story = live->order.story;
+    const struct journal_state *logged = live->order.logged;
     int64_t until_ns = clock_mono_ns() + CLUSTER_NS;
     live_run_on_loop(live, ask_cluster, NULL);
     while (live->here.cluster[0] == '\0' && clock_mono_ns() < until_ns && !is_lock_missing(live) &&
@@ -399,7 +399,7 @@ static enum fs_status find_cluster(struct live_run *live, struct err *err)
         live_run_on_loop(live, ask_cluster, NULL);
     }
     char own[PAST_CLUSTER_BYTES];
-    if (story == NULL || !plan_past_cluster_of(story, own) ||
+    if (logged == NULL || !plan_past_cluster_of(logged, own) ||
         strcmp(own, live->here.cluster) == 0) {
         return ST_OK;
     }
@@ -429,10 +429,10 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
     status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
     status =
-        status == ST_OK && live->order.story != NULL ? live_run_update_journal(live, &err) : status;
+        status == ST_OK && live->order.logged != NULL ? live_run_update_journal(live, &err) : status;
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
-        live->story = journal_taken_up(journal);
+        live->logged = journal_taken_up(journal);
         if (live->order.canary != NULL) {
             live_run_tell_begin(live);
             execute(live, live->order.canary->permit, live->order.canary->lock, journal);
@@ -444,7 +444,7 @@ void live_run_work(struct live_run *live)
         live->report.result = status == ST_END ? RESULT_REFUSED : live->report.result;
     }
     say_created(live);
-    live->story = NULL;
+    live->logged = NULL;
     journal_close(journal);
     permit_free(permit);
     free(live->moves);
@@ -457,6 +457,6 @@ void live_run_work(struct live_run *live)
     operator_close(live->link);
     strbuf_destroy(&sentence);
     if (steps != NULL) {
-        alloc_release(alloc_heap(), steps, (live->order.story->step_count + 1) * sizeof(*steps));
+        alloc_release(alloc_heap(), steps, (live->order.logged->step_count + 1) * sizeof(*steps));
     }
 }

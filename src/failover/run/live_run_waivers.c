@@ -13,7 +13,7 @@
 
 static void take_confirmed(struct live_run *live)
 {
-    const struct journal_head *head = &live->order.story->head;
+    const struct journal_head *head = &live->order.logged->head;
     const struct option_list *more = &live->order.options->waive;
     const char *waived = strstr(head->sentence, WAIVE);
     size_t count = 0;
@@ -23,7 +23,7 @@ static void take_confirmed(struct live_run *live)
     live->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
     char *rest = live->waived;
     while (rest != NULL && count < OPTIONS_LIST) {
-        live->waivers[count++].id = run_next_waiver(live->order.story, &rest);
+        live->waivers[count++].id = run_next_waiver(live->order.logged, &rest);
     }
     live->facts.waivers = live->waivers;
     live->facts.waiver_count = count;
@@ -31,13 +31,13 @@ static void take_confirmed(struct live_run *live)
 
 void live_run_take_waivers(struct live_run *live)
 {
-    const struct journal_story *story = live->order.story;
-    const char *accepted = story != NULL ? story->head.accepted : live->order.shown;
+    const struct journal_state *logged = live->order.logged;
+    const char *accepted = logged != NULL ? logged->head.accepted : live->order.shown;
     live->accepted.alloc = alloc_heap();
     if (accepted != NULL) {
         guard_accepted_parse(&live->accepted, accepted);
     }
-    if (story != NULL) {
+    if (logged != NULL) {
         take_confirmed(live);
     }
 }
@@ -86,7 +86,7 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
     bool *has_resumed = step_kind_has(plan->steps[step].kind, STEP_IN_KUBERNETES)
                             ? &live->has_resumed_kube
                             : &live->has_resumed;
-    if (live->order.story == NULL || *has_resumed) {
+    if (live->order.logged == NULL || *has_resumed) {
         return;
     }
     if (!live->has_resumed && !live->has_resumed_kube) {
@@ -98,8 +98,8 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
 
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)
 {
-    const struct journal_story *story = live->order.story;
-    if (story == NULL || story->head.accepted != NULL) { /* older journals have only the ids */
+    const struct journal_state *logged = live->order.logged;
+    if (logged == NULL || logged->head.accepted != NULL) { /* older journals have only the ids */
         (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
     }
 }

@@ -81,7 +81,7 @@ static void read_answer(const struct dns_asker *asker, const struct resolver_ans
     dns_word(answer, asker->record->told.name, type, !asker->server->is_recursive, word, values);
 }
 
-static void tell(struct dns_asker *asker, const struct resolver_answer *answer,
+static void on_status(struct dns_asker *asker, const struct resolver_answer *answer,
                  const struct dns_word *word, const char *values)
 {
     struct dns_record *record = asker->record;
@@ -121,7 +121,7 @@ static void take_addresses(struct dns_asker *asker, const struct resolver_answer
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
         resolver_ask(asker->server->resolver, asker->record->told.name, WIRE_AAAA, on_ipv6, asker);
     } else {
-        tell(asker, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
+        on_status(asker, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
 }
 
@@ -146,7 +146,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
         resolver_ask(asker->server->resolver, record->told.name, WIRE_A, on_ipv4, asker);
     } else {
         dns_aliases_know(record, &values);
-        tell(asker, answer, &word, values.text);
+        on_status(asker, answer, &word, values.text);
     }
     strbuf_destroy(&values);
 }

@@ -48,7 +48,7 @@ enum node_life {
     LIFE_ON,
 };
 
-static void tell(const struct returning *returning, const char *phase, int node, bool is_done,
+static void on_status(const struct returning *returning, const char *phase, int node, bool is_done,
                  int64_t began_ns, const char *text)
 {
     char step[STEP_BYTES];
@@ -191,7 +191,7 @@ static enum fs_status restart_stuck(const struct returning *returning, const cha
     enum fs_status status = end_node(returning, node);
     status = status == ST_OK ? order(returning, "start", node) : status;
     if (status == ST_OK) {
-        tell(returning, phase, node, true, began_ns,
+        on_status(returning, phase, node, true, began_ns,
              "it lost contact with the meta group, and was restarted");
     }
     return status;
@@ -215,7 +215,7 @@ static enum fs_status await_shown(struct returning *returning, const char *phase
             return ST_OK;
         }
         if (clock_mono_ns() - began_ns > returning->options->wait_ns) {
-            tell(returning, phase, node, false, began_ns, lack);
+            on_status(returning, phase, node, false, began_ns, lack);
             return err_set(returning->err, ST_TIMEOUT, "%s %s", returning->layout.nodes[node].name,
                            lack);
         }
@@ -246,7 +246,7 @@ static enum fs_status go_alone(struct returning *returning, int node)
     } else if (status == ST_OK) {
         status = end_node(returning, node);
         if (status == ST_OK) {
-            tell(returning, "alone", node, true, began_ns,
+            on_status(returning, "alone", node, true, began_ns,
                  "it serves no old stream, and was stopped");
         }
     }
@@ -261,7 +261,7 @@ static enum fs_status go_together(struct returning *returning, const char *phase
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {
         status = await_shown(returning, phase, first + i, began_ns, true);
         if (status == ST_OK) {
-            tell(returning, phase, first + i, true, began_ns, "it runs, and serves no old stream");
+            on_status(returning, phase, first + i, true, began_ns, "it runs, and serves no old stream");
         }
     }
     return status;
@@ -300,7 +300,7 @@ static enum fs_status go_without_meta(struct returning *returning)
         status = status == ST_OK ? end_node(returning, first + i) : status;
         status = status == ST_OK ? forget_meta(returning, first + i) : status;
         if (status == ST_OK) {
-            tell(returning, "forget", first + i, true, began_ns,
+            on_status(returning, "forget", first + i, true, began_ns,
                  "its copy of the meta group's state was removed");
         }
     }
@@ -313,7 +313,7 @@ static enum fs_status go_late(struct returning *returning, const enum node_life 
     int64_t began_ns = clock_mono_ns();
     int first = returning->region->first_node;
     enum fs_status status = ST_OK;
-    tell(returning, "late", -1, true, began_ns,
+    on_status(returning, "late", -1, true, began_ns,
          "the region's servers are already running, so they cannot be started one by one: waiting "
          "for them");
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {

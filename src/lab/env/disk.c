@@ -223,7 +223,7 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
 }
 
 /* Tell whoever waits, once. */
-static void tell(struct disk *disk, enum fs_status status, const char *text)
+static void on_status(struct disk *disk, enum fs_status status, const char *text)
 {
     struct disk_waiter waiter = disk->waiter;
 
@@ -257,7 +257,7 @@ static void on_answer(struct ev_loop *loop, ev_io *readable, int events)
         (void)err_set(&err, ST_IO, "the disk cannot be made %s: %s",
                       disk->is_full_wanted ? "full" : "empty", reason);
     }
-    tell(disk, err.status, err.text);
+    on_status(disk, err.status, err.text);
 }
 
 /* Its answer still comes, and is heard before another change begins. */
@@ -265,7 +265,7 @@ static void on_limit(struct ev_loop *loop, ev_timer *limit, int events)
 {
     (void)loop;
     (void)events;
-    tell(limit->data, ST_TIMEOUT, "the process that holds the file system has not responded yet");
+    on_status(limit->data, ST_TIMEOUT, "the process that holds the file system has not responded yet");
 }
 
 enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_waiter *waiter,

@@ -90,7 +90,7 @@ void cloudflare_doubt_records(const struct record_set *set, struct record_doubt 
     text_copy(out->text, sizeof(out->text), text);
 }
 
-static void tell(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
+static void on_status(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
                  const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
@@ -141,7 +141,7 @@ enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
     found->count = cloudflare_records(array, wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
     if (is_fine) {
-        tell(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
+        on_status(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
     }
     free(found);
     return is_fine ? ST_OK

@@ -211,7 +211,7 @@ static bool is_same(const struct record_set *a, const struct record_set *b)
 }
 
 /* A PUT that makes the change known; what fails is told, as old answers live longer then. false: nobody answered. */
-static bool tell(struct provider *provider, struct strbuf *url, const char *who,
+static bool on_status(struct provider *provider, struct strbuf *url, const char *who,
                  struct provider_reply *reply)
 {
     char text[256];
@@ -240,13 +240,13 @@ static void announce(struct provider *provider, const struct record_change *chan
     strbuf_init(&url, alloc_heap());
     if (strcmp(zone->kind, "Native") != 0) {
         put_zone_url(&url, provider, options->url, "/notify");
-        (void)tell(provider, &url, "its secondaries", reply);
+        (void)on_status(provider, &url, "its secondaries", reply);
     }
     for (size_t i = 0; i < options->peer_count; i++) {
         bool is_there = true;
         for (size_t k = 0; k < count && is_there; k++) {
             put_flush_url(&url, options->peers[i], changes[k].after.name);
-            is_there = tell(provider, &url, options->peers[i], reply);
+            is_there = on_status(provider, &url, options->peers[i], reply);
         }
     }
     strbuf_destroy(&url);

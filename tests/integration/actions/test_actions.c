@@ -86,7 +86,7 @@ static void do_request(struct test *test, const char *word, const char *subject,
 
 static void do_story(const struct test *test)
 {
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     struct err err = {0};
     enum fs_status status = journal_read(journal_path(test->journal), &story, &err);
     if (status != ST_OK) {
@@ -94,7 +94,7 @@ static void do_story(const struct test *test)
         return;
     }
     (void)printf("0 %s %zu\n", names_step_state.words[story->steps[0].state], story->steps[0].sent);
-    journal_story_free(story);
+    journal_state_free(story);
 }
 
 static void obey(struct test *test, char *line)

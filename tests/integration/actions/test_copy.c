@@ -48,7 +48,7 @@ static void run(struct test *test, char **words, const struct plan_step *step)
     struct lock *lock = NULL;
     struct permit *permit = NULL;
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     const struct journal_head head = {.run = words[2], .verb = "reconcile", .host = "h"};
     const struct permit_grounds grounds = {"s", "s", "test", 0};
     bool is_resumed = strcmp(words[8], "resume") == 0;
@@ -70,13 +70,13 @@ static void run(struct test *test, char **words, const struct plan_step *step)
         .permit = permit,
         .steps = story != NULL ? &story->steps[0].plan : step,
         .step_count = 1,
-        .story = story,
+        .logged = story,
         .hooks = {.context = test, .told = told, .reached = reached}};
     run_steps(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);
     journal_close(journal);
-    journal_story_free(story);
+    journal_state_free(story);
     permit_free(permit);
 }
 

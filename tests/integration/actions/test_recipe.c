@@ -153,7 +153,7 @@ static void run(struct api *api, char **words, bool is_resumed)
     struct lock *lock = NULL;
     struct permit *permit = NULL;
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     const struct journal_head head = {.run = words[2], .verb = "promote", .host = "h"};
     const struct permit_grounds grounds = {"s", "s", "test", 0};
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", words[1], words[2]);
@@ -180,13 +180,13 @@ static void run(struct api *api, char **words, bool is_resumed)
                                         .permit = permit,
                                         .steps = steps,
                                         .step_count = count,
-                                        .story = story,
+                                        .logged = story,
                                         .hooks = {.told = told, .reached = reached}};
     run_steps(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);
     journal_close(journal);
-    journal_story_free(story);
+    journal_state_free(story);
     permit_free(permit);
 }
 

@@ -128,7 +128,7 @@ static void run(struct test *test, char **words)
     struct lock *lock = NULL;
     struct permit *permit = NULL;
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     const struct journal_head head = {.run = words[2], .verb = "promote", .host = "h"};
     const struct permit_grounds grounds = {"s", "s", "test", 0};
     const struct lock_options locking = {
@@ -165,16 +165,16 @@ static void run(struct test *test, char **words)
         .permit = permit,
         .steps = steps,
         .step_count = test->step_count,
-        .story = story,
+        .logged = story,
         .skips = (const char *const[]){is_skip ? words[5] : NULL},
         .skip_count = is_skip ? 1 : 0,
-        .patience_ns = INT64_C(30000000000),
+        .max_wait_ns = INT64_C(30000000000),
         .hooks = {.context = test, .judge = judge, .told = told, .reached = reached}};
     (is_reread ? run_reread : run_steps)(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);
     journal_close(journal);
-    journal_story_free(story);
+    journal_state_free(story);
     permit_free(permit);
 }
 

@@ -11,7 +11,7 @@
 
 static void listen(void *context, const struct model *model, const struct event *event)
 {
-    struct story *story = context;
+    struct logged *story = context;
     if (story->has_review) {
         review_take(&story->review, model, event);
     }
@@ -20,7 +20,7 @@ static void listen(void *context, const struct model *model, const struct event 
     }
 }
 
-static void put_services(struct story *story)
+static void put_services(struct logged *story)
 {
     bool is_dead = story->world.is_rg1_dead;
     world_put(&story->world,
@@ -41,7 +41,7 @@ static void put_services(struct story *story)
                                          .rtt_ns = is_dead ? -1 : NS_PER_MS}});
 }
 
-void story_run(struct story *story, int seconds)
+void story_run(struct logged *story, int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         put_services(story);
@@ -49,7 +49,7 @@ void story_run(struct story *story, int seconds)
     }
 }
 
-static void set_up(struct story *story)
+static void set_up(struct logged *story)
 {
     memset(story, 0, sizeof(*story));
     story->writer = "AGENTESE";
@@ -64,7 +64,7 @@ static void set_up(struct story *story)
                                                                .interval_ns = NS_PER_S}});
 }
 
-void story_begin_dead(struct story *story)
+void story_begin_dead(struct logged *story)
 {
     set_up(story);
     assert_int_equal(review_begin(&story->review, story->world.model), ST_OK);
@@ -72,7 +72,7 @@ void story_begin_dead(struct story *story)
     story_kill(story);
 }
 
-void story_begin(struct story *story)
+void story_begin(struct logged *story)
 {
     set_up(story);
     story_run(story, 20);
@@ -81,37 +81,37 @@ void story_begin(struct story *story)
     story_run(story, 5);
 }
 
-void story_end(struct story *story)
+void story_end(struct logged *story)
 {
     review_destroy(&story->review);
     world_end(&story->world);
 }
 
-void story_kill(struct story *story)
+void story_kill(struct logged *story)
 {
     story->world.is_rg1_dead = true;
     story->writer = NULL;
 }
 
-void story_return(struct story *story)
+void story_return(struct logged *story)
 {
     story->world.is_rg1_dead = false;
     story->writer = "AGENTESE";
 }
 
-void story_fault(struct story *story, const char *words)
+void story_fault(struct logged *story, const char *words)
 {
     world_put(&story->world,
               (struct event){.type = EVT_FAULT,
                              .u.fault = {.words = words, .outcome = "done", .is_ok = true}});
 }
 
-void story_mark(struct story *story, const char *text)
+void story_mark(struct logged *story, const char *text)
 {
     world_put(&story->world, (struct event){.type = EVT_MARK, .u.mark = {.text = text}});
 }
 
-static void tell_run(struct story *story, enum act_state state, const char *text)
+static void tell_run(struct logged *story, enum act_state state, const char *text)
 {
     world_put(&story->world,
               (struct event){.type = EVT_RUN,
@@ -129,7 +129,7 @@ static void tell_run(struct story *story, enum act_state state, const char *text
                                        .sentence = "promote rg2 1 waive G4,G18:JOBS"}});
 }
 
-static void tell_step(struct story *story, int64_t index, enum act_step_state state,
+static void tell_step(struct logged *story, int64_t index, enum act_step_state state,
                       const char *text)
 {
     static const char *const ids[] = {"promote.AGENTESE", "verify.AGENTESE"};
@@ -146,7 +146,7 @@ static void tell_step(struct story *story, int64_t index, enum act_step_state st
 }
 
 /* A promotion that stops at its last step. */
-static void story_act(struct story *story)
+static void story_act(struct logged *story)
 {
     tell_run(story, ACT_RUNNING, NULL);
     tell_step(story, 0, ACT_STEP_NOT_STARTED, NULL);
@@ -163,14 +163,14 @@ static void put_in_world(void *world, struct event event)
 }
 
 /* Everybody who answers for the name of the users says so. */
-static void lead_users(struct story *story, const char *values)
+static void lead_users(struct logged *story, const char *values)
 {
     const struct dns_teller teller = {put_in_world, &story->world};
     dns_configure(&teller, "api.example.org.");
     dns_agree(&teller, "api.example.org.", values, 20);
 }
 
-void story_tell(struct story *story)
+void story_tell(struct logged *story)
 {
     lead_users(story, DNS_OF_RG1);
     story_mark(story, "drill | begins <b>now</b> @oncall");

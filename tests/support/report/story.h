@@ -8,7 +8,7 @@
 #include "report/incident/review.h"
 #include "world.h"
 
-struct story {
+struct logged {
     struct world world;
     struct review review;
     const char *writer; /* the stream that takes writes; NULL none */
@@ -17,22 +17,22 @@ struct story {
 };
 
 /* Twenty seconds in which all is well; the review has begun. */
-void story_begin(struct story *story);
+void story_begin(struct logged *story);
 /* The same in the middle of an outage, by a console that has seen nothing before. */
-void story_begin_dead(struct story *story);
-void story_end(struct story *story);
+void story_begin_dead(struct logged *story);
+void story_end(struct logged *story);
 
 /* Time passes, with write probes and probes each second. */
-void story_run(struct story *story, int seconds);
+void story_run(struct logged *story, int seconds);
 
 /* The region dies, and nobody takes writes; it returns, and does so again. */
-void story_kill(struct story *story);
-void story_return(struct story *story);
+void story_kill(struct logged *story);
+void story_return(struct logged *story);
 
-void story_fault(struct story *story, const char *words);
-void story_mark(struct story *story, const char *text);
+void story_fault(struct logged *story, const char *words);
+void story_mark(struct logged *story, const char *text);
 
 /* All of it: kill, DOWN, a promotion, the return, calm; then review_end(). */
-void story_tell(struct story *story);
+void story_tell(struct logged *story);
 
 #endif

@@ -160,12 +160,12 @@ static void execute(enum step_state state)
 {
     const struct run_custom custom = {
         .open = open_call, .close = custom_call_close, .decision = decide};
-    const struct journal_story story = {.steps = world.known, .step_count = world.count};
+    const struct journal_state story = {.steps = world.known, .step_count = world.count};
     world.known[0] = (struct journal_step){.state = state, .sent = state == STEP_UNSURE ? 1 : 0};
     run_steps(&(struct run_options){.steps = world.steps,
                                     .step_count = world.count,
-                                    .story = &story,
-                                    .patience_ns = INT64_MAX,
+                                    .logged = &story,
+                                    .max_wait_ns = INT64_MAX,
                                     .operator_ = "ada",
                                     .custom = &custom},
               &world.report);

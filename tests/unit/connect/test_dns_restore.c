@@ -318,7 +318,7 @@ static void a_flip_in_a_released_journal_is_restored(void **state)
                                              "10\"]}],\"details\":{details}}",
                                          .values = {{"details", "[{\"s\":90}]"}},
                                          .value_count = 1}};
-    const struct journal_story story = {.head = {.run = "OLD"}, .steps = &step, .step_count = 1};
+    const struct journal_state story = {.head = {.run = "OLD"}, .steps = &step, .step_count = 1};
     flip_history_add_run(&world.history, &story);
     assert_int_equal(world.history.count, 0); /* it sent nothing */
     step.sent = 1;
@@ -334,7 +334,7 @@ static void a_flip_in_a_released_journal_is_restored(void **state)
 static void the_shared_history_needs_no_new_permission(void **state)
 {
     (void)state;
-    assert_true(permission_covers("farshore.journal.*", told_subject(TOLD_DNS)));
+    assert_true(permission_covers("farshore.journal.*", shared_subject(SHARED_KEY_DNS)));
 }
 
 int main(void)

@@ -15,7 +15,7 @@
 
 #define MONO_NS (1000 * NS_PER_S) /* of the first event */
 
-struct story {
+struct logged {
     struct world world;
     struct event_sink sink;
     uint64_t seq;
@@ -25,10 +25,10 @@ struct story {
 
 static void put_summary(void *context, struct strbuf *object)
 {
-    strbuf_put(object, ((const struct story *)context)->summary);
+    strbuf_put(object, ((const struct logged *)context)->summary);
 }
 
-static void begin(struct story *story)
+static void begin(struct logged *story)
 {
     struct recorder_options options;
 
@@ -43,7 +43,7 @@ static void begin(struct story *story)
 }
 
 /* A tick each second. */
-static void pass(struct story *story, int seconds)
+static void pass(struct logged *story, int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         struct event event = {.type = EVT_TICK,
@@ -55,13 +55,13 @@ static void pass(struct story *story, int seconds)
     }
 }
 
-static void happen(struct story *story, const char *kind, const char *text)
+static void happen(struct logged *story, const char *kind, const char *text)
 {
     recorder_incident(story->world.recorder, kind, text);
 }
 
 /* The rows as text, a character a column: verdict's first letter, loss in tens, mark, fault, action. */
-static void expect(struct story *story, const struct ui_replay_window *window, const char *verdicts,
+static void expect(struct logged *story, const struct ui_replay_window *window, const char *verdicts,
                    const char *losses, const char *events)
 {
     struct ui_replay_column columns[64];
@@ -91,7 +91,7 @@ static void expect(struct story *story, const struct ui_replay_window *window, c
 
 static void verdicts_hold_between_their_changes(void **state)
 {
-    static struct story story;
+    static struct logged story;
 
     (void)state;
     begin(&story);
@@ -121,7 +121,7 @@ static void verdicts_hold_between_their_changes(void **state)
 
 static void nothing_known_is_not_well(void **state)
 {
-    static struct story story;
+    static struct logged story;
 
     (void)state;
     begin(&story);
@@ -137,7 +137,7 @@ static void one_outage_is_one_incident(void **state)
     static const char *const outage[] = {"rg1 OK -> DEGRADED", "rg1 DEGRADED -> SUSPECT",
                                          "rg1 SUSPECT -> DOWN", "rg1 DOWN -> OK"};
     static const int calm_s[] = {599, 601, 5}; /* after each outage */
-    static struct story story;
+    static struct logged story;
     char path[WORLD_PATH_BYTES];
     struct recording *recording;
     uint64_t down_seq[3];
@@ -169,7 +169,7 @@ static void one_outage_is_one_incident(void **state)
 
 static void an_outage_older_than_the_file_is_an_incident(void **state)
 {
-    static struct story story;
+    static struct logged story;
     char path[WORLD_PATH_BYTES];
     struct recording *recording;
 
@@ -187,7 +187,7 @@ static void an_outage_older_than_the_file_is_an_incident(void **state)
 
 static void a_hole_stays_blank(void **state)
 {
-    static struct story story;
+    static struct logged story;
 
     (void)state;
     begin(&story);

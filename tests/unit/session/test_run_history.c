@@ -82,7 +82,7 @@ static void the_newest_run_and_fence_count(void **state)
 static void the_last_run_went_where_the_writes_went(void **state)
 {
     (void)state;
-    struct journal_story story = {
+    struct journal_state story = {
         .head = {.run = "R1", .verb = "failback", .from = "rg1", .to = "rg2"},
         .state = RUN_UNFINISHED};
     struct plan_past past = {.run_count = 1};

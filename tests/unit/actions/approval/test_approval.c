@@ -53,10 +53,10 @@ static struct {
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
-enum fs_status __wrap_api_tell(struct api *api, const struct permit *permit,
+enum fs_status __wrap_api_publish(struct api *api, const struct permit *permit,
                                const struct api_request *request, struct api_reply *reply,
                                struct err *err);
-const char *__wrap_api_way_to(struct api *api, const char *region);
+const char *__wrap_api_route_to(struct api *api, const char *region);
 enum fs_status __wrap_lock_read(struct api *api, const char *region, const char *run,
                                 struct lock_view *out, struct err *err);
 enum fs_status __wrap_lock_check(struct lock *lock, struct err *err);
@@ -78,7 +78,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     return ST_OK;
 }
 
-enum fs_status __wrap_api_tell(struct api *api, const struct permit *permit,
+enum fs_status __wrap_api_publish(struct api *api, const struct permit *permit,
                                const struct api_request *request, struct api_reply *reply,
                                struct err *err)
 {
@@ -101,7 +101,7 @@ enum fs_status __wrap_api_tell(struct api *api, const struct permit *permit,
     return ST_OK;
 }
 
-const char *__wrap_api_way_to(struct api *api, const char *region)
+const char *__wrap_api_route_to(struct api *api, const char *region)
 {
     (void)api;
     return region;
@@ -227,7 +227,7 @@ static enum run_result run_as(const char *user, size_t count)
                                         .permit = permit,
                                         .steps = steps,
                                         .step_count = count,
-                                        .story = journal_taken_up(journal),
+                                        .logged = journal_taken_up(journal),
                                         .is_stopping = &world.is_stopping,
                                         .operator_ = user,
                                         .hooks = {.on_progress = on_news}};
@@ -239,11 +239,11 @@ static enum run_result run_as(const char *user, size_t count)
 
 static void assert_journal(enum step_state state, const char *text)
 {
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     assert_int_equal(journal_read(world.path, &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, state);
     assert_non_null(strstr(story->steps[0].text, text));
-    journal_story_free(story);
+    journal_state_free(story);
 }
 
 static void bob_approves(void)

@@ -20,18 +20,18 @@ static void every_code_has_its_own_sentence(void **state)
     size_t count = sizeof(codes) / sizeof(codes[0]);
     (void)state;
     for (size_t i = 0; i < count; i++) {
-        assert_non_null(api_error_sentence(codes[i]));
+        assert_non_null(api_error_text(codes[i]));
         for (size_t k = 0; k < i; k++) {
-            assert_string_not_equal(api_error_sentence(codes[i]), api_error_sentence(codes[k]));
+            assert_string_not_equal(api_error_text(codes[i]), api_error_text(codes[k]));
         }
     }
-    assert_null(api_error_sentence(1));
+    assert_null(api_error_text(1));
 }
 
 static void judge(struct api_reply *reply, const char *body)
 {
     *reply = (struct api_reply){0};
-    api_judge(reply, body, strlen(body));
+    api_parse_reply(reply, body, strlen(body));
 }
 
 static void answers_are_told_from_refusals(void **state)

@@ -55,16 +55,16 @@ static void the_region_that_is_named_is_asked_while_it_is_up(void **state)
     struct api *api = NULL;
     (void)state;
     assert_int_equal(api_open(&api, &options, NULL), ST_OK);
-    assert_string_equal(api_way_to(api, "rg2"),
+    assert_string_equal(api_route_to(api, "rg2"),
                         "rg2"); /* nobody is there: it is that one's fault */
     becomes(0, CONN_UP);
-    assert_null(api_way_to(api, "rg2"));
+    assert_null(api_route_to(api, "rg2"));
     becomes(1, CONN_UP);
-    assert_string_equal(api_way_to(api, "rg2"), "rg2");
+    assert_string_equal(api_route_to(api, "rg2"), "rg2");
     becomes(1, CONN_LOST);
-    assert_null(api_way_to(api, "rg2"));
-    assert_null(api_way_to(api, NULL));
-    assert_null(api_way_to(api, "rg3")); /* no login is for it */
+    assert_null(api_route_to(api, "rg2"));
+    assert_null(api_route_to(api, NULL));
+    assert_null(api_route_to(api, "rg3")); /* no login is for it */
     api_close(api);
 }
 

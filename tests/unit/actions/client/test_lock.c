@@ -23,7 +23,7 @@ int64_t __wrap_clock_mono_ns(void);
 int64_t __wrap_clock_suspended_ns(void);
 int __wrap_nanosleep(const struct timespec *time, struct timespec *rest);
 enum fs_status __wrap_permit_check_valid(const struct permit *permit, struct err *err);
-const char *__wrap_api_way_to(struct api *api, const char *region);
+const char *__wrap_api_route_to(struct api *api, const char *region);
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
 enum fs_status __wrap_api_send(struct api *api, const struct api_request *request,
@@ -53,7 +53,7 @@ enum fs_status __wrap_permit_check_valid(const struct permit *permit, struct err
     return ST_OK;
 }
 
-const char *__wrap_api_way_to(struct api *api, const char *region)
+const char *__wrap_api_route_to(struct api *api, const char *region)
 {
     (void)api;
     return region;

@@ -15,9 +15,9 @@ static int64_t info_code; /* what STREAM.INFO of the bucket is answered with */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
-const char *__wrap_api_way_to(struct api *api, const char *region);
+const char *__wrap_api_route_to(struct api *api, const char *region);
 
-const char *__wrap_api_way_to(struct api *api, const char *region)
+const char *__wrap_api_route_to(struct api *api, const char *region)
 {
     (void)api;
     return region;

@@ -51,7 +51,7 @@ static void begin_reply(struct api_reply *reply, int64_t code)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);
 int __wrap_nanosleep(const struct timespec *pause, struct timespec *rest);
-const char *__wrap_api_way_to(struct api *api, const char *region);
+const char *__wrap_api_route_to(struct api *api, const char *region);
 struct api *__wrap_api_in_account(struct api *api, const char *key);
 void __wrap_api_accounts(struct api *api, const char *region, struct api_accounts *out);
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
@@ -71,7 +71,7 @@ int __wrap_nanosleep(const struct timespec *pause, struct timespec *rest)
     return 0;
 }
 
-const char *__wrap_api_way_to(struct api *api, const char *region)
+const char *__wrap_api_route_to(struct api *api, const char *region)
 {
     (void)api;
     return region;

@@ -87,7 +87,7 @@ static void try_changes(bool is_canary, enum fs_status expected)
     assert_int_equal(api_pass(&right, &other, &reply, NULL), expected);
     assert_int_equal(api_check_right(&right, NULL), expected);
     const struct api_request state = {.subject = "$KV.FARSHORE_STATE.run"};
-    assert_int_equal(api_tell(NULL, permit, &state, &reply, NULL), expected);
+    assert_int_equal(api_publish(NULL, permit, &state, &reply, NULL), expected);
     if (is_canary) {
         assert_int_equal(bulk_send(NULL, &right, "$JS.SNAPSHOT.RESTORE.ORDERS.1", "x", 1, NULL),
                          ST_REFUSED);

@@ -1,5 +1,5 @@
-fs_test(keeper WRAP api_read api_change journal_trouble nanosleep clock_mono_ns clock_suspended_ns
-        api_way_to)
+fs_test(keeper WRAP api_read api_change journal_error nanosleep clock_mono_ns clock_suspended_ns
+        api_route_to)
 fs_test(run WRAP api_read api_change journal_outcome journal_end journal_value nanosleep
         clock_mono_ns)
 fs_test(run_choice)

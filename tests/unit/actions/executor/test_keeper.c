@@ -56,7 +56,7 @@ static struct world {
 static const char *const names[STREAMS] = {"A", "B"};
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-const char *__wrap_api_way_to(struct api *api, const char *region);
+const char *__wrap_api_route_to(struct api *api, const char *region);
 int64_t __wrap_clock_mono_ns(void);
 int64_t __wrap_clock_suspended_ns(void);
 int __wrap_nanosleep(const struct timespec *time, struct timespec *rest);
@@ -66,7 +66,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  const struct api_request *request, struct api_reply *reply,
                                  struct err *err);
 
-const char *__wrap_journal_trouble(struct journal *journal);
+const char *__wrap_journal_error(struct journal *journal);
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -139,7 +139,7 @@ static void put_message(struct api_reply *reply, const char *body)
                   seq > END ? RETURN : DEATH, seq > END ? 2 : 1);
 }
 
-const char *__wrap_api_way_to(struct api *api, const char *region)
+const char *__wrap_api_route_to(struct api *api, const char *region)
 {
     (void)api;
     return region;
@@ -192,7 +192,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     return status;
 }
 
-const char *__wrap_journal_trouble(struct journal *journal)
+const char *__wrap_journal_error(struct journal *journal)
 {
     (void)journal;
     return world.has_trouble ? "cannot reserve disk space" : NULL;

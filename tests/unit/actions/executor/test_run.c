@@ -255,8 +255,8 @@ static int go_on(enum plan_kind kind, int max_age)
                                    .body = is_back ? own : fenced,
                                    .undo_body = is_back ? fenced : own};
     struct journal_step begun = {.plan = step};
-    const struct journal_story story = {.steps = &begun, .step_count = 1};
-    const struct run_options options = {.steps = &step, .step_count = 1, .story = &story};
+    const struct journal_state story = {.steps = &begun, .step_count = 1};
+    const struct run_options options = {.steps = &step, .step_count = 1, .logged = &story};
     world = (struct world){.now_ns = NS_PER_S, .is_fenced = {is_back, is_back}, .max_age = max_age};
     run_steps(&options, &report);
     assert_int_equal(report.result, RESULT_DONE);
@@ -298,12 +298,12 @@ static void stop_behind_a_fence(bool is_living, const char *skip, const struct w
         {.kind = DO_PROMOTE, .id = "promote.A", .account = "APP", .stream = "M"},
     };
     struct journal_step known[3] = {{.state = STEP_DONE, .sent = 1}, {.state = STEP_DONE}};
-    const struct journal_story story = {.steps = known, .step_count = 3};
+    const struct journal_state story = {.steps = known, .step_count = 3};
     const struct run_options options = {.steps = steps,
                                         .step_count = 3,
                                         .skips = &skip,
                                         .skip_count = skip != NULL ? 1 : 0,
-                                        .story = skip != NULL ? &story : NULL,
+                                        .logged = skip != NULL ? &story : NULL,
                                         .hooks = {.judge = refuse_the_last, .told = hear_undone}};
     told_undone = 0;
     memcpy(steps, made, sizeof(steps));
@@ -346,9 +346,9 @@ static void whose_successor_has_the_writes_stays_fenced(void **state)
     };
     struct journal_step known[3] = {
         {.state = STEP_DONE, .sent = 1}, {.state = STEP_DONE}, {.state = STEP_UNSURE, .sent = 1}};
-    const struct journal_story story = {.steps = known, .step_count = 3};
+    const struct journal_state story = {.steps = known, .step_count = 3};
     const struct run_options options = {
-        .steps = steps, .step_count = 3, .story = &story, .is_aborting = true};
+        .steps = steps, .step_count = 3, .logged = &story, .is_aborting = true};
     (void)state;
     memcpy(steps, made, sizeof(steps));
     for (size_t i = 0; i < 3; i++) {
@@ -386,9 +386,9 @@ static void the_second_one_gets_its_subjects_back_too(void **state)
                                     {.state = STEP_DONE},
                                     {.state = STEP_DONE, .sent = 1},
                                     {.state = STEP_DONE, .sent = 1}};
-    const struct journal_story story = {.steps = known, .step_count = 6};
+    const struct journal_state story = {.steps = known, .step_count = 6};
     const struct run_options options = {
-        .steps = steps, .step_count = 6, .story = &story, .is_aborting = true};
+        .steps = steps, .step_count = 6, .logged = &story, .is_aborting = true};
     (void)state;
     memcpy(steps, made, sizeof(steps));
     for (size_t i = 0; i < 6; i++) {

@@ -17,10 +17,10 @@ static const struct plan_step steps[COUNT] = {
     {.kind = DO_KEEP, .id = "keep"},
 };
 
-static const struct journal_story *story(void)
+static const struct journal_state *story(void)
 {
     static struct journal_step known[COUNT];
-    static const struct journal_story out = {.steps = known, .step_count = COUNT};
+    static const struct journal_state out = {.steps = known, .step_count = COUNT};
     for (size_t i = 0; i < COUNT; i++) {
         known[i].plan = steps[i];
     }

@@ -25,7 +25,7 @@ static enum fs_status tell(const struct permit *permit, const char *subject)
     const struct api_options options = {.run = "r"};
     assert_int_equal(api_open(&api, &options, NULL), ST_OK);
     const struct api_request request = {.subject = subject, .body = "{}", .wait_ns = 1};
-    enum fs_status status = api_tell(api, permit, &request, &reply, NULL);
+    enum fs_status status = api_publish(api, permit, &request, &reply, NULL);
     api_reply_end(&reply);
     api_close(api);
     return status;
@@ -148,10 +148,10 @@ static void give_up(const char *value, char out[512])
     assert_int_equal(api_open(&api, &options, NULL), ST_OK);
     assert_int_equal(permit_make(&permit, &grounds, NULL), ST_OK);
     struct run_copy_options last = {.api = api, .region = "rg2", .run = RUN};
-    assert_int_equal(run_copy_last_word(&last, "GIVEN UP", NULL), ST_REFUSED);
+    assert_int_equal(run_copy_last_state(&last, "GIVEN UP", NULL), ST_REFUSED);
     last.permit = permit;
     struct err err = {0};
-    if (run_copy_last_word(&last, "GIVEN UP", &err) != ST_OK) {
+    if (run_copy_last_state(&last, "GIVEN UP", &err) != ST_OK) {
         fail_msg("%s", err.text);
     }
     api_close(api);

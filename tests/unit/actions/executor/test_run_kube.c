@@ -207,18 +207,18 @@ static int reset(void **state)
 {
     (void)state;
     memset(&world, 0, sizeof(world));
-    world.options.kubernetes.timeout_ns = world.options.patience_ns = LONG_NS;
+    world.options.kubernetes.timeout_ns = world.options.max_wait_ns = LONG_NS;
     return 0;
 }
 
 static void run(enum run_result result, const char *text)
 {
     struct run_cluster cluster = {.region = "west", .client = (struct kube_client *)&world};
-    const struct journal_story story = {.steps = world.known, .step_count = world.count};
+    const struct journal_state story = {.steps = world.known, .step_count = world.count};
     struct run_options options = world.options;
     options.steps = world.steps;
     options.step_count = world.count;
-    options.story = &story;
+    options.logged = &story;
     options.parallel = 4;
     options.is_stopping = &world.is_stopping;
     options.kubernetes.clusters = &cluster;
@@ -606,7 +606,7 @@ static void a_request_that_never_gets_a_response_stays_unknown(void **state)
     (void)state;
     add_kube(DO_KUBE_SCALE, 0, false);
     world.objects[0].patch_status = NO_RESPONSE;
-    world.options.patience_ns = 0;
+    world.options.max_wait_ns = 0;
     run(RESULT_STOPPED, "kube-0: outcome unknown, may still take effect: the API server URL: no");
 }
 

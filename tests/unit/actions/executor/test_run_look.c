@@ -30,34 +30,34 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 /* There is more each time; the run is told to stop after 3 s. */
-static enum step_truth look(struct step_ctx *ctx)
+static enum step_check look(struct step_ctx *ctx)
 {
     ctx->progress++;
     atomic_store(&is_stopping, now_ns > 3 * NS_PER_S);
-    return now_ns > 60 * NS_PER_S ? TRUTH_YES : TRUTH_NO;
+    return now_ns > 60 * NS_PER_S ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_truth look_for(bool is_read)
+static enum step_check look_for(bool is_read)
 {
     const struct plan_step step = {.kind = DO_DRAIN, .is_read = is_read};
     const struct step_ops ops = {.check = look};
     struct step_ctx ctx = {.step = &step, .is_stopping = &is_stopping};
     now_ns = 0;
-    return run_look_for(&ctx, &ops, 5 * NS_PER_S, false);
+    return run_find(&ctx, &ops, 5 * NS_PER_S, false);
 }
 
 /* Behind a fence nobody takes the writes meanwhile. */
 static void who_only_looks_leaves_when_it_is_to_stop(void **state)
 {
     (void)state;
-    assert_int_equal(look_for(true), TRUTH_NO);
+    assert_int_equal(look_for(true), STEP_CHECK_NO);
     assert_true(now_ns < 4 * NS_PER_S);
 }
 
 static void what_was_sent_is_read_back_all_the_same(void **state)
 {
     (void)state;
-    assert_int_equal(look_for(false), TRUTH_YES);
+    assert_int_equal(look_for(false), STEP_CHECK_YES);
 }
 
 int main(void)

@@ -127,11 +127,11 @@ static int make_plan(void **state)
 static void run(size_t parallel)
 {
     struct journal_step known[STEPS] = {{.sent = 1}}; /* so that the run has changed something */
-    const struct journal_story story = {.steps = known, .step_count = STEPS};
+    const struct journal_state story = {.steps = known, .step_count = STEPS};
     const struct run_options options = {
         .steps = world.steps,
         .step_count = STEPS,
-        .story = &story,
+        .logged = &story,
         .parallel = parallel,
         .is_stopping = &world.is_stopping,
         .hooks = {.judge = judge, .told = hear, .bytes = bytes_of, .unfinished = note_unfinished}};

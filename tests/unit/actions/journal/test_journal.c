@@ -123,7 +123,7 @@ static size_t write_file(char **text)
 static void a_run_is_read_back_as_it_was_written(void **state)
 {
     char *text = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     (void)state;
     size_t length = write_file(&text);
     assert_int_equal(journal_parse(text, length, &story, NULL), ST_OK);
@@ -139,7 +139,7 @@ static void a_run_is_read_back_as_it_was_written(void **state)
     assert_true(story->steps[2].plan.is_read);
     assert_int_equal(story->steps[2].plan.kind, DO_VERIFY);
     assert_int_equal(story->torn_bytes + story->broken_line, 0);
-    journal_story_free(story);
+    journal_state_free(story);
     free(text);
 }
 
@@ -153,7 +153,7 @@ static void a_file_cut_at_any_byte_tells_the_truth(void **state)
     (void)state;
     size_t length = write_file(&text), lines = 0;
     for (size_t cut = 0; cut <= length; cut++) {
-        struct journal_story *story = NULL;
+        struct journal_state *story = NULL;
         lines += cut > 0 && text[cut - 1] == '\n' ? 1 : 0;
         char *copy = malloc(cut + 1); /* so that a reader that goes too far is caught */
         memcpy(copy, text, cut);
@@ -166,7 +166,7 @@ static void a_file_cut_at_any_byte_tells_the_truth(void **state)
             assert_int_equal(story->good_bytes + story->torn_bytes, cut);
             assert_int_equal(story->lines, lines);
         }
-        journal_story_free(story);
+        journal_state_free(story);
         free(copy);
     }
     assert_int_equal(lines, 12);
@@ -181,7 +181,7 @@ static void a_proof_that_is_sent_again_stays_done(void **state)
         {.kind = DO_FENCE, .id = "fence.A", .title = "move A's subjects aside"}};
     const struct journal_answer ok = {.outcome = OUTCOME_OK}, no = {.outcome = OUTCOME_REFUSED};
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     uint64_t number = 0;
     char path[128];
     (void)state;
@@ -195,14 +195,14 @@ static void a_proof_that_is_sent_again_stays_done(void **state)
     ask(journal, "prove.A", &number);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, STEP_DONE);
-    journal_story_free(story);
+    journal_state_free(story);
     assert_int_equal(journal_answer(journal, number, &no, NULL), ST_OK);
     ask(journal, "fence.A", &number); /* which takes it back: that is not known */
     journal_close(journal);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, STEP_DONE);
     assert_int_equal(story->steps[1].state, STEP_UNSURE);
-    journal_story_free(story);
+    journal_state_free(story);
     assert_int_equal(journal_resume(&journal, path, &head, NULL), ST_OK);
     ask(journal, "fence.A", &number);
     assert_int_equal(number, 5); /* each request has a number of its own */
@@ -215,7 +215,7 @@ static void a_changed_byte_breaks_the_chain_there(void **state)
     (void)state;
     size_t length = write_file(&text), line = 1;
     for (size_t at = 0; at < length; at++) {
-        struct journal_story *story = NULL;
+        struct journal_state *story = NULL;
         char before = text[at];
         text[at] = before == 'x' ? 'y' : 'x';
         enum fs_status status = journal_parse(text, length, &story, NULL);
@@ -227,7 +227,7 @@ static void a_changed_byte_breaks_the_chain_there(void **state)
             assert_int_equal(story->broken_line, line);
             assert_int_not_equal(story->steps[2].state, STEP_NOT_STARTED);
         }
-        journal_story_free(story);
+        journal_state_free(story);
         text[at] = before;
         line += before == '\n' ? 1 : 0;
     }
@@ -237,7 +237,7 @@ static void a_changed_byte_breaks_the_chain_there(void **state)
 static void an_interrupted_run_goes_on_behind_its_last_whole_line(void **state)
 {
     struct journal *journal = NULL, *second = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     const struct journal_answer ok = {.outcome = OUTCOME_OK};
     uint64_t number = 0;
     char path[128];
@@ -265,7 +265,7 @@ static void an_interrupted_run_goes_on_behind_its_last_whole_line(void **state)
     assert_int_equal(story->state, RUN_STOPPED);
     assert_int_equal(story->steps[0].state, STEP_DONE);
     assert_int_equal(story->steps[0].sent, 2);
-    journal_story_free(story);
+    journal_state_free(story);
     struct err err = {0};
     assert_int_equal(journal_resume(&journal, path, &head, &err), ST_INVALID);
     assert_int_equal(strncmp(err.text, "the run has ended: ", 19), 0); /* a path may be cut off */
@@ -275,7 +275,7 @@ static void an_interrupted_run_goes_on_behind_its_last_whole_line(void **state)
 static void who_goes_on_is_told_what_stands_there_by_then(void **state)
 {
     struct journal *journal = NULL;
-    struct journal_story *before = NULL;
+    struct journal_state *before = NULL;
     uint64_t number = 0;
     char path[128];
     (void)state;
@@ -289,7 +289,7 @@ static void who_goes_on_is_told_what_stands_there_by_then(void **state)
     assert_int_equal(before->steps[0].state, STEP_NOT_STARTED);
     assert_int_equal(journal_taken_up(journal)->steps[0].state, STEP_UNSURE);
     journal_close(journal);
-    journal_story_free(before);
+    journal_state_free(before);
 }
 
 static void limit_files(rlim_t bytes, struct rlimit *before)
@@ -302,7 +302,7 @@ static void limit_files(rlim_t bytes, struct rlimit *before)
 static void without_room_no_request_is_allowed_and_the_rest_stays_whole(void **state)
 {
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     struct rlimit before;
     struct err err = {0};
     const struct journal_request request = {.step = "promote.A", .subject = "x"};
@@ -326,12 +326,12 @@ static void without_room_no_request_is_allowed_and_the_rest_stays_whole(void **s
     assert_int_equal(journal_intent(journal, &request, &number, &err), ST_IO);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
     assert_int_equal(journal_intent(journal, &request, &number, &err), ST_IO);
-    assert_non_null(journal_trouble(journal));
+    assert_non_null(journal_error(journal));
     journal_close(journal);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, STEP_DONE);
     assert_int_equal(story->steps[1].state, STEP_NOT_STARTED);
-    journal_story_free(story);
+    journal_state_free(story);
 }
 
 static void a_folder_that_cannot_be_is_an_error(void **state)
@@ -358,7 +358,7 @@ static void a_run_is_named_by_time_and_verb(void **state)
 static void answers_to_parallel_requests_find_their_own_steps(void **state)
 {
     struct journal *journal = NULL;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     uint64_t first = 0, second = 0;
     (void)state;
     assert_int_equal(journal_begin(&journal, folder, &head, steps, 3, NULL), ST_OK);
@@ -370,7 +370,7 @@ static void answers_to_parallel_requests_find_their_own_steps(void **state)
     assert_int_equal(journal_read(journal_path(journal), &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, STEP_NOT_STARTED);
     assert_int_equal(story->steps[1].state, STEP_UNSURE);
-    journal_story_free(story);
+    journal_state_free(story);
     journal_close(journal);
 }
 

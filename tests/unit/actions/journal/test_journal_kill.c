@@ -59,13 +59,13 @@ static void kill_once(int round)
         last = number;
     }
     close(told[0]);
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, head.run);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->broken_line, 0);
     assert_in_range(story->steps[0].sent, last, last + 1);
     assert_int_equal(story->steps[0].state, STEP_UNSURE);
-    journal_story_free(story);
+    journal_state_free(story);
     (void)snprintf(command, sizeof(command), "rm -rf %s", folder);
     assert_int_equal(system(command), 0);
 }

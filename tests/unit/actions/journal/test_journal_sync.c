@@ -77,7 +77,7 @@ static void write_in_parallel(long fails_at)
     const struct plan_step step = {.kind = DO_FENCE, .id = "fence.A"};
     const struct journal_head head = {.run = "run", .verb = "fence"};
     char folder[] = "/tmp/farshore-journal-XXXXXX";
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     pthread_t threads[THREADS];
     allowed = early = 0;
     syncs = 0;
@@ -94,7 +94,7 @@ static void write_in_parallel(long fails_at)
     assert_int_equal(journal_read(journal_path(journal), &story, NULL), ST_OK);
     assert_int_equal(story->broken_line, 0);
     assert_true(story->steps[0].sent >= (size_t)allowed);
-    journal_story_free(story);
+    journal_state_free(story);
     assert_int_equal(unlink(journal_path(journal)), 0);
     journal_close(journal);
     assert_int_equal(rmdir(folder), 0);

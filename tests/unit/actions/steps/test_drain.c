@@ -106,17 +106,17 @@ static bool is_drained(const struct world *begin)
         .kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M", .account = "APP"};
     struct step_value *values = NULL;
     struct step_ctx ctx = {.step = &step, .values = &values, .drain = {.is_shown = true}};
-    enum step_truth truth = TRUTH_NO;
+    enum step_check truth = STEP_CHECK_NO;
     world = *begin;
     marked_last = begin->is_by_server ? UINT64_MAX : 0;
     world.now_ns = 10 * NS_PER_S;
-    for (int64_t end_ns = 30 * NS_PER_S; truth != TRUTH_YES && world.now_ns < end_ns;) {
+    for (int64_t end_ns = 30 * NS_PER_S; truth != STEP_CHECK_YES && world.now_ns < end_ns;) {
         truth = step_ops_drain.check(&ctx);
         world.now_ns += 50 * NS_PER_MS;
     }
     step_values_free(&values);
-    assert_int_equal(world.is_kept, truth == TRUTH_YES);
-    return truth == TRUTH_YES;
+    assert_int_equal(world.is_kept, truth == STEP_CHECK_YES);
+    return truth == STEP_CHECK_YES;
 }
 
 static void what_goes_by_age_is_not_waited_for(void **state)
@@ -172,12 +172,12 @@ static void a_count_that_is_refused_says_why(void **state)
     (void)state;
     world =
         (struct world){.now_ns = 10 * NS_PER_S, .late_ns = {NS_PER_S, 0}, .is_uncountable = true};
-    assert_int_equal(step_ops_drain.check(&ctx), TRUTH_NO);
+    assert_int_equal(step_ops_drain.check(&ctx), STEP_CHECK_NO);
     assert_string_equal(ctx.text, "too many consumers");
 }
 
 /* While the origin still takes writes: what would be said in vain behind the fence. */
-static enum step_truth look_before(const struct world *begin, const char *words)
+static enum step_check look_before(const struct world *begin, const char *words)
 {
     const struct plan_step step = {.kind = DO_DRAIN,
                                    .id = "compare.A",
@@ -189,7 +189,7 @@ static enum step_truth look_before(const struct world *begin, const char *words)
     struct step_ctx ctx = {.step = &step};
     world = *begin;
     world.now_ns = 10 * NS_PER_S;
-    enum step_truth truth = step_ops_drain.check(&ctx);
+    enum step_check truth = step_ops_drain.check(&ctx);
     assert_non_null(strstr(ctx.text, words));
     assert_false(world.is_kept);
     return truth;
@@ -198,14 +198,14 @@ static enum step_truth look_before(const struct world *begin, const char *words)
 static void what_can_never_be_equal_is_known_before_the_fence(void **state)
 {
     (void)state;
-    assert_int_equal(look_before(&(struct world){0}, "matches its origin"), TRUTH_YES);
-    assert_int_equal(look_before(&(struct world){.lost = 3}, "3 fewer messages"), TRUTH_NO);
+    assert_int_equal(look_before(&(struct world){0}, "matches its origin"), STEP_CHECK_YES);
+    assert_int_equal(look_before(&(struct world){.lost = 3}, "3 fewer messages"), STEP_CHECK_NO);
     assert_int_equal(look_before(&(struct world){.lost = (uint64_t)-2}, "2 more messages"),
-                     TRUTH_NO);
+                     STEP_CHECK_NO);
     /* Its oldest just go: nobody can tell yet. */
     assert_int_equal(
         look_before(&(struct world){.lost = 3, .late_ns = {NS_PER_S, 0}}, "matches its origin"),
-        TRUTH_YES);
+        STEP_CHECK_YES);
 }
 
 int main(void)

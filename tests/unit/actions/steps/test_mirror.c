@@ -118,7 +118,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 
 static enum fs_status made; /* what the last one returned */
 
-static enum step_truth make(const struct world *begin)
+static enum step_check make(const struct world *begin)
 {
     const struct plan_step proof = {.kind = DO_PROVE,
                                     .id = "prove.A",
@@ -145,7 +145,7 @@ static enum step_truth make(const struct world *begin)
 static void it_is_made_once_and_has_all(void **state)
 {
     (void)state;
-    assert_int_equal(make(&(struct world){0}), TRUTH_YES);
+    assert_int_equal(make(&(struct world){0}), STEP_CHECK_YES);
     assert_int_equal(made, ST_OK);
     assert_int_equal(world.made, 1);
     assert_int_equal(world.deleted, 0);
@@ -154,14 +154,14 @@ static void it_is_made_once_and_has_all(void **state)
 static void servers_forget_the_old_one_first(void **state)
 {
     (void)state;
-    assert_int_equal(make(&(struct world){.listed_ns = 4 * NS_PER_S}), TRUTH_YES);
+    assert_int_equal(make(&(struct world){.listed_ns = 4 * NS_PER_S}), STEP_CHECK_YES);
     assert_true(world.made_ns >= 4 * NS_PER_S);
 }
 
 static void one_that_begins_too_late_is_made_again(void **state)
 {
     (void)state;
-    assert_int_equal(make(&(struct world){.remembered = 1}), TRUTH_YES);
+    assert_int_equal(make(&(struct world){.remembered = 1}), STEP_CHECK_YES);
     assert_int_equal(world.made, 2);
     assert_int_equal(world.deleted, 1);
 }
@@ -171,14 +171,14 @@ static void a_create_that_left_no_stream_is_sent_again(void **state)
     (void)state;
     const enum outcome answers[] = {OUTCOME_OK, OUTCOME_UNKNOWN};
     for (size_t i = 0; i < 2; i++) {
-        assert_int_equal(make(&(struct world){.lost = 1, .lost_outcome = answers[i]}), TRUTH_YES);
+        assert_int_equal(make(&(struct world){.lost = 1, .lost_outcome = answers[i]}), STEP_CHECK_YES);
         assert_int_equal(world.made, 2);
         assert_int_equal(world.deleted, 0);
-        assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}), TRUTH_NO);
+        assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}), STEP_CHECK_NO);
         assert_int_equal(world.made, 3);
         /* This mirror starts with one replica, and the update that adds the others is refused. */
         const struct world dropped = {.lost = 1, .lost_outcome = answers[i], .has_dropped = true};
-        assert_int_equal(make(&dropped), TRUTH_YES);
+        assert_int_equal(make(&dropped), STEP_CHECK_YES);
         assert_int_equal(world.made, 2);
     }
 }
@@ -187,7 +187,7 @@ static void a_create_that_left_no_stream_is_sent_again(void **state)
 static void so_is_one_that_was_there(void **state)
 {
     (void)state;
-    assert_int_equal(make(&(struct world){.is_there = true, .first_seq = 6}), TRUTH_YES);
+    assert_int_equal(make(&(struct world){.is_there = true, .first_seq = 6}), STEP_CHECK_YES);
     assert_int_equal(world.deleted, 1);
 }
 
@@ -210,7 +210,7 @@ static void none_is_deleted_without_a_quorum(void **state)
 static void one_that_lacks_messages_is_not_done(void **state)
 {
     (void)state;
-    assert_int_equal(make(&(struct world){.remembered = 9}), TRUTH_NO);
+    assert_int_equal(make(&(struct world){.remembered = 9}), STEP_CHECK_NO);
 }
 
 int main(void)

@@ -128,10 +128,10 @@ static void one_that_somebody_made_stays_and_stops_no_failover(void **state)
                              .value_count = 1};
     struct step_ctx ctx = {.step = &step, .body = "{\"config\":{\"opt_start_seq\":500}}"};
     (void)state;
-    assert_int_equal(step_ops_consumer.check(&ctx), TRUTH_YES);
+    assert_int_equal(step_ops_consumer.check(&ctx), STEP_CHECK_YES);
     assert_non_null(strstr(ctx.text, "already existed and is unchanged"));
     step.value_count = 0;
-    assert_int_equal(step_ops_consumer.check(&ctx), TRUTH_NO);
+    assert_int_equal(step_ops_consumer.check(&ctx), STEP_CHECK_NO);
 }
 
 int main(void)

@@ -37,9 +37,9 @@ static bool goes_on(enum fs_status status)
     struct step_ctx ctx = {.step = &step, .copying = (struct copying *)&found};
     end = status;
     found = (struct copying_state){.counts = {.all = 1, .missing = 1}};
-    assert_int_not_equal(step_ops_copy.check(&ctx), TRUTH_YES);
+    assert_int_not_equal(step_ops_copy.check(&ctx), STEP_CHECK_YES);
     uint64_t before = ctx.progress;
-    assert_int_not_equal(step_ops_copy.check(&ctx), TRUTH_YES);
+    assert_int_not_equal(step_ops_copy.check(&ctx), STEP_CHECK_YES);
     return ctx.progress > before;
 }
 

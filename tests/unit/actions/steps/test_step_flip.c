@@ -270,7 +270,7 @@ static void hear(void *context, const struct run_news *news)
     }
 }
 
-static void go(struct journal *journal, const struct journal_story *story)
+static void go(struct journal *journal, const struct journal_state *story)
 {
     const struct run_provider providers[] = {{"other", NULL}, {"main", world.provider}};
     const struct run_options options = {
@@ -278,7 +278,7 @@ static void go(struct journal *journal, const struct journal_story *story)
         .permit = world.permit,
         .steps = world.step != NULL ? world.step : &plain,
         .step_count = 1,
-        .story = story,
+        .logged = story,
         .providers = providers,
         .provider_count = 2,
         .operator_ = "anna",
@@ -320,7 +320,7 @@ static void says(const char *part)
 static void it_is_done_when_the_provider_has_it_everywhere(void **state)
 {
     (void)state;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     struct stat info;
     char path[256];
     served.pending = 2;
@@ -338,20 +338,20 @@ static void it_is_done_when_the_provider_has_it_everywhere(void **state)
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->steps[0].state, STEP_DONE);
     assert_int_equal(story->steps[0].sent, 1);
-    journal_story_free(story);
+    journal_state_free(story);
 }
 
 /* Its reason, as a person reads it in the journal later. */
 static void assert_told(const char *part)
 {
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     char path[256];
     path_of(RUN ".jsonl", path);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     if (strstr(story->steps[0].text, part) == NULL) {
         fail_msg("the step says: %s", story->steps[0].text);
     }
-    journal_story_free(story);
+    journal_state_free(story);
 }
 
 /* The journal has the old values of what changes. */
@@ -602,7 +602,7 @@ static void a_throttled_reread_does_not_delay_the_end(void **state)
 static void the_journal_has_the_set_as_it_was_and_a_digest_of_the_result(void **state)
 {
     (void)state;
-    struct journal_story *story = NULL;
+    struct journal_state *story = NULL;
     struct flip_history history = {0};
     char path[256], digest[FLIP_DIGEST_BYTES];
     strcpy(served.has, "{\"id\":9}");
@@ -610,7 +610,7 @@ static void the_journal_has_the_set_as_it_was_and_a_digest_of_the_result(void **
     path_of(RUN ".jsonl", path);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     flip_history_add_run(&history, story);
-    journal_story_free(story);
+    journal_state_free(story);
     assert_int_equal(history.count, 1);
     assert_string_equal(history.entries[0].run, RUN);
     assert_string_equal(history.entries[0].change.before.values[0], OLD);

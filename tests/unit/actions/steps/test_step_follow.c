@@ -29,7 +29,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
-static enum step_truth look(const char *info)
+static enum step_check look(const char *info)
 {
     const struct plan_step step = {.kind = DO_FOLLOW,
                                    .account = "APP",
@@ -51,20 +51,20 @@ static void it_has_come_with_its_leader_and_all_replicas(void **state)
     (void)state;
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg2\",\"leader\":\"b\",\"replicas\":[" YES "," YES "]}}"),
-        TRUTH_NO);
-    assert_int_equal(look(CONFIG "{\"name\":\"rg1\",\"replicas\":[" YES "," YES "]}}"), TRUTH_NO);
+        STEP_CHECK_NO);
+    assert_int_equal(look(CONFIG "{\"name\":\"rg1\",\"replicas\":[" YES "," YES "]}}"), STEP_CHECK_NO);
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" YES "," NO "]}}"),
-        TRUTH_NO);
+        STEP_CHECK_NO);
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" YES "," YES "," YES "]}}"),
-        TRUTH_NO); /* the old ones have not left */
+        STEP_CHECK_NO); /* the old ones have not left */
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" YES "," YES "]}}"),
-        TRUTH_YES);
+        STEP_CHECK_YES);
     assert_int_equal(look("{\"config\":{\"num_replicas\":1},\"cluster\":"
                           "{\"name\":\"rg1\",\"leader\":\"a\"}}"),
-                     TRUTH_YES);
+                     STEP_CHECK_YES);
 }
 
 static void what_is_nothing_to_these_regions_stays(void **state)
@@ -73,16 +73,16 @@ static void what_is_nothing_to_these_regions_stays(void **state)
     assert_int_equal(
         look("{\"config\":{\"num_replicas\":1},\"cluster\":{\"name\":\"rg3\",\"leader\":"
              "\"c\"}}"),
-        TRUTH_YES);
+        STEP_CHECK_YES);
     assert_int_equal(look("{\"config\":{\"placement\":{\"tags\":[\"safe\"]}},\"cluster\":"
                           "{\"name\":\"rg2\",\"leader\":\"b\"}}"),
-                     TRUTH_YES);
+                     STEP_CHECK_YES);
     assert_int_equal(look("{\"config\":{\"placement\":{\"tags\":[]}},\"cluster\":"
                           "{\"name\":\"rg2\",\"leader\":\"b\"}}"),
-                     TRUTH_NO);
-    assert_int_equal(look("{\"error\":{\"err_code\":10059}}"), TRUTH_YES);
-    assert_int_equal(look("{\"error\":{\"err_code\":10100}}"), TRUTH_NO);
-    assert_int_equal(look("{\"config\":{}}"), TRUTH_UNTOLD);
+                     STEP_CHECK_NO);
+    assert_int_equal(look("{\"error\":{\"err_code\":10059}}"), STEP_CHECK_YES);
+    assert_int_equal(look("{\"error\":{\"err_code\":10100}}"), STEP_CHECK_NO);
+    assert_int_equal(look("{\"config\":{}}"), STEP_CHECK_NO_RESPONSE);
 }
 
 int main(void)

@@ -11,7 +11,7 @@
     "{\"messages\":" #messages ",\"bytes\":9,\"first_seq\":1,\"last_seq\":30,"                     \
     "\"num_subjects\":" #subjects "}"
 
-static enum step_truth judge(int per_subject, const char *state)
+static enum step_check judge(int per_subject, const char *state)
 {
     const struct plan_step step = {.kind = DO_RESTORE, .id = "restore.KV_A", .stream = "KV_A"};
     struct step_value *values = NULL;
@@ -22,7 +22,7 @@ static enum step_truth judge(int per_subject, const char *state)
                    "{\"config\":{\"subjects\":[\"a\"],\"max_msgs_per_subject\":%d},\"state\":%s}",
                    per_subject, state);
     assert_true(step_values_add(&values, &step, "state", STATE(30, 5)));
-    enum step_truth truth = step_judge_info(&ctx, json_span_text(info));
+    enum step_check truth = step_evaluate_info(&ctx, json_span_text(info));
     step_values_free(&values);
     return truth;
 }
@@ -30,10 +30,10 @@ static enum step_truth judge(int per_subject, const char *state)
 static void a_bucket_may_lose_old_revisions_but_no_key(void **state)
 {
     (void)state;
-    assert_int_equal(judge(-1, STATE(30, 5)), TRUTH_YES);
-    assert_int_equal(judge(1, STATE(5, 5)), TRUTH_YES);
-    assert_int_equal(judge(1, STATE(4, 4)), TRUTH_NO);
-    assert_int_equal(judge(-1, STATE(5, 5)), TRUTH_NO);
+    assert_int_equal(judge(-1, STATE(30, 5)), STEP_CHECK_YES);
+    assert_int_equal(judge(1, STATE(5, 5)), STEP_CHECK_YES);
+    assert_int_equal(judge(1, STATE(4, 4)), STEP_CHECK_NO);
+    assert_int_equal(judge(-1, STATE(5, 5)), STEP_CHECK_NO);
 }
 
 int main(void)

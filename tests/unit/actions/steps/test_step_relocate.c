@@ -114,14 +114,14 @@ static enum fs_status run(const char *const *infos)
                                    .values = {{PLAN_SOURCE, "\"east\""}},
                                    .value_count = 1};
     struct step_ctx ctx = {
-        .step = &step, .body = "{\"placement\":{\"cluster\":\"west\"}}", .tell = note_progress};
+        .step = &step, .body = "{\"placement\":{\"cluster\":\"west\"}}", .on_status = note_progress};
     struct api_reply reply = {0};
     world.infos = infos;
     world.err = (struct err){0};
     world.sent[0] = '\0';
-    assert_int_not_equal(step_ops_move.check(&ctx), TRUTH_YES);
+    assert_int_not_equal(step_ops_move.check(&ctx), STEP_CHECK_YES);
     enum fs_status status = step_ops_move.execute(&ctx, &reply, &world.err);
-    assert_int_equal(step_ops_move.check(&ctx) == TRUTH_YES, status == ST_OK);
+    assert_int_equal(step_ops_move.check(&ctx) == STEP_CHECK_YES, status == ST_OK);
     api_reply_end(&reply);
     return status;
 }

@@ -72,7 +72,7 @@ static enum fs_status run(const char *info, bool is_reconciled)
     tail = info;
     sent[0] = '\0';
     assert_true(!is_reconciled || step_values_add(&values, &step, "drained", "{}"));
-    enum fs_status status = step_ops_renew_tail.check(&ctx) == TRUTH_YES
+    enum fs_status status = step_ops_renew_tail.check(&ctx) == STEP_CHECK_YES
                                 ? ST_OK
                                 : step_ops_renew_tail.execute(&ctx, &reply, NULL);
     api_reply_end(&reply);
@@ -115,7 +115,7 @@ static void only_a_mirror_is_deleted_for_a_move(void **state)
     struct step_ctx ctx = {.step = &detach};
     struct api_reply reply = {0};
     sent[0] = '\0';
-    assert_int_equal(step_ops_detach.check(&ctx), TRUTH_NO);
+    assert_int_equal(step_ops_detach.check(&ctx), STEP_CHECK_NO);
     assert_int_equal(step_ops_detach.execute(&ctx, &reply, NULL), ST_REFUSED);
     assert_string_equal(sent, "");
     api_reply_end(&reply);

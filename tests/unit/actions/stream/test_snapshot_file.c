@@ -155,10 +155,10 @@ static void the_first_of_two_is_not_taken_for_the_second(void **state)
     assert_int_equal(journal_begin(&ctx.right.journal, folder, &head, steps, 2, NULL), ST_OK);
     assert_true(step_values_add(&values, &steps[0], "state", "{}"));
     assert_true(step_values_add(&values, &steps[0], "snapshot", note));
-    assert_int_equal(step_ops_snapshot.check(&ctx), TRUTH_YES);
+    assert_int_equal(step_ops_snapshot.check(&ctx), STEP_CHECK_YES);
     ctx.step = &steps[1];
     assert_true(step_values_add(&values, &steps[1], "state", "{}")); /* and then it was killed */
-    assert_int_equal(step_ops_snapshot.check(&ctx), TRUTH_NO);
+    assert_int_equal(step_ops_snapshot.check(&ctx), STEP_CHECK_NO);
     step_values_free(&values);
     journal_close(ctx.right.journal);
     (void)unlink(lines);

@@ -14,7 +14,7 @@
 #include "report/incident/export.h"
 #include "support/report/story.h"
 
-static struct story story;
+static struct logged story;
 static struct strbuf out;
 
 static const struct recording_report good = {

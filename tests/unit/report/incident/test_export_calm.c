@@ -16,19 +16,19 @@
 #include "farshore/record/recorder.h"
 #include "support/report/story.h"
 
-static struct story story;
+static struct logged story;
 static struct recorder *recorder;
 static char path[] = "/tmp/farshore-calm-XXXXXX/x.frec";
 static struct recording_report report;
 
 static void snapshot(void *context, struct strbuf *lines)
 {
-    snapshot_write(((struct story *)context)->world.model, lines);
+    snapshot_write(((struct logged *)context)->world.model, lines);
 }
 
 static uint64_t digest(void *context)
 {
-    return model_digest(((struct story *)context)->world.model);
+    return model_digest(((struct logged *)context)->world.model);
 }
 
 static void put(void *context, const struct event *event)

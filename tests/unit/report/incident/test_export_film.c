@@ -18,7 +18,7 @@ struct seen {
     char first_marker[64];
 };
 
-static struct story story;
+static struct logged story;
 
 static const struct export_format asciicast = {.name = "asciicast",
                                                .begin = export_cast_begin,

@@ -15,7 +15,7 @@
 static const struct recording_report report = {.verdict = RECORDING_INTACT};
 static const struct export_source source = {.file = "incident.frec", .report = &report};
 
-static struct story story;
+static struct logged story;
 static struct kube_feed feed;
 static struct strbuf out;
 
@@ -136,7 +136,7 @@ static void plain_prints_each_change_of_readiness_once(void **state)
 
 static void a_comparison_of_two_moments_lists_what_changed(void **state)
 {
-    static struct story earlier;
+    static struct logged earlier;
     struct replay_list list = {0};
 
     (void)state;

@@ -10,7 +10,7 @@
 #include "report/incident/review_times.h"
 #include "support/report/story.h"
 
-static struct story story;
+static struct logged story;
 
 static int64_t seconds_after(struct instant a, struct instant b)
 {
@@ -86,7 +86,7 @@ static void a_run_is_kept_with_what_came_of_its_steps(void **state)
     story_end(&story);
 }
 
-static void put_fence(struct story *s, enum act_step_state state, int64_t age_ns)
+static void put_fence(struct logged *s, enum act_step_state state, int64_t age_ns)
 {
     world_put(&s->world, (struct event){.type = EVT_STEP,
                                         .u.step = {.run = "20261123T031244Z-failover-9f3a",
@@ -159,7 +159,7 @@ static void a_verdict_that_was_handed_over_is_declared(void **state)
     story_end(&story);
 }
 
-static void put_promotion(struct story *s, const char *run, const char *verb)
+static void put_promotion(struct logged *s, const char *run, const char *verb)
 {
     world_put(
         &s->world,
@@ -195,7 +195,7 @@ static void the_first_promotion_counts(void **state)
     story_end(&story);
 }
 
-static void put_owner(struct story *s, const char *server, const char *region, const char *stream,
+static void put_owner(struct logged *s, const char *server, const char *region, const char *stream,
                       const char *subjects)
 {
     world_put(&s->world, (struct event){.type = EVT_STREAM_CONFIG,
