@@ -54,7 +54,7 @@ struct plan_command {
     struct operator_link *link;
     struct dns_records
         *records; /* opened and read by the thread, too; NULL: no record is concerned */
-    struct dns_told told;
+    struct dns_readings told;
     enum fs_status status; /* of link */
     struct err err;
 };
@@ -83,35 +83,35 @@ static void *open_entry(void *context)
 }
 
 /* What the servers say of the plan; where no login can ask, why. */
-static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_heard *heard,
+static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_heard *received,
                  struct plan_facts *facts)
 {
     struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
     if (cmd->link != NULL) {
-        plan_hear(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, heard);
-        plan_take_heard(heard, facts);
+        plan_hear(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, received);
+        plan_take_heard(received, facts);
     } else {
         facts->lock.why = cmd->err.text[0] != '\0' ? cmd->err.text : NULL;
     }
-    facts->kube = heard->kube = plan_kube_finish(kube);
+    facts->kube = received->kube = plan_kube_finish(kube);
 }
 
 /* With all that the servers say of it; NULL without memory. */
-static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard *heard,
+static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard *received,
                                     struct plan_facts *facts)
 {
     const struct model *model = session_model(cmd->live.session);
     const struct plan_request *request = &cmd->asked->request;
     if (cmd->link != NULL) { /* they add streams, of which more is to be queried */
-        ready_facts_begin(&heard->texts, alloc_heap());
-        plan_hear_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, heard);
-        facts->moves = heard->moves;
+        ready_facts_begin(&received->texts, alloc_heap());
+        plan_hear_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, received);
+        facts->moves = received->moves;
     }
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
-        hear(cmd, plan, heard, facts);
+        hear(cmd, plan, received, facts);
     }
-    if (plan_heard_more(heard)) { /* it lacked them */
+    if (plan_heard_more(received)) { /* it lacked them */
         plan_destroy(plan);
         plan = plan_make(model, facts, request, alloc_heap());
     }
@@ -162,7 +162,7 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
 /* Returns the exit code. */
 static int print_plan(struct plan_command *cmd)
 {
-    struct plan_heard heard = {0};
+    struct plan_heard received = {0};
     struct plan_here here = {0};
     struct plan_facts facts;
     struct guard_report report;
@@ -172,11 +172,11 @@ static int print_plan(struct plan_command *cmd)
     facts.is_dry = true;
     dns_records_recall(cmd->records, cmd->link != NULL ? operator_api(cmd->link) : NULL,
                        cmd->config->lock.region, here.past.runs, here.past.run_count, &cmd->told);
-    dns_take_told(&cmd->told, &facts);
-    struct plan *plan = make_heard_plan(cmd, &heard, &facts);
+    dns_take_readings(&cmd->told, &facts);
+    struct plan *plan = make_heard_plan(cmd, &received, &facts);
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
-        plan_heard_end(&heard);
+        plan_heard_end(&received);
         plan_here_end(&here);
         return EXIT_NO_PLAN;
     }
@@ -185,7 +185,7 @@ static int print_plan(struct plan_command *cmd)
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
-    plan_heard_end(&heard);
+    plan_heard_end(&received);
     plan_here_end(&here);
     return code;
 }
@@ -273,7 +273,7 @@ static int observe(const struct options *options, const struct config *config,
         code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
     }
     end_opening(&cmd);
-    dns_told_end(&cmd.told);
+    dns_readings_end(&cmd.told);
     dns_records_close(cmd.records);
     operator_close(cmd.link);
     live_session_close(&cmd.live);

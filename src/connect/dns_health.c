@@ -14,10 +14,10 @@
 #define HEARD_NS (30 * NS_PER_S) /* they are not asked again within it */
 
 static bool is_to_hear(const struct plan_record *row, const struct plan_target *target,
-                       const struct heard *heard)
+                       const struct received *received)
 {
     bool is_routed = text_equal(row->how, "failover") || text_equal(row->how, "weighted");
-    bool is_old = heard->mono_ns == 0 || clock_mono_ns() - heard->mono_ns > HEARD_NS;
+    bool is_old = received->mono_ns == 0 || clock_mono_ns() - received->mono_ns > HEARD_NS;
     bool is_there = row->value_count == target->value_count;
     for (size_t i = 0; is_there && i < row->value_count; i++) {
         is_there = strcmp(row->values[i], target->values[i]) == 0;
@@ -43,34 +43,34 @@ static struct record_change change_to(const struct plan_record *row,
 }
 
 /* All targets of one provider that are to be heard; places has where each one's answer goes. */
-static size_t gather_changes(const struct dns_records *records, const struct dns_told *told,
+static size_t gather_changes(const struct dns_records *records, const struct dns_readings *told,
                              const char *provider, struct record_change *changes,
-                             struct heard **places)
+                             struct received **places)
 {
-    struct heard *heard = records->heard;
+    struct received *received = records->received;
     size_t count = 0;
     for (size_t i = 0; i < told->count; i++) {
         const struct plan_record *row = &told->rows[i];
-        for (size_t k = 0; k < row->target_count; k++, heard++) {
-            if (strcmp(row->provider, provider) != 0 || !is_to_hear(row, &row->targets[k], heard)) {
+        for (size_t k = 0; k < row->target_count; k++, received++) {
+            if (strcmp(row->provider, provider) != 0 || !is_to_hear(row, &row->targets[k], received)) {
                 continue;
             }
             changes[count] = change_to(row, &row->targets[k]);
-            places[count++] = heard;
+            places[count++] = received;
         }
     }
     return count;
 }
 
-void dns_records_doubt(struct dns_records *records, struct dns_told *told)
+void dns_records_doubt(struct dns_records *records, struct dns_readings *told)
 {
     if (records == NULL || told->count == 0) {
         return;
     }
-    size_t most = records->heard_count;
+    size_t most = records->received_count;
     struct record_change *changes = calloc(most + 1, sizeof(*changes));
     struct record_doubt *doubts = calloc(most + 1, sizeof(*doubts));
-    struct heard **places = calloc(most + 1, sizeof(struct heard *));
+    struct received **places = calloc(most + 1, sizeof(struct received *));
     struct plan_doubt *out = calloc(most + 1, sizeof(*out));
     bool is_good = changes != NULL && doubts != NULL && places != NULL && out != NULL;
     for (size_t i = 0; is_good && i < records->count; i++) {
@@ -95,7 +95,7 @@ void dns_records_doubt(struct dns_records *records, struct dns_told *told)
     free(told->doubts);
     told->doubts = out;
     for (size_t i = 0; i < most; i++) {
-        out[i] = records->heard[i].doubt;
+        out[i] = records->received[i].doubt;
     }
     for (size_t i = 0; i < told->count; i++) {
         told->rows[i].doubts = out;
@@ -116,10 +116,10 @@ static struct provider *provider_of(const struct dns_records *records,
     return NULL;
 }
 
-void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told)
+void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *told)
 {
     size_t at = 0;
-    told->doubts = calloc(records->heard_count + 1, sizeof(*told->doubts));
+    told->doubts = calloc(records->received_count + 1, sizeof(*told->doubts));
     for (size_t i = 0; told->doubts != NULL && i < told->count; i++) {
         struct plan_record *row = &told->rows[i];
         struct provider *provider = provider_of(records, row);
@@ -133,8 +133,8 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told)
             out->is_unwell = doubt.is_unwell;
             text_copy(out->text, sizeof(out->text), doubt.text);
             /* For dns_records_doubt(), which must keep what a health check has reported. */
-            if (records->heard[at + k].mono_ns == 0) {
-                records->heard[at + k].doubt = *out;
+            if (records->received[at + k].mono_ns == 0) {
+                records->received[at + k].doubt = *out;
             }
             row->doubts = &told->doubts[at];
         }

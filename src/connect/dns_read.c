@@ -293,7 +293,7 @@ static bool await_end(struct dns_asking *asking, int64_t end_ns)
 
 /* What a provider told into the rows of all; or why it did not. */
 static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
-                      struct dns_told *out)
+                      struct dns_readings *out)
 {
     struct dns_asking *asking = records->entries[index].asking;
     bool is_told = asking != NULL && await_end(asking, end_ns);
@@ -316,11 +316,11 @@ static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
     }
 }
 
-void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_told *out)
+void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_readings *out)
 {
     int64_t begin_ns = clock_mono_ns();
     int64_t end_ns = wait_ns < INT64_MAX - begin_ns ? begin_ns + wait_ns : INT64_MAX;
-    dns_told_end(out);
+    dns_readings_end(out);
     if (records == NULL) {
         return;
     }
@@ -328,7 +328,7 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_t
     out->askings = calloc(records->count + 1, sizeof(struct dns_asking *));
     out->results = calloc(count_of(records), sizeof(*out->results));
     if (out->rows == NULL || out->results == NULL || out->askings == NULL) {
-        dns_told_end(out);
+        dns_readings_end(out);
         return;
     }
     out->count = count_of(records);
@@ -355,7 +355,7 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_t
     out->took_ns = clock_mono_ns() - begin_ns;
 }
 
-void dns_told_end(struct dns_told *told)
+void dns_readings_end(struct dns_readings *told)
 {
     for (size_t i = 0; told->askings != NULL && i < told->asking_count; i++) {
         dns_asking_end(told->askings[i]);
@@ -365,10 +365,10 @@ void dns_told_end(struct dns_told *told)
     free(told->results);
     free(told->doubts);
     dns_restores_free(told->restores);
-    *told = (struct dns_told){0};
+    *told = (struct dns_readings){0};
 }
 
-void dns_take_told(struct dns_told *told, struct plan_facts *facts)
+void dns_take_readings(struct dns_readings *told, struct plan_facts *facts)
 {
     int64_t age_ns = clock_mono_ns() - told->read_mono_ns;
     for (size_t i = 0; i < told->count; i++) {

@@ -219,10 +219,10 @@ enum fs_status dns_records_open(struct dns_records **out, const struct config *c
     bool is_good = records->providers != NULL && records->entries != NULL && records->rows != NULL;
     for (size_t i = 0; is_good && i < config->dns.records.count; i++) {
         is_good = take_record(&from[i], &records->rows[i]);
-        records->heard_count += records->rows[i].target_count;
+        records->received_count += records->rows[i].target_count;
     }
-    records->heard = calloc(records->heard_count + 1, sizeof(*records->heard));
-    is_good = is_good && records->heard != NULL;
+    records->received = calloc(records->received_count + 1, sizeof(*records->received));
+    is_good = is_good && records->received != NULL;
     if (!is_good) {
         dns_records_close(records);
         return err_set(err, ST_NO_MEMORY, "DNS records: out of memory");
@@ -251,7 +251,7 @@ void dns_records_close(struct dns_records *records)
         free((void *)(uintptr_t)records->rows[i].targets);
         free((void *)(uintptr_t)records->rows[i].name);
     }
-    free(records->heard);
+    free(records->received);
     free(records->rows);
     free(records->entries);
     free(records->providers);

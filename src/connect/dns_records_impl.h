@@ -21,7 +21,7 @@ struct entry {
 };
 
 /* What health checks said of a target. */
-struct heard {
+struct received {
     struct plan_doubt doubt;
     int64_t mono_ns; /* 0 never */
 };
@@ -31,8 +31,8 @@ struct dns_records {
     struct run_provider *providers; /* in the configuration's order; NULL: it cannot be used */
     struct entry *entries;
     struct plan_record *rows; /* without what is read */
-    struct heard *heard;      /* one for each target of each row */
-    size_t heard_count;
+    struct received *received;      /* one for each target of each row */
+    size_t received_count;
     size_t count; /* of providers */
 };
 
@@ -40,7 +40,7 @@ struct dns_records {
 void dns_asking_end(struct dns_asking *asking);
 
 /* Add the doubts that need no request to what was just read, so that a failover has them too. */
-void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told);
+void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *told);
 
 /* ---- dns_restore.c ---- */
 

@@ -273,7 +273,7 @@ void dns_restores_free(struct dns_restores *restores)
 }
 
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_state *const *runs, size_t run_count, struct dns_told *told)
+                        struct journal_state *const *runs, size_t run_count, struct dns_readings *told)
 {
     size_t count = 0;
     for (size_t i = 0; i < told->count; i++) {

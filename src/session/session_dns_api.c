@@ -18,7 +18,7 @@
 struct session_dns_api {
     struct dns_api *api;
     struct dns_records *records;
-    struct dns_told told; /* the reading thread's, until it has ended */
+    struct dns_readings told; /* the reading thread's, until it has ended */
     atomic_bool is_stopping;
 };
 
@@ -105,7 +105,7 @@ static enum fs_status join_dns_api(void *context, int wait_ms)
 static void close_dns_api(void *context)
 {
     struct session_dns_api *api = context;
-    dns_told_end(&api->told);
+    dns_readings_end(&api->told);
     dns_records_close(api->records);
     free(api);
 }

@@ -143,11 +143,11 @@ struct arming {
 struct hearing {
     struct worker *worker; /* NULL: none is under way */
     struct plan *plan;     /* the worker's own */
-    struct plan_heard heard, next;
+    struct plan_heard received, next;
     struct plan_here here, next_here;
     struct plan_facts facts, next_facts;
     struct dns_records *records; /* the worker's, while there is one; opened by the first form */
-    struct dns_told told, next_told;
+    struct dns_readings told, next_told;
     atomic_bool is_over;   /* the console ends: no provider is waited for */
     bool wants_kube;       /* the worker asks the Kubernetes API servers, too */
     bool wants_records;    /* the worker asks their providers, too */

@@ -60,7 +60,7 @@ static bool wants_records(const struct forms *forms)
 
 static void forget_last(struct hearing *hearing)
 {
-    plan_heard_end(&hearing->heard);
+    plan_heard_end(&hearing->received);
     plan_here_end(&hearing->here);
 }
 
@@ -68,32 +68,32 @@ static void forget_last(struct hearing *hearing)
 static void take(struct hearing *hearing)
 {
     if (hearing->facts.consumer_count > 0) { /* of the same form */
-        plan_heard_pass(&hearing->heard, &hearing->next);
+        plan_heard_pass(&hearing->received, &hearing->next);
     }
     if (!hearing->wants_kube) {
-        hearing->next.kube = hearing->heard.kube;
-        hearing->heard.kube = NULL;
+        hearing->next.kube = hearing->received.kube;
+        hearing->received.kube = NULL;
     }
     forget_last(hearing);
-    hearing->heard = hearing->next;
+    hearing->received = hearing->next;
     hearing->here = hearing->next_here;
     memset(&hearing->next, 0, sizeof(hearing->next));
     memset(&hearing->next_here, 0, sizeof(hearing->next_here));
     if (hearing->next_told.read_mono_ns != 0) {
-        dns_told_end(&hearing->told);
+        dns_readings_end(&hearing->told);
         hearing->told = hearing->next_told;
-        hearing->next_told = (struct dns_told){0};
+        hearing->next_told = (struct dns_readings){0};
     }
     hearing->facts = hearing->next_facts;
     hearing->facts.originals = hearing->here.past.originals;
     hearing->facts.journal.why =
         hearing->here.journal.why[0] != '\0' ? hearing->here.journal.why : NULL;
-    plan_take_heard(&hearing->heard, &hearing->facts);
-    dns_take_told(&hearing->told, &hearing->facts);
+    plan_take_heard(&hearing->received, &hearing->facts);
+    dns_take_readings(&hearing->told, &hearing->facts);
     hearing->is_heard = true;
 }
 
-static void heard(void *context)
+static void received(void *context)
 {
     struct forms *forms = context;
     struct hearing *hearing = &forms->hearing;
@@ -116,7 +116,7 @@ static void heard(void *context)
 void hearing_go_on(struct forms *forms)
 {
     struct hearing *hearing = &forms->hearing;
-    struct worker_job job = {hear, heard, forms};
+    struct worker_job job = {hear, received, forms};
 
     if (hearing->worker != NULL || forms->arming.state != ARM_ON) {
         return;
@@ -154,8 +154,8 @@ void hearing_finish(struct forms *forms)
     plan_destroy(hearing->plan);
     hearing->plan = NULL;
     forget_last(hearing);
-    dns_told_end(&hearing->told);
-    dns_told_end(&hearing->next_told);
+    dns_readings_end(&hearing->told);
+    dns_readings_end(&hearing->next_told);
     dns_records_close(hearing->records);
     hearing->records = NULL;
     hearing->is_heard = false;

@@ -146,8 +146,8 @@ bool judge_peers_of(const struct model *model, uint32_t region, struct peers_hea
         }
         out->known++;
         out->alive += is_peer_alive(peer) ? 1 : 0;
-        int64_t heard = is_peer_alive(peer) ? claim->mono_ns - peer->active_ns : NEVER;
-        out->newest_mono_ns = heard > out->newest_mono_ns ? heard : out->newest_mono_ns;
+        int64_t received = is_peer_alive(peer) ? claim->mono_ns - peer->active_ns : NEVER;
+        out->newest_mono_ns = received > out->newest_mono_ns ? received : out->newest_mono_ns;
     }
     return out->known > 0;
 }

@@ -56,10 +56,10 @@ static void put_silent_servers(const struct model *model, struct region_row *row
 /* Most servers silent: what has a replica on each of them takes no writes. */
 static void put_lost_quorum(const struct model *model, struct region_row *row, uint32_t region)
 {
-    struct replies heard = witness_replies(model, region, witness_is_direct(row));
+    struct replies received = witness_replies(model, region, witness_is_direct(row));
     char digits[NUMBER_TEXT_BYTES];
-    if (witness_is_minority(&heard)) {
-        number_print_u64(digits, heard.known);
+    if (witness_is_minority(&received)) {
+        number_print_u64(digits, received.known);
         put(row, "; R");
         put(row, digits);
         put(row, " streams have no quorum");

@@ -74,7 +74,7 @@ static bool is_unmet(const struct model *model, const struct server_row *row)
 
 struct replies witness_replies(const struct model *model, uint32_t region, bool is_own_way)
 {
-    struct replies heard = {.newest_mono_ns = NEVER, .bye_mono_ns = NEVER};
+    struct replies received = {.newest_mono_ns = NEVER, .bye_mono_ns = NEVER};
     int64_t fresh_ns = MISSES * model->interval_ns;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
@@ -83,22 +83,22 @@ struct replies witness_replies(const struct model *model, uint32_t region, bool 
         }
         int64_t last =
             witness_since_refill(model, is_own_way ? row->own_mono_ns : row->last_mono_ns);
-        heard.known++;
-        heard.gone += row->state == SERVER_GONE ? 1 : 0;
-        if (row->state == SERVER_GONE && row->bye_mono_ns > heard.bye_mono_ns) {
-            heard.bye_mono_ns = row->bye_mono_ns;
+        received.known++;
+        received.gone += row->state == SERVER_GONE ? 1 : 0;
+        if (row->state == SERVER_GONE && row->bye_mono_ns > received.bye_mono_ns) {
+            received.bye_mono_ns = row->bye_mono_ns;
         }
-        heard.away += row->state != SERVER_UP ? 1 : 0;
-        heard.up += row->state == SERVER_UP && witness_is_within(model, last, fresh_ns) ? 1 : 0;
-        heard.disabled += row->state == SERVER_UP && row->is_disabled ? 1 : 0;
-        heard.newest_mono_ns = last > heard.newest_mono_ns ? last : heard.newest_mono_ns;
+        received.away += row->state != SERVER_UP ? 1 : 0;
+        received.up += row->state == SERVER_UP && witness_is_within(model, last, fresh_ns) ? 1 : 0;
+        received.disabled += row->state == SERVER_UP && row->is_disabled ? 1 : 0;
+        received.newest_mono_ns = last > received.newest_mono_ns ? last : received.newest_mono_ns;
     }
-    return heard;
+    return received;
 }
 
-bool witness_is_minority(const struct replies *heard)
+bool witness_is_minority(const struct replies *received)
 {
-    return heard->known >= 3 && heard->up > 0 && heard->up < heard->known / 2 + 1;
+    return received->known >= 3 && received->up > 0 && received->up < received->known / 2 + 1;
 }
 
 bool witness_is_direct(const struct region_row *row)
@@ -139,50 +139,50 @@ const char *witness_login_fault(const struct region_row *row)
 }
 
 static void set_connection(const struct model *model, const struct region_row *row,
-                           const struct replies *heard, struct witness *out)
+                           const struct replies *received, struct witness *out)
 {
     int64_t fresh_ns = witness_fresh_ns(model);
     int64_t conn_mono_ns = witness_since_refill(model, row->conn_mono_ns);
     bool is_new = witness_is_within(model, conn_mono_ns, fresh_ns);
     bool is_met = row->is_met && !witness_is_login_wrong(row);
     out->sample_mono_ns =
-        heard->newest_mono_ns > conn_mono_ns ? heard->newest_mono_ns : conn_mono_ns;
+        received->newest_mono_ns > conn_mono_ns ? received->newest_mono_ns : conn_mono_ns;
     if (row->conn == CONN_UP) {
         /* Its INFO, then its replies. */
-        out->life_mono_ns = is_met ? out->sample_mono_ns : heard->newest_mono_ns;
+        out->life_mono_ns = is_met ? out->sample_mono_ns : received->newest_mono_ns;
         bool is_heard =
-            (is_new && is_met) || witness_is_within(model, heard->newest_mono_ns, fresh_ns);
+            (is_new && is_met) || witness_is_within(model, received->newest_mono_ns, fresh_ns);
         bool is_open =
             is_new || witness_is_login_wrong(row); /* whose server it is, and what it hears */
         out->says = is_heard ? SAYS_UP : is_open ? SAYS_NOTHING : SAYS_SILENT;
     } else {
-        out->life_mono_ns = heard->newest_mono_ns;
+        out->life_mono_ns = received->newest_mono_ns;
         out->says = witness_has_failed(row) ? SAYS_SILENT : SAYS_NOTHING;
     }
 }
 
 static void set_servers(const struct model *model, const struct region_row *row,
-                        const struct replies *heard, struct witness *out)
+                        const struct replies *received, struct witness *out)
 {
     int64_t fresh_ns = witness_fresh_ns(model);
     out->is_main = true;
-    out->count = heard->up;
-    out->of = heard->known;
-    out->sample_mono_ns = heard->newest_mono_ns;
-    out->life_mono_ns = heard->newest_mono_ns;
+    out->count = received->up;
+    out->of = received->known;
+    out->sample_mono_ns = received->newest_mono_ns;
+    out->life_mono_ns = received->newest_mono_ns;
     bool could_answer = !witness_is_direct(row) || witness_has_failed(row) ||
                         (row->conn == CONN_UP && !witness_is_login_wrong(row) &&
                          !witness_is_within(model, row->conn_mono_ns, fresh_ns));
-    bool is_heard = heard->up > 0 && witness_is_within(model, heard->newest_mono_ns, fresh_ns);
+    bool is_heard = received->up > 0 && witness_is_within(model, received->newest_mono_ns, fresh_ns);
     if (!is_heard) {
-        bool was_known = heard->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
+        bool was_known = received->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
         out->says = could_answer && was_known ? SAYS_SILENT : SAYS_NOTHING;
-    } else if (heard->up < heard->known && witness_is_refilling(model)) {
+    } else if (received->up < received->known && witness_is_refilling(model)) {
         out->says = SAYS_NOTHING; /* who does not answer, and who has not yet, is not known */
     } else {
         /* Right after a connection the rest of the answers is on its way. */
-        bool is_whole = heard->up == heard->known || (!could_answer && heard->away == 0);
-        out->says = is_whole && heard->disabled == 0 ? SAYS_UP : SAYS_SICK;
+        bool is_whole = received->up == received->known || (!could_answer && received->away == 0);
+        out->says = is_whole && received->disabled == 0 ? SAYS_UP : SAYS_SICK;
     }
 }
 
@@ -257,9 +257,9 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
     if (via != region) { /* that another region cannot write may be its own trouble */
         out->says = out->count > 0 ? SAYS_UP : SAYS_NOTHING;
     } else {
-        struct replies heard =
+        struct replies received =
             witness_replies(model, region, witness_is_direct(&model->regions[region]));
-        is_sick = is_sick || (out->count > 0 && witness_is_minority(&heard));
+        is_sick = is_sick || (out->count > 0 && witness_is_minority(&received));
         out->says = is_sick       ? SAYS_SICK
                     : is_silent   ? (out->count > 0 ? SAYS_SICK : SAYS_SILENT)
                     : out->of > 0 ? SAYS_UP
@@ -282,12 +282,12 @@ static bool has_writes(const struct model *model, uint32_t region, uint32_t via)
  * other region reaches it any more. What a probe saw before that moment is no life after it.
  */
 static int64_t gone_since(const struct model *model, const struct region_row *row,
-                          const struct replies *heard, const struct witness *others, size_t count)
+                          const struct replies *received, const struct witness *others, size_t count)
 {
     uint32_t gateways = 0;
     uint32_t down = 0;
-    if (heard->known > 0 && heard->gone == heard->known) {
-        return heard->bye_mono_ns;
+    if (received->known > 0 && received->gone == received->known) {
+        return received->bye_mono_ns;
     }
     for (size_t i = 0; i < count; i++) {
         bool is_gateway = others[i].kind == WITNESS_GATEWAY && others[i].says != SAYS_NOTHING;
@@ -295,7 +295,7 @@ static int64_t gone_since(const struct model *model, const struct region_row *ro
         down += is_gateway && others[i].says == SAYS_SILENT ? 1 : 0;
     }
     bool is_broken = row->is_configured && row->conn != CONN_UP && row->conn_mono_ns != NEVER &&
-                     heard->newest_mono_ns <= row->conn_mono_ns + model->interval_ns / 2;
+                     received->newest_mono_ns <= row->conn_mono_ns + model->interval_ns / 2;
     return is_broken && gateways > 0 && down == gateways ? row->conn_mono_ns : NEVER;
 }
 
@@ -335,17 +335,17 @@ static size_t collect_kubernetes(const struct model *model, uint32_t region, str
     return count;
 }
 
-static size_t collect_own(const struct model *model, uint32_t region, const struct replies *heard,
+static size_t collect_own(const struct model *model, uint32_t region, const struct replies *received,
                           struct witness *out)
 {
     const struct region_row *row = &model->regions[region];
     size_t count = 0;
     if (witness_is_direct(row)) {
         set_connection(
-            model, row, heard,
+            model, row, received,
             witness_add(out, &count, WITNESSES_MOST, WITNESS_CONNECTION, CLASS_A, region));
     }
-    set_servers(model, row, heard,
+    set_servers(model, row, received,
                 witness_add(out, &count, WITNESSES_MOST, WITNESS_SERVERS, CLASS_A, region));
     for (uint32_t i = 0; i < model->probe_count && count < WITNESSES_MOST; i++) {
         const struct probe_row *probe = &model->probes[i];
@@ -362,12 +362,12 @@ static size_t collect_own(const struct model *model, uint32_t region, const stru
     }
     uint32_t stream = ROW_NONE;
     const char *keeper = subjects_dissenter(model, region, &stream);
-    if (keeper != NULL && heard->up > 0 && count < WITNESSES_MOST) {
+    if (keeper != NULL && received->up > 0 && count < WITNESSES_MOST) {
         struct witness *witness =
             witness_add(out, &count, WITNESSES_MOST, WITNESS_SUBJECTS, CLASS_A, region);
         witness->index = model_find_server(model, keeper);
         witness->says = SAYS_SICK;
-        witness->sample_mono_ns = heard->newest_mono_ns;
+        witness->sample_mono_ns = received->newest_mono_ns;
     }
     count = witness_own_streams(model, region, out, count);
     return witness_link_out(model, region, out, count);
@@ -398,7 +398,7 @@ static size_t collect_relay(const struct model *model, uint32_t region, struct w
     if (!witness_is_direct(row) || row->via == ROW_NONE || row->via == region) {
         return count;
     }
-    struct replies heard = witness_replies(model, region, false);
+    struct replies received = witness_replies(model, region, false);
     const struct region_row *relay = &model->regions[row->via];
     struct witness *witness =
         witness_add(out, &count, WITNESSES_MOST, WITNESS_RELAY,
@@ -406,11 +406,11 @@ static size_t collect_relay(const struct model *model, uint32_t region, struct w
     if (witness == NULL) {
         return count;
     }
-    bool is_fresh = witness_is_within(model, heard.newest_mono_ns, witness_fresh_ns(model));
-    witness->count = heard.up;
-    witness->of = heard.known;
-    witness->sample_mono_ns = heard.newest_mono_ns;
-    witness->life_mono_ns = heard.newest_mono_ns;
+    bool is_fresh = witness_is_within(model, received.newest_mono_ns, witness_fresh_ns(model));
+    witness->count = received.up;
+    witness->of = received.known;
+    witness->sample_mono_ns = received.newest_mono_ns;
+    witness->life_mono_ns = received.newest_mono_ns;
     witness->says = is_fresh ? SAYS_UP : SAYS_NOTHING;
     return count;
 }
@@ -460,10 +460,10 @@ size_t witness_collect(const struct model *model, uint32_t region,
 {
     struct witness others[WITNESSES_MOST];
     const struct region_row *row = &model->regions[region];
-    struct replies heard = witness_replies(model, region, witness_is_direct(row));
-    size_t count = collect_own(model, region, &heard, out);
+    struct replies received = witness_replies(model, region, witness_is_direct(row));
+    size_t count = collect_own(model, region, &received, out);
     size_t other_count = collect_others(model, region, others);
-    int64_t gone_mono_ns = gone_since(model, row, &heard, others, other_count);
+    int64_t gone_mono_ns = gone_since(model, row, &received, others, other_count);
     if (gone_mono_ns != NEVER) {
         void_old_life(out, count, gone_mono_ns);
     }

@@ -50,7 +50,7 @@ struct replies {
     int64_t bye_mono_ns;            /* of the last goodbye; NEVER */
 };
 /* Too many of its servers are silent for a stream that has a replica on each. */
-bool witness_is_minority(const struct replies *heard);
+bool witness_is_minority(const struct replies *received);
 struct replies witness_replies(const struct model *model, uint32_t region, bool is_own_way);
 
 /* The next free row, cleared; NULL when there is none. */

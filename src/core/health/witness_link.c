@@ -67,28 +67,28 @@ struct outbounds {
 
 static struct outbounds hear_gateways(const struct model *model, uint32_t region, uint32_t other)
 {
-    struct outbounds heard = {
+    struct outbounds received = {
         .sample_mono_ns = NEVER, .heard_mono_ns = NEVER, .after_mono_ns = NEVER};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->region != other || row->state != SERVER_UP) {
             continue;
         }
-        heard.of++;
-        heard.sample_mono_ns = wide_later(heard.sample_mono_ns, row->gateways_mono_ns);
+        received.of++;
+        received.sample_mono_ns = wide_later(received.sample_mono_ns, row->gateways_mono_ns);
         for (uint32_t g = 0; g < row->gateway_count; g++) {
             const struct gateway_row *gateway = &row->gateways[g];
             if (gateway->remote == region) {
-                heard.up += gateway->is_up ? 1 : 0;
-                heard.heard_mono_ns = wide_later(heard.heard_mono_ns, gateway->heard_mono_ns);
-                heard.after_mono_ns = wide_later(
-                    heard.after_mono_ns, gateway->heard_mono_ns == NEVER
+                received.up += gateway->is_up ? 1 : 0;
+                received.heard_mono_ns = wide_later(received.heard_mono_ns, gateway->heard_mono_ns);
+                received.after_mono_ns = wide_later(
+                    received.after_mono_ns, gateway->heard_mono_ns == NEVER
                                              ? NEVER
                                              : gateway->heard_mono_ns - gateway->heard_span_ns);
             }
         }
     }
-    return heard;
+    return received;
 }
 
 int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other)
@@ -106,35 +106,35 @@ int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other)
 
 bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other)
 {
-    struct outbounds heard = hear_gateways(model, home, other);
-    bool is_asked = heard.of > 0 && heard.sample_mono_ns != NEVER &&
-                    model_age(model, heard.sample_mono_ns) <= MISSES * model->interval_ns;
+    struct outbounds received = hear_gateways(model, home, other);
+    bool is_asked = received.of > 0 && received.sample_mono_ns != NEVER &&
+                    model_age(model, received.sample_mono_ns) <= MISSES * model->interval_ns;
     if (!is_asked) {
         return false;
     }
     int64_t since_ns =
         wide_later(judge_back_ns(model, home, other), model->regions[other].back_mono_ns);
-    return heard.heard_mono_ns > since_ns &&
-           model_age(model, heard.heard_mono_ns) > witness_fresh_ns(model);
+    return received.heard_mono_ns > since_ns &&
+           model_age(model, received.heard_mono_ns) > witness_fresh_ns(model);
 }
 
 static void set_gateway(const struct model *model, const struct link_row *link, struct witness *out)
 {
-    struct outbounds heard = hear_gateways(model, link->to, link->from);
+    struct outbounds received = hear_gateways(model, link->to, link->from);
     bool is_refilled =
-        model->refill_mono_ns == NEVER || heard.sample_mono_ns >= model->refill_mono_ns;
-    out->count = heard.up;
-    out->of = heard.of;
-    out->sample_mono_ns = heard.sample_mono_ns;
-    out->life_mono_ns = heard.heard_mono_ns;
+        model->refill_mono_ns == NEVER || received.sample_mono_ns >= model->refill_mono_ns;
+    out->count = received.up;
+    out->of = received.of;
+    out->sample_mono_ns = received.sample_mono_ns;
+    out->life_mono_ns = received.heard_mono_ns;
     out->life_span_ns =
-        heard.heard_mono_ns == NEVER ? 0 : heard.heard_mono_ns - heard.after_mono_ns;
-    if (!is_refilled || heard.sample_mono_ns == NEVER) {
+        received.heard_mono_ns == NEVER ? 0 : received.heard_mono_ns - received.after_mono_ns;
+    if (!is_refilled || received.sample_mono_ns == NEVER) {
         return;
     }
     bool is_moment = is_new(model, link->from) || is_new(model, link->to);
-    bool is_heard = heard.heard_mono_ns != NEVER &&
-                    model_age(model, heard.heard_mono_ns) <= witness_fresh_ns(model);
+    bool is_heard = received.heard_mono_ns != NEVER &&
+                    model_age(model, received.heard_mono_ns) <= witness_fresh_ns(model);
     switch (link->state) {
     case LINK_UP:
         out->says = is_heard ? SAYS_UP : SAYS_NOTHING;
@@ -178,16 +178,16 @@ static void set_mirrors(const struct model *model, uint32_t region, uint32_t oth
 
 /* ---- the meta leader ---- */
 
-static void set_peers(const struct model *model, const struct peers_heard *heard,
+static void set_peers(const struct model *model, const struct peers_heard *received,
                       struct witness *out)
 {
-    out->count = heard->alive;
-    out->of = heard->known;
-    out->sample_mono_ns = heard->claim_mono_ns;
-    out->life_mono_ns = heard->newest_mono_ns;
-    bool is_before = model->refill_mono_ns != NEVER && heard->claim_mono_ns < model->refill_mono_ns;
+    out->count = received->alive;
+    out->of = received->known;
+    out->sample_mono_ns = received->claim_mono_ns;
+    out->life_mono_ns = received->newest_mono_ns;
+    bool is_before = model->refill_mono_ns != NEVER && received->claim_mono_ns < model->refill_mono_ns;
     if (!is_before) {
-        out->says = heard->alive > 0 ? SAYS_UP : heard->is_young ? SAYS_NOTHING : SAYS_SILENT;
+        out->says = received->alive > 0 ? SAYS_UP : received->is_young ? SAYS_NOTHING : SAYS_SILENT;
     }
 }
 
@@ -210,7 +210,7 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
 {
     size_t first = count;
     const struct link_row *link = model_find_link(model, other, region);
-    struct peers_heard heard;
+    struct peers_heard received;
     bool can_say = judge_answers(model, other) &&
                    !judge_is_in_doubt(model, &model->regions[other]) &&
                    !witness_has_only_silent_streams(model, region) &&
@@ -236,10 +236,10 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
             set_mirrors(model, region, other, witness);
         }
     }
-    if (can_say && judge_peers_of(model, region, &heard) && heard.leader_region == other) {
+    if (can_say && judge_peers_of(model, region, &received) && received.leader_region == other) {
         struct witness *witness = put(out, &count, WITNESS_PEERS, model, other);
         if (witness != NULL) {
-            set_peers(model, &heard, witness);
+            set_peers(model, &received, witness);
         }
     }
     void_contacts(model, region, other, out + first, count - first);

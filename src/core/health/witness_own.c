@@ -37,22 +37,22 @@ bool judge_is_refusing(const struct model *model, uint32_t region)
 static void set_canary(const struct model *model, uint32_t region, struct witness *out)
 {
     const struct region_row *row = &model->regions[region];
-    struct replies heard = witness_replies(model, region, true);
+    struct replies received = witness_replies(model, region, true);
     /* Younger than what makes a region silent, so that a canary falls silent before it. */
     int64_t young_ns = model->interval_ns * 3 / 2;
-    out->sample_mono_ns = heard.newest_mono_ns;
-    out->life_mono_ns = heard.newest_mono_ns;
+    out->sample_mono_ns = received.newest_mono_ns;
+    out->life_mono_ns = received.newest_mono_ns;
     if (witness_is_login_wrong(row)) {
         return; /* nobody may answer it: no canary */
     }
     if (row->conn != CONN_UP) {
         /* What never was reached from here is no canary yet. */
         out->says = row->conn_mono_ns != NEVER ? SAYS_SILENT : SAYS_NOTHING;
-    } else if (witness_is_within(model, heard.newest_mono_ns, young_ns) ||
+    } else if (witness_is_within(model, received.newest_mono_ns, young_ns) ||
                witness_is_within(model, row->conn_mono_ns, young_ns)) {
         out->says = SAYS_UP;
     } else {
-        bool is_silent = !witness_is_within(model, heard.newest_mono_ns, witness_fresh_ns(model)) &&
+        bool is_silent = !witness_is_within(model, received.newest_mono_ns, witness_fresh_ns(model)) &&
                          !witness_is_refilling(model);
         out->says = is_silent ? SAYS_SILENT : SAYS_NOTHING;
     }
@@ -143,8 +143,8 @@ bool witness_is_relayed(const struct model *model, const struct region_row *row)
 
 bool witness_has_left(const struct model *model, uint32_t region)
 {
-    struct replies heard = witness_replies(model, region, false);
-    return heard.known > 0 && heard.gone == heard.known;
+    struct replies received = witness_replies(model, region, false);
+    return received.known > 0 && received.gone == received.known;
 }
 
 bool witness_is_blind(const struct model *model, uint32_t region)

@@ -66,7 +66,7 @@ static bool has_unheard_region(const struct ready_ctx *ctx)
 int64_t ready_unheard_peers(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
-    int64_t heard = 0;
+    int64_t received = 0;
     view_meta(ctx->model, &meta);
     if (has_unheard_region(ctx)) {
         return 0;
@@ -76,10 +76,10 @@ int64_t ready_unheard_peers(const struct ready_ctx *ctx)
         view_server(ctx->model, i, &server);
         /* A silent one is named by the replicas of a stream, and its region is told to be partly
            known; whether it has JetStream is not. */
-        heard += server.has_jetstream || server.state != SERVER_UP ? 1 : 0;
+        received += server.has_jetstream || server.state != SERVER_UP ? 1 : 0;
     }
-    bool is_short = meta.size.trust != TRUST_UNKNOWN && meta.size.number > heard;
-    return is_short ? meta.size.number - heard : 0;
+    bool is_short = meta.size.trust != TRUST_UNKNOWN && meta.size.number > received;
+    return is_short ? meta.size.number - received : 0;
 }
 
 bool ready_has_region(const struct ready_ctx *ctx, const char *region)

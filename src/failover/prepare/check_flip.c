@@ -35,7 +35,7 @@ struct record_test {
 struct check_flip {
     const struct config *config;
     struct dns_records *records;
-    struct dns_told told;
+    struct dns_readings told;
     const char *to; /* NULL: the configuration has no such region */
     /* One for each record. */
     struct record_test *outcomes;
@@ -105,7 +105,7 @@ static enum ready_flip flip_of_failed_read(const struct dns_read_result *result)
 
 static void plan_records(struct check_flip *flip)
 {
-    const struct dns_told *told = &flip->told;
+    const struct dns_readings *told = &flip->told;
     struct plan *plan =
         flip->to != NULL ? plan_make_leads(told->rows, told->count, flip->to, alloc_heap()) : NULL;
     for (size_t i = 0; i < told->count; i++) {
@@ -243,7 +243,7 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
 static void free_flip(struct check_flip *flip)
 {
     if (flip != NULL) {
-        dns_told_end(&flip->told);
+        dns_readings_end(&flip->told);
         dns_records_close(flip->records);
         free(flip->outcomes);
         free(flip->changes);

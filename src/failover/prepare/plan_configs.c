@@ -54,22 +54,22 @@ static int compare(const void *a, const void *b)
 }
 
 /* Into the rows that the facts have, in their order. */
-static void keep(struct plan_heard *heard, const struct plan *plan, char *const *raws)
+static void keep(struct plan_heard *received, const struct plan *plan, char *const *raws)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         const char *raw = raws[i] != NULL ? raws[i] : stream->read_config;
-        struct plan_original row = {ready_text(&heard->texts, raw != NULL ? stream->account : NULL),
-                                    ready_text(&heard->texts, raw != NULL ? stream->mirror : NULL),
-                                    ready_text(&heard->texts, raw)};
+        struct plan_original row = {ready_text(&received->texts, raw != NULL ? stream->account : NULL),
+                                    ready_text(&received->texts, raw != NULL ? stream->mirror : NULL),
+                                    ready_text(&received->texts, raw)};
         if (row.account != NULL && row.stream != NULL && row.raw != NULL) {
-            heard->configs[heard->config_count++] = row;
+            received->configs[received->config_count++] = row;
         }
     }
-    qsort(heard->configs, heard->config_count, sizeof(*heard->configs), compare);
+    qsort(received->configs, received->config_count, sizeof(*received->configs), compare);
 }
 
-void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_heard *heard)
+void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     size_t unread = 0, read = 0;
@@ -81,11 +81,11 @@ void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_hea
         return;
     }
     char **raws = calloc(plan->stream_count, sizeof(*raws));
-    heard->configs = calloc(unread + read, sizeof(*heard->configs));
-    if (raws != NULL && heard->configs != NULL) {
+    received->configs = calloc(unread + read, sizeof(*received->configs));
+    if (raws != NULL && received->configs != NULL) {
         each.context = raws;
         plan_ask_each(&each, unread);
-        keep(heard, plan, raws);
+        keep(received, plan, raws);
     }
     for (uint32_t i = 0; raws != NULL && i < plan->stream_count; i++) {
         free(raws[i]);

@@ -53,23 +53,23 @@ static bool ask(struct plan_each *each, uint32_t at)
 /* ---- rows ---- */
 
 struct rows {
-    struct plan_heard *heard;
+    struct plan_heard *received;
     size_t capacity;
 };
 
 static bool add(struct rows *rows, const struct plan_consumer *row)
 {
-    struct plan_heard *heard = rows->heard;
-    if (heard->consumer_count == rows->capacity) {
+    struct plan_heard *received = rows->received;
+    if (received->consumer_count == rows->capacity) {
         size_t more = rows->capacity == 0 ? 64 : 2 * rows->capacity;
-        struct plan_consumer *grown = realloc(heard->consumers, more * sizeof(*grown));
+        struct plan_consumer *grown = realloc(received->consumers, more * sizeof(*grown));
         if (grown == NULL) {
             return false;
         }
-        heard->consumers = grown;
+        received->consumers = grown;
         rows->capacity = more;
     }
-    heard->consumers[heard->consumer_count++] = *row;
+    received->consumers[received->consumer_count++] = *row;
     return true;
 }
 
@@ -87,8 +87,8 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
     }
     strbuf_init(&raw, alloc_heap());
     is_whole = is_whole && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK;
-    row.consumer = is_whole ? ready_text(&rows->heard->consumer_texts, name) : NULL;
-    row.raw = is_whole ? ready_text(&rows->heard->consumer_texts, raw.text) : NULL;
+    row.consumer = is_whole ? ready_text(&rows->received->consumer_texts, name) : NULL;
+    row.raw = is_whole ? ready_text(&rows->received->consumer_texts, raw.text) : NULL;
     strbuf_destroy(&raw);
     return row.consumer != NULL && row.raw != NULL &&
            json_get_time(info, "created", &row.created_ns) && add(rows, &row);
@@ -97,19 +97,19 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
 static void take_list(struct rows *rows, const struct plan_stream *stream, int which,
                       const struct strbuf *list)
 {
-    struct plan_heard *heard = rows->heard;
-    size_t before = heard->consumer_count;
+    struct plan_heard *received = rows->received;
+    size_t before = received->consumer_count;
     const char *name = stream_of(stream, which);
     const struct plan_consumer row = {.account =
-                                          ready_text(&heard->consumer_texts, stream->account),
-                                      .stream = ready_text(&heard->consumer_texts, name)};
+                                          ready_text(&received->consumer_texts, stream->account),
+                                      .stream = ready_text(&received->consumer_texts, name)};
     bool is_whole = row.account != NULL && row.stream != NULL && add(rows, &row);
     struct json_list infos = json_list(json_span_buf(list), "");
     while (is_whole && json_list_object(&infos)) {
         is_whole = take_row(rows, &row, infos.item);
     }
     if (!is_whole) {
-        heard->consumer_count = before;
+        received->consumer_count = before;
     }
 }
 
@@ -124,10 +124,10 @@ static int compare(const void *a, const void *b)
     return strcmp(first->consumer, second->consumer);
 }
 
-void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_heard *heard)
+void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
-    struct rows rows = {.heard = heard};
+    struct rows rows = {.received = received};
     size_t unheard = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         unheard += plan->streams[i].is_unheard ? 1 : 0;
@@ -138,7 +138,7 @@ void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_h
     }
     each.context = pairs;
     plan_ask_each(&each, unheard);
-    ready_facts_begin(&heard->consumer_texts, alloc_heap());
+    ready_facts_begin(&received->consumer_texts, alloc_heap());
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         for (int which = 0; which < 2; which++) {
             if (pairs[i].is_told[which]) {
@@ -148,7 +148,7 @@ void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_h
         }
     }
     free(pairs);
-    if (heard->consumer_count > 0) {
-        qsort(heard->consumers, heard->consumer_count, sizeof(*heard->consumers), compare);
+    if (received->consumer_count > 0) {
+        qsort(received->consumers, received->consumer_count, sizeof(*received->consumers), compare);
     }
 }

@@ -8,18 +8,18 @@
 #include "farshore/actions/move_store.h"
 #include "plan_query.h"
 
-static bool keep_side(struct plan_heard *heard, const struct move_side *side, struct move_side *out)
+static bool keep_side(struct plan_heard *received, const struct move_side *side, struct move_side *out)
 {
     *out = *side;
     if (side->config == NULL) {
         return true;
     }
-    out->config = ready_text(&heard->texts, side->config);
-    out->region = ready_text(&heard->texts, side->region);
+    out->config = ready_text(&received->texts, side->config);
+    out->region = ready_text(&received->texts, side->region);
     return out->config != NULL && out->region != NULL;
 }
 
-static bool query_streams(struct api *api, struct plan_heard *heard, size_t count)
+static bool query_streams(struct api *api, struct plan_heard *received, size_t count)
 {
     struct move_pair *pairs = calloc(count + 1, sizeof(*pairs));
     bool is_whole = true;
@@ -27,7 +27,7 @@ static bool query_streams(struct api *api, struct plan_heard *heard, size_t coun
         return false;
     }
     for (size_t i = 0; i < count; i++) {
-        const struct move_head *head = &heard->move_rows[i].head;
+        const struct move_head *head = &received->move_rows[i].head;
         pairs[i] = (struct move_pair){.region = head->to,
                                       .account_key = head->account_key,
                                       .stream = head->stream,
@@ -35,9 +35,9 @@ static bool query_streams(struct api *api, struct plan_heard *heard, size_t coun
     }
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count && is_whole; i++) {
-        struct plan_move *move = &heard->move_rows[i];
-        is_whole = keep_side(heard, &pairs[i].stream_now, &move->stream) &&
-                   keep_side(heard, &pairs[i].mirror_now, &move->mirror);
+        struct plan_move *move = &received->move_rows[i];
+        is_whole = keep_side(received, &pairs[i].stream_now, &move->stream) &&
+                   keep_side(received, &pairs[i].mirror_now, &move->mirror);
     }
     move_pairs_end(pairs, count);
     free(pairs);
@@ -45,38 +45,38 @@ static bool query_streams(struct api *api, struct plan_heard *heard, size_t coun
 }
 
 static enum fs_status take_records(struct api *api, struct json_span stored,
-                                   struct plan_heard *heard, struct err *err)
+                                   struct plan_heard *received, struct err *err)
 {
     struct strbuf record;
     size_t count = 0;
     for (struct json_list rows = json_list(stored, ""); json_list_object(&rows);) {
         count++;
     }
-    heard->move_rows = calloc(count + 1, sizeof(*heard->move_rows));
-    bool is_whole = heard->move_rows != NULL;
+    received->move_rows = calloc(count + 1, sizeof(*received->move_rows));
+    bool is_whole = received->move_rows != NULL;
     strbuf_init(&record, alloc_heap());
     count = 0;
     for (struct json_list rows = json_list(stored, ""); is_whole && json_list_object(&rows);) {
         struct json_span text = json_get(rows.item, "move");
-        struct plan_move *move = &heard->move_rows[count];
+        struct plan_move *move = &received->move_rows[count];
         if (move_read_head(text, &move->head)) {
             strbuf_reset(&record);
             strbuf_put_bytes(&record, text.text, text.length);
-            move->record = ready_text(&heard->texts, record.text);
+            move->record = ready_text(&received->texts, record.text);
             is_whole = !record.has_failed && move->record != NULL;
             count++;
         }
     }
     strbuf_destroy(&record);
-    if (!is_whole || !query_streams(api, heard, count)) {
+    if (!is_whole || !query_streams(api, received, count)) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    heard->moves = (struct plan_moves){.rows = heard->move_rows, .count = count};
+    received->moves = (struct plan_moves){.rows = received->move_rows, .count = count};
     return ST_OK;
 }
 
 void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
-                     struct plan_heard *heard)
+                     struct plan_heard *received)
 {
     struct strbuf stored;
     struct err err = {0};
@@ -85,10 +85,10 @@ void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_regi
     }
     strbuf_init(&stored, alloc_heap());
     enum fs_status status = move_store_read(api, lock_region, &stored, &err);
-    status = status == ST_OK ? take_records(api, json_span_buf(&stored), heard, &err) : status;
+    status = status == ST_OK ? take_records(api, json_span_buf(&stored), received, &err) : status;
     if (status != ST_OK) {
-        const char *why = ready_text(&heard->texts, err.text);
-        heard->moves.error = why != NULL ? why : "out of memory";
+        const char *why = ready_text(&received->texts, err.text);
+        received->moves.error = why != NULL ? why : "out of memory";
     }
     strbuf_destroy(&stored);
 }

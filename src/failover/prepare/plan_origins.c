@@ -24,7 +24,7 @@
 #define SUBJECT_MOST 1024
 
 struct rows {
-    struct plan_heard *heard;
+    struct plan_heard *received;
     size_t capacity;
     bool has_failed; /* out of memory: a stream without a row must not look deleted */
 };
@@ -36,40 +36,40 @@ static int compare_rows(const void *a, const void *b)
     return plan_compare_names(first->account, first->stream, second->account, second->stream);
 }
 
-static void sort_rows(struct plan_heard *heard)
+static void sort_rows(struct plan_heard *received)
 {
-    if (heard->origin_count > 0) {
-        qsort(heard->origins, heard->origin_count, sizeof(*heard->origins), compare_rows);
+    if (received->origin_count > 0) {
+        qsort(received->origins, received->origin_count, sizeof(*received->origins), compare_rows);
     }
 }
 
 /* Among the first `count` rows, which are sorted. */
-static struct plan_origin *find_row(const struct plan_heard *heard, size_t count,
+static struct plan_origin *find_row(const struct plan_heard *received, size_t count,
                                     const char *account, const char *stream)
 {
     const struct plan_origin key = {.account = account, .stream = stream};
-    return count > 0 ? bsearch(&key, heard->origins, count, sizeof(key), compare_rows) : NULL;
+    return count > 0 ? bsearch(&key, received->origins, count, sizeof(key), compare_rows) : NULL;
 }
 
 static void add_row(struct rows *rows, const char *account, const char *stream, bool is_assigned)
 {
-    struct plan_heard *heard = rows->heard;
-    if (heard->origin_count == rows->capacity) {
+    struct plan_heard *received = rows->received;
+    if (received->origin_count == rows->capacity) {
         size_t more = rows->capacity == 0 ? 16 : 2 * rows->capacity;
-        struct plan_origin *grown = realloc(heard->origins, more * sizeof(*grown));
+        struct plan_origin *grown = realloc(received->origins, more * sizeof(*grown));
         if (grown == NULL) {
             rows->has_failed = true;
             return;
         }
-        heard->origins = grown;
+        received->origins = grown;
         rows->capacity = more;
     }
-    const struct plan_origin row = {.account = ready_text(&heard->texts, account),
-                                    .stream = ready_text(&heard->texts, stream),
+    const struct plan_origin row = {.account = ready_text(&received->texts, account),
+                                    .stream = ready_text(&received->texts, stream),
                                     .is_assigned = is_assigned};
     rows->has_failed = rows->has_failed || row.account == NULL || row.stream == NULL;
     if (!rows->has_failed) {
-        heard->origins[heard->origin_count++] = row;
+        received->origins[received->origin_count++] = row;
     }
 }
 
@@ -97,7 +97,7 @@ static void take_names(struct rows *rows, const char *account, struct json_list 
 /* A stream that answers for itself names a leader; the meta leader's stand-in for a dead one does not. */
 static void take_configs(struct rows *rows, const char *account, struct json_list *list)
 {
-    struct plan_heard *heard = rows->heard;
+    struct plan_heard *received = rows->received;
     while (json_list_object(list)) {
         char name[STREAM_NAME_BYTES];
         struct strbuf raw;
@@ -106,10 +106,10 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
             !json_get_text(config, "name", name, sizeof(name))) {
             continue;
         }
-        struct plan_origin *row = find_row(heard, heard->origin_count, account, name);
+        struct plan_origin *row = find_row(received, received->origin_count, account, name);
         strbuf_init(&raw, alloc_heap());
         if (row != NULL && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK) {
-            row->raw = ready_text(&heard->texts, raw.text);
+            row->raw = ready_text(&received->texts, raw.text);
         }
         strbuf_destroy(&raw);
     }
@@ -141,23 +141,23 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
 static void query_account(struct api *root, const struct plan *plan, uint32_t first,
                           struct rows *rows)
 {
-    struct plan_heard *heard = rows->heard;
+    struct plan_heard *received = rows->received;
     const char *account = plan->streams[first].account;
     struct api *api = api_in_account(root, plan->streams[first].account_key);
-    size_t before = heard->origin_count;
+    size_t before = received->origin_count;
     if (!query_pages(api, plan, false, rows, account)) {
-        heard->origin_count = before;
+        received->origin_count = before;
         return;
     }
-    sort_rows(heard);
-    size_t assigned = heard->origin_count;
+    sort_rows(received);
+    size_t assigned = received->origin_count;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (strcmp(plan->streams[i].account, account) == 0 &&
-            find_row(heard, assigned, account, plan->streams[i].origin) == NULL) {
+            find_row(received, assigned, account, plan->streams[i].origin) == NULL) {
             add_row(rows, account, plan->streams[i].origin, false);
         }
     }
-    sort_rows(heard);
+    sort_rows(received);
     if (plan->has_offline_peer) {
         (void)query_pages(api, plan, true, rows, account);
     }
@@ -170,7 +170,7 @@ struct answer {
 };
 
 struct each_context {
-    const struct plan_heard *heard;
+    const struct plan_heard *received;
     struct answer *answers; /* one for each stream of the plan */
 };
 
@@ -280,7 +280,7 @@ static bool query_origin(struct plan_each *each, uint32_t at)
     const struct each_context *context = each->context;
     const struct plan_stream *stream = &each->plan->streams[at];
     const struct plan_origin *row =
-        find_row(context->heard, context->heard->origin_count, stream->account, stream->origin);
+        find_row(context->received, context->received->origin_count, stream->account, stream->origin);
     struct answer *answer = &context->answers[at];
     if (!stream->unseen.is_unseen || row == NULL || !row->is_assigned ||
         (row->raw == NULL && !stream->unseen.has_file)) {
@@ -293,22 +293,22 @@ static bool query_origin(struct plan_each *each, uint32_t at)
     return query_consumers(api, each->plan, row, answer);
 }
 
-static void query_origins(struct api *api, const struct plan *plan, struct plan_heard *heard)
+static void query_origins(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
-    struct each_context context = {heard, calloc(plan->stream_count, sizeof(struct answer))};
+    struct each_context context = {received, calloc(plan->stream_count, sizeof(struct answer))};
     struct plan_each each = {.api = api, .plan = plan, .ask = query_origin, .context = &context};
     if (context.answers == NULL) {
-        heard->origin_count = 0;
+        received->origin_count = 0;
         return;
     }
     plan_ask_each(&each, plan->stream_count);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         struct plan_origin *row =
-            find_row(heard, heard->origin_count, stream->account, stream->origin);
+            find_row(received, received->origin_count, stream->account, stream->origin);
         if (row != NULL) {
-            row->consumers = ready_text(&heard->texts, context.answers[i].consumers);
-            row->bad_subject = ready_text(&heard->texts, context.answers[i].bad_subject);
+            row->consumers = ready_text(&received->texts, context.answers[i].consumers);
+            row->bad_subject = ready_text(&received->texts, context.answers[i].bad_subject);
         }
         free(context.answers[i].consumers);
         free(context.answers[i].bad_subject);
@@ -329,16 +329,16 @@ static bool is_first_unseen(const struct plan *plan, uint32_t at)
     return stream->unseen.is_unseen;
 }
 
-void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *heard)
+void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
-    struct rows rows = {.heard = heard};
+    struct rows rows = {.received = received};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_first_unseen(plan, i) && plan_heard_has_login(heard, &plan->streams[i])) {
+        if (is_first_unseen(plan, i) && plan_heard_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }
     }
-    heard->origin_count = rows.has_failed ? 0 : heard->origin_count;
-    if (heard->origin_count > 0 && plan->stream_count > 0) {
-        query_origins(api, plan, heard);
+    received->origin_count = rows.has_failed ? 0 : received->origin_count;
+    if (received->origin_count > 0 && plan->stream_count > 0) {
+        query_origins(api, plan, received);
     }
 }

@@ -19,40 +19,40 @@
 #define SUBJECT_MOST 1024
 
 /* False without memory: what is not there is not known, and must not look like nobody's. */
-static bool add_owner(struct plan_heard *heard, const char *account, const char *subject,
+static bool add_owner(struct plan_heard *received, const char *account, const char *subject,
                       const char *stream)
 {
-    if (heard->owner_count == heard->capacity) {
-        size_t more = heard->capacity == 0 ? 16 : 2 * heard->capacity;
-        struct plan_owner *grown = realloc(heard->owners, more * sizeof(*grown));
+    if (received->owner_count == received->capacity) {
+        size_t more = received->capacity == 0 ? 16 : 2 * received->capacity;
+        struct plan_owner *grown = realloc(received->owners, more * sizeof(*grown));
         if (grown == NULL) {
             return false;
         }
-        heard->owners = grown;
-        heard->capacity = more;
+        received->owners = grown;
+        received->capacity = more;
     }
-    struct plan_owner row = {ready_text(&heard->texts, account), ready_text(&heard->texts, subject),
-                             stream != NULL ? ready_text(&heard->texts, stream) : NULL};
+    struct plan_owner row = {ready_text(&received->texts, account), ready_text(&received->texts, subject),
+                             stream != NULL ? ready_text(&received->texts, stream) : NULL};
     if (row.account == NULL || row.subject == NULL || (stream == NULL) != (row.stream == NULL)) {
         return false;
     }
-    heard->owners[heard->owner_count++] = row;
+    received->owners[received->owner_count++] = row;
     return true;
 }
 
 /* {"total":1,"streams":["ORDERS"]}, or null where nobody has it. */
-static void take_names(struct plan_heard *heard, const char *account, const char *subject,
+static void take_names(struct plan_heard *received, const char *account, const char *subject,
                        struct json_span reply)
 {
-    size_t before = heard->owner_count;
+    size_t before = received->owner_count;
     bool is_told = json_has(reply, "streams") && json_is_valid(reply);
     for (struct json_list names = json_list(reply, "streams"); json_list_string(&names);) {
         char name[SUBJECT_MOST];
         (void)json_get_text(names.item, "", name, sizeof(name));
-        is_told = add_owner(heard, account, subject, name) && is_told;
+        is_told = add_owner(received, account, subject, name) && is_told;
     }
-    if (is_told && heard->owner_count == before) {
-        (void)add_owner(heard, account, subject, NULL);
+    if (is_told && received->owner_count == before) {
+        (void)add_owner(received, account, subject, NULL);
     }
 }
 
@@ -76,28 +76,28 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
 
 /* False when there is no answer: further ones would only wait as long. */
 static bool ask_subject(struct api *api, const struct plan *plan, const char *account,
-                        const char *subject, struct plan_heard *heard)
+                        const char *subject, struct plan_heard *received)
 {
     struct api_reply reply = {0};
     bool is_told = plan_query_owners(api, plan, subject, &reply);
     if (is_told) {
-        take_names(heard, account, subject, json_span_buf(&reply.body));
+        take_names(received, account, subject, json_span_buf(&reply.body));
     }
-    heard->is_silent = heard->is_silent || !is_told;
+    received->is_silent = received->is_silent || !is_told;
     api_reply_end(&reply);
     return is_told;
 }
 
 /* Its first `most` subjects. */
 static void ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
-                       size_t most, struct plan_heard *heard)
+                       size_t most, struct plan_heard *received)
 {
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
         char subject[SUBJECT_MOST];
         if (most-- == 0 || !json_get_text(list.item, "", subject, sizeof(subject)) ||
             !ask_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
-                         heard)) {
+                         received)) {
             return;
         }
     }
@@ -106,38 +106,38 @@ static void ask_stream(struct api *api, const struct plan *plan, const struct pl
 /* One stream's share of the HEAR_SUBJECTS_MOST subjects, and the answers. */
 struct owners_part {
     size_t subjects;
-    struct plan_heard *heard; /* NULL: not queried */
+    struct plan_heard *received; /* NULL: not queried */
 };
 
 static bool ask_part(struct plan_each *each, uint32_t at)
 {
     struct owners_part *part = &((struct owners_part *)each->context)[at];
-    part->heard = part->subjects > 0 ? calloc(1, sizeof(*part->heard)) : NULL;
-    if (part->heard == NULL) {
+    part->received = part->subjects > 0 ? calloc(1, sizeof(*part->received)) : NULL;
+    if (part->received == NULL) {
         return true;
     }
-    ready_facts_begin(&part->heard->texts, alloc_heap());
-    ask_stream(each->api, each->plan, &each->plan->streams[at], part->subjects, part->heard);
-    return !part->heard->is_silent;
+    ready_facts_begin(&part->received->texts, alloc_heap());
+    ask_stream(each->api, each->plan, &each->plan->streams[at], part->subjects, part->received);
+    return !part->received->is_silent;
 }
 
 /* A part is taken whole or not at all: a subject with only some of its owners would look free. */
-static void take_part(struct plan_heard *heard, struct plan_heard *part)
+static void take_part(struct plan_heard *received, struct plan_heard *part)
 {
-    size_t before = heard->owner_count;
+    size_t before = received->owner_count;
     for (size_t i = 0; i < part->owner_count; i++) {
         const struct plan_owner *row = &part->owners[i];
-        if (!add_owner(heard, row->account, row->subject, row->stream)) {
-            heard->owner_count = before;
+        if (!add_owner(received, row->account, row->subject, row->stream)) {
+            received->owner_count = before;
             break;
         }
     }
-    heard->is_silent = heard->is_silent || part->is_silent;
+    received->is_silent = received->is_silent || part->is_silent;
     plan_heard_end(part);
     free(part);
 }
 
-static void ask_streams(struct api *api, const struct plan *plan, struct plan_heard *heard)
+static void ask_streams(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
     struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
     struct plan_each each = {.api = api, .plan = plan, .ask = ask_part, .context = parts};
@@ -147,7 +147,7 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_he
     }
     for (uint32_t i = 0; i < plan->stream_count && count < HEAR_SUBJECTS_MOST; i++) {
         struct json_list list = json_list(json_span_text(plan->streams[i].subjects), "");
-        while (count < HEAR_SUBJECTS_MOST && plan_heard_has_login(heard, &plan->streams[i]) &&
+        while (count < HEAR_SUBJECTS_MOST && plan_heard_has_login(received, &plan->streams[i]) &&
                json_list_string(&list)) {
             parts[i].subjects++;
             count++;
@@ -155,38 +155,38 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_he
     }
     plan_ask_each(&each, count);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (parts[i].heard != NULL) {
-            take_part(heard, parts[i].heard);
+        if (parts[i].received != NULL) {
+            take_part(received, parts[i].received);
         }
     }
     free(parts);
 }
 
-static void ask_accounts(struct api *api, const char *region, struct plan_heard *heard)
+static void ask_accounts(struct api *api, const char *region, struct plan_heard *received)
 {
     struct api_accounts accounts;
-    struct plan_logins *logins = &heard->logins;
+    struct plan_logins *logins = &received->logins;
     api_accounts(api, region, &accounts);
-    heard->keys = calloc(accounts.count + 1, sizeof(*heard->keys));
-    *logins = (struct plan_logins){.is_asked = true, .keys = heard->keys};
+    received->keys = calloc(accounts.count + 1, sizeof(*received->keys));
+    *logins = (struct plan_logins){.is_asked = true, .keys = received->keys};
     const char *key = accounts.keys.text;
-    for (size_t i = 0; i < accounts.count && heard->keys != NULL; i++, key += strlen(key) + 1) {
-        const char *kept = ready_text(&heard->texts, key);
-        heard->keys[logins->count] = kept;
+    for (size_t i = 0; i < accounts.count && received->keys != NULL; i++, key += strlen(key) + 1) {
+        const char *kept = ready_text(&received->texts, key);
+        received->keys[logins->count] = kept;
         logins->count += kept != NULL ? 1 : 0;
         logins->home = i == accounts.home ? kept : logins->home;
     }
     if (accounts.unknown[0] != '\0' || logins->count < accounts.count) {
-        const char *why = ready_text(&heard->texts, accounts.unknown);
+        const char *why = ready_text(&received->texts, accounts.unknown);
         logins->unknown = why != NULL && why[0] != '\0' ? why : "out of memory";
     }
     strbuf_destroy(&accounts.keys);
 }
 
-bool plan_heard_has_login(const struct plan_heard *heard, const struct plan_stream *stream)
+bool plan_heard_has_login(const struct plan_heard *received, const struct plan_stream *stream)
 {
-    for (size_t i = 0; i < heard->logins.count; i++) {
-        if (text_equal(heard->keys[i], stream->account_key)) {
+    for (size_t i = 0; i < received->logins.count; i++) {
+        if (text_equal(received->keys[i], stream->account_key)) {
             return true;
         }
     }
@@ -221,29 +221,29 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
     }
 }
 
-void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *heard)
+void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
-    plan_heard_end(heard);
-    ready_facts_begin(&heard->texts, alloc_heap());
-    ask_accounts(api, plan->to, heard);
-    plan_hear_moves(api, plan->verb, plan->to, heard);
-    plan_hear_origins(api, plan, heard);
+    plan_heard_end(received);
+    ready_facts_begin(&received->texts, alloc_heap());
+    ask_accounts(api, plan->to, received);
+    plan_hear_moves(api, plan->verb, plan->to, received);
+    plan_hear_origins(api, plan, received);
 }
 
-void plan_heard_end(struct plan_heard *heard)
+void plan_heard_end(struct plan_heard *received)
 {
-    api_permissions_end(&heard->permissions);
-    free(heard->kube);
-    free(heard->keys);
-    free(heard->usages);
-    free(heard->move_rows);
-    free(heard->origins);
-    free(heard->owners);
-    free(heard->configs);
-    free(heard->consumers);
-    ready_facts_end(&heard->texts);
-    ready_facts_end(&heard->consumer_texts);
-    memset(heard, 0, sizeof(*heard));
+    api_permissions_end(&received->permissions);
+    free(received->kube);
+    free(received->keys);
+    free(received->usages);
+    free(received->move_rows);
+    free(received->origins);
+    free(received->owners);
+    free(received->configs);
+    free(received->consumers);
+    ready_facts_end(&received->texts);
+    ready_facts_end(&received->consumer_texts);
+    memset(received, 0, sizeof(*received));
 }
 
 void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
@@ -258,33 +258,33 @@ void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
     }
 }
 
-bool plan_heard_more(const struct plan_heard *heard)
+bool plan_heard_more(const struct plan_heard *received)
 {
-    return heard->config_count > 0 || heard->consumer_count > 0 || heard->logins.is_asked ||
-           heard->kube != NULL;
+    return received->config_count > 0 || received->consumer_count > 0 || received->logins.is_asked ||
+           received->kube != NULL;
 }
 
-void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
+void plan_take_heard(const struct plan_heard *received, struct plan_facts *facts)
 {
-    const struct lock_view *lock = &heard->lock;
+    const struct lock_view *lock = &received->lock;
     facts->lock = (struct plan_lock){.state = lock->state,
                                      .holder = lock->operator_,
                                      .host = lock->host,
                                      .run = lock->run,
                                      .why = lock->why[0] != '\0' ? lock->why : NULL,
-                                     .region = heard->lock_region,
+                                     .region = received->lock_region,
                                      .age_ns = lock->age_ns,
                                      .epoch = lock->epoch};
-    facts->owners = heard->owners;
-    facts->owner_count = heard->owner_count;
-    facts->logins = heard->logins;
-    facts->room = heard->room;
-    facts->moves = heard->moves;
-    facts->kube = heard->kube;
-    facts->origins = heard->origins;
-    facts->origin_count = heard->origin_count;
-    facts->configs = heard->configs;
-    facts->config_count = heard->config_count;
-    facts->consumers = heard->consumers;
-    facts->consumer_count = heard->consumer_count;
+    facts->owners = received->owners;
+    facts->owner_count = received->owner_count;
+    facts->logins = received->logins;
+    facts->room = received->room;
+    facts->moves = received->moves;
+    facts->kube = received->kube;
+    facts->origins = received->origins;
+    facts->origin_count = received->origin_count;
+    facts->configs = received->configs;
+    facts->config_count = received->config_count;
+    facts->consumers = received->consumers;
+    facts->consumer_count = received->consumer_count;
 }

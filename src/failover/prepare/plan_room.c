@@ -48,7 +48,7 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
 }
 
 static void hear_servers(struct api *api, const char *region, int64_t wanted,
-                         struct plan_heard *heard)
+                         struct plan_heard *received)
 {
     struct strbuf list;
     strbuf_init(&list, alloc_heap());
@@ -58,51 +58,51 @@ static void hear_servers(struct api *api, const char *region, int64_t wanted,
             break;
         }
     }
-    heard->room.servers = list.has_failed ? NULL : ready_text(&heard->texts, list.text);
+    received->room.servers = list.has_failed ? NULL : ready_text(&received->texts, list.text);
     strbuf_destroy(&list);
 }
 
 static void hear_account(struct api *api, const char *region, const struct plan_stream *stream,
-                         struct plan_heard *heard)
+                         struct plan_heard *received)
 {
     struct api_reply reply = {0};
     const struct api_request request = {.region = region, .subject = "$JS.API.INFO"};
     if (api_read(api_in_account(api, stream->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
-        const struct plan_usage row = {ready_text(&heard->texts, stream->account),
-                                       ready_text(&heard->texts, reply.body.text)};
+        const struct plan_usage row = {ready_text(&received->texts, stream->account),
+                                       ready_text(&received->texts, reply.body.text)};
         if (row.account != NULL && row.raw != NULL) {
-            heard->usages[heard->room.usage_count++] = row;
+            received->usages[received->room.usage_count++] = row;
         }
     }
     api_reply_end(&reply);
 }
 
 /* The streams of an account need not be adjacent: failover.priority moves some to the front. */
-static bool has_usage(const struct plan_heard *heard, const char *account)
+static bool has_usage(const struct plan_heard *received, const char *account)
 {
-    for (size_t i = 0; i < heard->room.usage_count; i++) {
-        if (text_equal(heard->usages[i].account, account)) {
+    for (size_t i = 0; i < received->room.usage_count; i++) {
+        if (text_equal(received->usages[i].account, account)) {
             return true;
         }
     }
     return false;
 }
 
-void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *heard)
+void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *received)
 {
     const char *account = NULL;
     if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {
         return;
     }
-    heard->room.usages = heard->usages = calloc(plan->stream_count + 1, sizeof(*heard->usages));
-    for (uint32_t i = 0; heard->usages != NULL && i < plan->stream_count; i++) {
+    received->room.usages = received->usages = calloc(plan->stream_count + 1, sizeof(*received->usages));
+    for (uint32_t i = 0; received->usages != NULL && i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (!text_equal(account, stream->account) && !has_usage(heard, stream->account) &&
-            plan_heard_has_login(heard, stream)) {
-            hear_account(api, plan->to, stream, heard);
+        if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
+            plan_heard_has_login(received, stream)) {
+            hear_account(api, plan->to, stream, received);
         }
         account = stream->account;
     }
-    hear_servers(api, plan->to, plan->standby_servers, heard);
+    hear_servers(api, plan->to, plan->standby_servers, received);
 }

@@ -93,7 +93,7 @@ static bool is_private_provider(const struct config *config, const char *name)
     return false;
 }
 
-const char *live_run_dns_wanted(const struct config *config, const struct dns_told *told,
+const char *live_run_dns_wanted(const struct config *config, const struct dns_readings *told,
                                 struct dns_wanted *wanted)
 {
     const struct plan_record *found = NULL;

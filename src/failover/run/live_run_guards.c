@@ -28,7 +28,7 @@
 struct judging {
     size_t step;      /* GUARD_ALL: the whole plan, made anew */
     bool needs_death; /* guard_judge_death() */
-    const struct plan_heard *heard;
+    const struct plan_heard *received;
     enum fs_status status;
     bool is_of_stream; /* all that is in the way is about the step's stream */
     struct err *err;
@@ -49,7 +49,7 @@ static bool is_alive(const struct model *model, const char *name)
 }
 
 /* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct live_run *live, const struct plan_heard *heard,
+static bool may_pass(const struct live_run *live, const struct plan_heard *received,
                      enum guard_retry retry)
 {
     switch (retry) {
@@ -60,9 +60,9 @@ static bool may_pass(const struct live_run *live, const struct plan_heard *heard
     case GUARD_RETRY_WHILE_REGION_SILENT:
         return !is_alive(session_model(live->order.session), live->plan->from);
     case GUARD_RETRY_WHILE_LOCK_SILENT:
-        return heard->lock.state == LOCK_SILENT;
+        return received->lock.state == LOCK_SILENT;
     case GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN:
-        return heard->is_silent;
+        return received->is_silent;
     }
     return false;
 }
@@ -121,7 +121,7 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
     set_remedy(live, judging, row);
     if (row != NULL) {
         enum fs_status status =
-            may_pass(live, judging->heard, row->retry) ? ST_TIMEOUT : ST_REFUSED;
+            may_pass(live, judging->received, row->retry) ? ST_TIMEOUT : ST_REFUSED;
         judging->status =
             err_set(judging->err, status, "%s %s: %s%s", row->id, row->title, row->text,
                     row->is_new        ? " (new since the confirmation: it needs --waive again)"
@@ -139,11 +139,11 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
 }
 
 /* What was heard, and what only the loop can say. */
-static void take_facts(struct live_run *live, const struct plan_heard *heard)
+static void take_facts(struct live_run *live, const struct plan_heard *received)
 {
     struct plan_facts *facts = &live->facts;
-    plan_take_heard(heard, facts);
-    dns_take_told(&live->told, facts);
+    plan_take_heard(received, facts);
+    dns_take_readings(&live->told, facts);
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
     facts->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
@@ -154,7 +154,7 @@ static void take_facts(struct live_run *live, const struct plan_heard *heard)
 static void draft_plan(struct live_run *live, void *context)
 {
     (void)context;
-    take_facts(live, &live->heard);
+    take_facts(live, &live->received);
     live->plan = plan_make(session_model(live->order.session), &live->facts,
                            &live->order.asked->request, alloc_heap());
 }
@@ -182,7 +182,7 @@ static void make_plan(struct live_run *live, void *context)
     if (live->plan == NULL) {
         draft_plan(live, NULL);
     } else {
-        take_facts(live, &live->heard); /* something was heard since it was drafted */
+        take_facts(live, &live->received); /* something was heard since it was drafted */
     }
     if (live->plan == NULL || live->plan->has_failed) {
         judging->status = err_set(judging->err, ST_NO_MEMORY, "out of memory for the plan");
@@ -210,11 +210,11 @@ static void hear_first(struct live_run *live)
     const struct plan nothing = {.verb = live->order.asked->request.verb};
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
-    plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->heard);
-    while (live->heard.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
+    plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
+    while (live->received.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->heard);
+        plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     }
 }
 
@@ -247,14 +247,14 @@ static void hear_plan(struct live_run *live)
         is_fencing = is_fencing || step_kind_has(plan->steps[i].kind, STEP_FENCES);
     }
     if (is_fencing) {
-        plan_hear_configs(live->api, plan, &live->heard);
-        plan_hear_consumers(live->api, plan, &live->heard);
-        plan_hear_origins(live->api, plan, &live->heard);
-        plan_hear_room(live->api, plan, &live->heard);
+        plan_hear_configs(live->api, plan, &live->received);
+        plan_hear_consumers(live->api, plan, &live->received);
+        plan_hear_origins(live->api, plan, &live->received);
+        plan_hear_room(live->api, plan, &live->received);
     } else {
-        plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->heard);
+        plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->received);
     }
-    live->heard.kube = plan_kube_finish(kube);
+    live->received.kube = plan_kube_finish(kube);
 }
 
 static void publish_heirs(struct live_run *live, void *context)
@@ -295,7 +295,7 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
     const struct options *options = live->order.options;
-    struct judging judging = {.step = GUARD_ALL, .heard = &live->heard, .err = err};
+    struct judging judging = {.step = GUARD_ALL, .received = &live->received, .err = err};
     plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
     live_run_take_waivers(live);
     if (live->order.logged != NULL && live->facts.death_reason == NULL) {
@@ -325,7 +325,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (live->plan != NULL && live->order.logged == NULL) {
         hear_plan(live);
     }
-    if (plan_heard_more(&live->heard)) {
+    if (plan_heard_more(&live->received)) {
         plan_destroy(live->plan);
         live->plan = NULL;
     }
@@ -364,7 +364,7 @@ static void judge_step(struct live_run *live, void *context)
 {
     struct judging *judging = context;
     struct guard_report report;
-    take_facts(live, judging->heard);
+    take_facts(live, judging->received);
     live->facts.hash = live->hash;
     live_run_accept(live, &live->judged, judging->step);
     (judging->needs_death ? guard_judge_death : guard_judge)(session_model(live->order.session),
@@ -373,23 +373,23 @@ static void judge_step(struct live_run *live, void *context)
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
     keep_remedy(live, judging->step);
-    plan_take_heard(&live->heard, &live->facts); /* what the step heard ends with its judgement */
+    plan_take_heard(&live->received, &live->facts); /* what the step heard ends with its judgement */
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
-static bool may_be_behind(const struct live_run *live, const struct plan_heard *heard)
+static bool may_be_behind(const struct live_run *live, const struct plan_heard *received)
 {
-    return heard->lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
+    return received->lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
 }
 
 /* Who has the lock, and the stream's subjects if one is given. */
 static void hear_step(const struct live_run *live, const struct plan_stream *stream,
-                      struct plan_heard *heard)
+                      struct plan_heard *received)
 {
     if (stream != NULL) {
-        plan_hear(live->api, live->plan, live->lock_region, live->run, stream, heard);
-    } else if (lock_read(live->api, live->lock_region, live->run, &heard->lock, NULL) != ST_OK) {
-        heard->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
+        plan_hear(live->api, live->plan, live->lock_region, live->run, stream, received);
+    } else if (lock_read(live->api, live->lock_region, live->run, &received->lock, NULL) != ST_OK) {
+        received->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
 }
 
@@ -400,16 +400,16 @@ static enum fs_status hear_and_judge(struct live_run *live, struct judging *judg
     /* The first judgement of a resumed run may accept findings of the whole plan. */
     bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
-    struct plan_heard heard = {.lock_region = live->lock_region};
+    struct plan_heard received = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + BEHIND_NS;
     do {
-        hear_step(live, stream, &heard);
-    } while (may_be_behind(live, &heard) && clock_mono_ns() < until_ns &&
+        hear_step(live, stream, &received);
+    } while (may_be_behind(live, &received) && clock_mono_ns() < until_ns &&
              nanosleep(&pause, NULL) == 0);
-    judging->heard = &heard;
+    judging->received = &received;
     live_run_on_loop(live, judge_step, judging);
-    judging->heard = NULL;
-    plan_heard_end(&heard);
+    judging->received = NULL;
+    plan_heard_end(&received);
     return judging->status;
 }
 

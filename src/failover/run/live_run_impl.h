@@ -49,9 +49,9 @@ struct live_run {
     struct api *api;
     const char *lock_region;          /* NULL any */
     struct plan_here here;            /* read once, as the plan borrows of it */
-    struct plan_heard heard;          /* for the plan */
+    struct plan_heard received;          /* for the plan */
     struct dns_records *records;      /* NULL: none is configured, or concerned */
-    struct dns_told told;             /* before the plan was made */
+    struct dns_readings told;             /* before the plan was made */
     struct run_kubernetes kubernetes; /* from the confirmation on */
     struct run_custom custom;
     struct plan_facts facts;

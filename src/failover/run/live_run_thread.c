@@ -448,9 +448,9 @@ void live_run_work(struct live_run *live)
     journal_close(journal);
     permit_free(permit);
     free(live->moves);
-    plan_heard_end(&live->heard);
+    plan_heard_end(&live->received);
     atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
-    dns_told_end(&live->told);
+    dns_readings_end(&live->told);
     dns_records_close(live->records);
     live->records = NULL;
     live_run_close_clusters(live);

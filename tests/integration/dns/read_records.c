@@ -17,7 +17,7 @@ int main(int argc, char **argv)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     char line[16];
     FS_ASSERT(argc >= 2);
     if (config_load(argv[1], &config, &problems) != ST_OK) {
@@ -39,7 +39,7 @@ int main(int argc, char **argv)
         }
         (void)fflush(stdout);
     }
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
     return 0;

@@ -225,7 +225,7 @@ void file_write(const char *path, const char *bytes, size_t count)
 
 static bool on_head(void *context, const struct recording_head *head)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     heard->heads++;
     strbuf_printf(&heard->log, "head %llu%s;", (unsigned long long)head->number,
                   head->has_snapshot ? " snapshot" : "");
@@ -234,7 +234,7 @@ static bool on_head(void *context, const struct recording_head *head)
 
 static bool on_state(void *context, const char *line, size_t length)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     heard->states++;
     if (heard->model != NULL && heard->folds_state) {
         assert_int_equal(snapshot_read_line(heard->model, line, length, NULL), ST_OK);
@@ -244,7 +244,7 @@ static bool on_state(void *context, const char *line, size_t length)
 
 static bool on_state_end(void *context, uint64_t digest_said)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     heard->digest = digest_said;
     strbuf_put(&heard->log, "state;");
     if (heard->model != NULL && heard->folds_state) {
@@ -257,7 +257,7 @@ static bool on_state_end(void *context, uint64_t digest_said)
 
 static bool on_event(void *context, const struct event *event)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     heard->count++;
     heard->last_seq = event->seq;
     event_encode(event, &heard->events);
@@ -270,27 +270,27 @@ static bool on_event(void *context, const struct event *event)
 
 static bool on_lost(void *context, uint64_t events)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     heard->lost += events;
     strbuf_printf(&heard->log, "lost %llu;", (unsigned long long)events);
     return true;
 }
 
-void heard_begin(struct heard *heard)
+void heard_begin(struct received *heard)
 {
     memset(heard, 0, sizeof(*heard));
     strbuf_init(&heard->events, alloc_heap());
     strbuf_init(&heard->log, alloc_heap());
 }
 
-void heard_end(struct heard *heard)
+void heard_end(struct received *heard)
 {
     strbuf_destroy(&heard->events);
     strbuf_destroy(&heard->log);
     model_destroy(heard->model);
 }
 
-struct recording_handler heard_handler(struct heard *heard)
+struct recording_handler heard_handler(struct received *heard)
 {
     return (struct recording_handler){.context = heard,
                                       .on_head = on_head,
@@ -300,7 +300,7 @@ struct recording_handler heard_handler(struct heard *heard)
                                       .on_lost = on_lost};
 }
 
-void heard_all(struct heard *heard, const char *path)
+void heard_all(struct received *heard, const char *path)
 {
     struct recording *recording = NULL;
     struct err err = {.status = ST_OK};

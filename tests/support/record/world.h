@@ -50,7 +50,7 @@ void world_path(struct world *world, size_t index, char path[WORLD_PATH_BYTES]);
 size_t world_recordings(struct world *world);
 
 /* What a reader was handed. */
-struct heard {
+struct received {
     struct strbuf events; /* plain lines */
     struct strbuf log;    /* "head 0 snapshot;state 12;end;lost 3;" and the like */
     uint64_t states, count, lost, heads, last_seq;
@@ -60,12 +60,12 @@ struct heard {
     uint64_t digest; /* as the last state's end said */
 };
 
-void heard_begin(struct heard *heard);
-void heard_end(struct heard *heard);
-struct recording_handler heard_handler(struct heard *heard);
+void heard_begin(struct received *heard);
+void heard_end(struct received *heard);
+struct recording_handler heard_handler(struct received *heard);
 
 /* Open, read every frame; the recording's own problems go to the log as "problem: …;". */
-void heard_all(struct heard *heard, const char *path);
+void heard_all(struct received *heard, const char *path);
 
 /* FARSHORE_TEST_CUT=sanitizer: all of a kind, and few of each. */
 bool world_is_short(void);

@@ -151,7 +151,7 @@ static void what_providers_tell_stands_beside_the_configured_targets(void **stat
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     struct plan_facts facts = {0};
     size_t count = 0;
     assert_int_equal(setenv("TEST_DNS_KEY", "s3cret", 1), 0);
@@ -159,7 +159,7 @@ static void what_providers_tell_stands_beside_the_configured_targets(void **stat
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     assert_string_equal(key, ""); /* fetched by the first request */
     dns_records_read(records, INT64_MAX, &told);
-    dns_take_told(&told, &facts);
+    dns_take_readings(&told, &facts);
     assert_string_equal(key, "s3cret");
     assert_int_equal(facts.record_count, 5);
     assert_true(told.took_ns >= 5000000);
@@ -180,7 +180,7 @@ static void what_providers_tell_stands_beside_the_configured_targets(void **stat
     assert_string_equal(facts.records[4].targets[0].values[0], "alias:Z1/lb.example.org.");
     assert_non_null(dns_records_providers(records, &count));
     assert_int_equal(count, 2);
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
 }
@@ -201,14 +201,14 @@ static void names_and_targets_are_written_as_they_are_read(void **state)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     assert_int_equal(config_parse(other, strlen(other), &config, &problems), ST_OK);
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     dns_records_read(records, INT64_MAX, &told);
     assert_int_equal(told.count, 1);
     assert_string_equal(told.rows[0].name, "api.example.org.");
     assert_int_equal(told.rows[0].targets[0].value_count, 1);
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
 }
@@ -219,7 +219,7 @@ static void a_record_that_is_never_changed_hides_no_other(void **state)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     strange = "c.example.org.";
     assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
@@ -228,7 +228,7 @@ static void a_record_that_is_never_changed_hides_no_other(void **state)
     assert_null(told.rows[0].why);
     assert_string_equal(told.rows[0].values[0], "192.0.2.10");
     assert_string_equal(told.rows[2].why, "its routing is another one");
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
 }
@@ -257,7 +257,7 @@ static void all_providers_are_asked_at_once(void **state)
     pthread_barrier_t both;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     assert_int_equal(config_parse(two_providers, strlen(two_providers), &config, &problems), ST_OK);
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     pthread_barrier_init(&both, NULL, 2);
@@ -268,7 +268,7 @@ static void all_providers_are_asked_at_once(void **state)
     meeting = NULL;
     assert_null(told.rows[0].why);
     assert_null(told.rows[3].why);
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     pthread_barrier_destroy(&both);
     config_destroy(&config);
@@ -280,7 +280,7 @@ static void nobody_waits_for_a_silent_provider(void **state)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     silent = "main";
     sem_init(&release, 0, 0);
     assert_int_equal(config_parse(two_providers, strlen(two_providers), &config, &problems), ST_OK);
@@ -299,7 +299,7 @@ static void nobody_waits_for_a_silent_provider(void **state)
         assert_null(told.rows[i].why);
     }
     assert_in_range(silent_count, 1, 2);
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     sem_destroy(&release);
     config_destroy(&config);
@@ -311,7 +311,7 @@ static struct dns_read_result read_throttled(int64_t retry_s)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     assert_int_equal(config_parse(two_providers, strlen(two_providers), &config, &problems), ST_OK);
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     throttle_ns = retry_s * INT64_C(1000000000);
@@ -319,7 +319,7 @@ static struct dns_read_result read_throttled(int64_t retry_s)
     struct dns_read_result result = told.results[0];
     assert_int_equal(told.rows[0].why == NULL, result.status == ST_OK);
     assert_null(told.rows[2].why); /* of the other provider */
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
     return result;
@@ -352,7 +352,7 @@ static void health_checks_are_asked_for_other_targets_and_not_too_often(void **s
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     how = "failover";
     assert_int_equal(setenv("TEST_DNS_KEY", "s3cret", 1), 0);
     assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
@@ -367,7 +367,7 @@ static void health_checks_are_asked_for_other_targets_and_not_too_often(void **s
         assert_true(told.rows[0].doubts[1].is_unwell);
         assert_string_equal(told.rows[4].doubts[1].text, "");
     }
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
     how = "simple";
@@ -380,7 +380,7 @@ static void doubts_that_need_no_request_come_with_every_read(void **state)
     static struct config_problems problems;
     struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     is_offline = true;
     assert_int_equal(setenv("TEST_DNS_KEY", "s3cret", 1), 0);
     assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
@@ -402,7 +402,7 @@ static void doubts_that_need_no_request_come_with_every_read(void **state)
         assert_string_equal(told.rows[0].doubts[1].text, "unwell");
     }
     how = "simple";
-    dns_told_end(&told);
+    dns_readings_end(&told);
     dns_records_close(records);
     config_destroy(&config);
 }
@@ -412,7 +412,7 @@ static void without_records_there_is_nothing_to_ask(void **state)
     (void)state;
     const struct config config = {0};
     struct dns_records *records = NULL;
-    struct dns_told told = {0};
+    struct dns_readings told = {0};
     size_t count = 1;
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     assert_null(records);

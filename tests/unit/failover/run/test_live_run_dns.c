@@ -16,7 +16,7 @@ static const char *decide(struct plan_record record)
     record.provider = "main";
     wanted = (struct dns_wanted){.name = record.name, .type = record.type};
     const char *why =
-        live_run_dns_wanted(&config, &(struct dns_told){.rows = &record, .count = 1}, &wanted);
+        live_run_dns_wanted(&config, &(struct dns_readings){.rows = &record, .count = 1}, &wanted);
     return why != NULL ? why : "waits";
 }
 

@@ -133,7 +133,7 @@ static void sink_open(struct sink *sink)
     assert_int_equal(pthread_create(&sink->thread, NULL, swallow, sink), 0);
 }
 
-struct heard {
+struct received {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     bool is_up;
@@ -142,7 +142,7 @@ struct heard {
 
 static void hear_state(void *context, const struct nats_conn_report *report)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     pthread_mutex_lock(&heard->mutex);
     heard->is_up = report->state == CONN_UP;
     pthread_cond_broadcast(&heard->changed);
@@ -151,7 +151,7 @@ static void hear_state(void *context, const struct nats_conn_report *report)
 
 static void hear_sent(void *context, const char *reply)
 {
-    struct heard *heard = context;
+    struct received *heard = context;
     pthread_mutex_lock(&heard->mutex);
     text_copy(heard->sent, sizeof(heard->sent), reply);
     pthread_cond_broadcast(&heard->changed);
@@ -163,7 +163,7 @@ static void what_left_is_told_with_its_reply(void **state)
     (void)state;
     struct err err = {0};
     struct sink sink;
-    struct heard heard = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+    struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
     struct nats_conn *conn = NULL;
     char url[64];
     const char *urls[] = {url};

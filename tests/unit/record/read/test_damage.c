@@ -17,7 +17,7 @@
 #define FRAMES 9 /* of 5 s; every third one has a snapshot */
 
 static struct world world;
-static struct heard heard;
+static struct received heard;
 static char path[WORLD_PATH_BYTES];
 static char *bytes;
 static size_t count;

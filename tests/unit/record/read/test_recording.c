@@ -11,7 +11,7 @@
 #include "support/record/world.h"
 
 static struct world world;
-static struct heard heard;
+static struct received heard;
 
 static int begin(void **state)
 {
