@@ -83,7 +83,7 @@ static void *open_entry(void *context)
 }
 
 /* What the servers say of the plan; where no login can ask, why. */
-static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_heard *received,
+static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_live_facts *received,
                  struct plan_facts *facts)
 {
     struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
@@ -97,7 +97,7 @@ static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_
 }
 
 /* With all that the servers say of it; NULL without memory. */
-static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard *received,
+static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_live_facts *received,
                                     struct plan_facts *facts)
 {
     const struct model *model = session_model(cmd->live.session);
@@ -162,7 +162,7 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
 /* Returns the exit code. */
 static int print_plan(struct plan_command *cmd)
 {
-    struct plan_heard received = {0};
+    struct plan_live_facts received = {0};
     struct plan_here here = {0};
     struct plan_facts facts;
     struct guard_report report;

@@ -41,11 +41,11 @@ static void draw_now(struct console *console)
     if (ui_shows_connections(console->ui)) {
         ui_set_connections(console->ui, session_poll_connections(console->session));
     }
-    console_tell_screen(console);
+    console_emit_screen(console);
     bool differs = ui_draw(console->ui, console_model(console));
     bool is_sent = !differs || ui_present(console->ui);
     if (differs && is_sent) {
-        console_tell_shown(console);
+        console_emit_shown(console);
     }
     if (!console->options->options->no_bell && !console->options->config->has_no_bell) {
         (void)ui_ring_on_change(console->ui, model);

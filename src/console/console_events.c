@@ -12,7 +12,7 @@
 #include "console_impl.h"
 #include "farshore/ui/saved.h"
 
-void console_tell_screen(struct console *console)
+void console_emit_screen(struct console *console)
 {
     strbuf_reset(&console->screen);
     ui_save(console->ui, &console->screen);
@@ -26,7 +26,7 @@ void console_tell_screen(struct console *console)
     console->screen = told;
 }
 
-void console_tell_shown(struct console *console)
+void console_emit_shown(struct console *console)
 {
     struct event event = {.type = EVT_SHOWN, .u.shown = {.hash = ui_hash(console->ui)}};
     bus_put(session_bus(console->session), &event);

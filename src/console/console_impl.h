@@ -96,8 +96,8 @@ void console_replay_end(struct console *console);
 void console_replay_leave(struct console *console); /* the same at the program's end */
 
 /* console_events.c: what stands on the screen, and what its operator marks, as events. */
-void console_tell_screen(struct console *console); /* before a drawing */
-void console_tell_shown(struct console *console);  /* once its frame has left */
+void console_emit_screen(struct console *console); /* before a drawing */
+void console_emit_shown(struct console *console);  /* once its frame has left */
 void console_mark(void *context, const char *note);
 
 /* console_check.c: `:check`. The end waits for a survey to notice, and frees all. */

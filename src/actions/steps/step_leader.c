@@ -45,10 +45,10 @@ static enum step_check judge_hearing(struct step_ctx *ctx, const struct hearing 
 {
     const struct plan_step *step = ctx->step;
     uint64_t before = ctx->progress;
-    bool is_heard = mirror->active_ns >= 0 && mirror->active_ns < HEARD_NS;
+    bool has_responded = mirror->active_ns >= 0 && mirror->active_ns < HEARD_NS;
     bool is_growing = before > 0 && mirror->state.last_seq > before;
     ctx->progress = mirror->state.last_seq;
-    if (is_heard && (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
+    if (has_responded && (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
         uint64_t behind =
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is connected to %s, lag %" PRIu64,

@@ -33,7 +33,7 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
     struct forms *forms = timer->data;
     (void)events;
     arm_second(forms);
-    run_look_for_unfinished(forms);
+    run_find_unfinished(forms);
     if (forms->form == OPEN_FORM_PLAN) {
         hearing_go_on(forms);
     }
@@ -67,7 +67,7 @@ static void begin_plan(struct forms *forms)
 {
     forms->form = OPEN_FORM_PLAN;
     forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
-    forms->hearing.is_heard = false;
+    forms->hearing.has_responded = false;
     forms->page = PLAN_PAGE_SUMMARY;
     memset(&forms->shown, 0, sizeof(forms->shown));
     ui_open_form(forms->host.ui, &forms->shown, "");
@@ -107,7 +107,7 @@ static void toggle_names(struct forms *forms)
 
 static void take_facts(struct forms *forms, char *unrecorded, size_t bytes, struct plan_facts *out)
 {
-    *out = forms->hearing.is_heard
+    *out = forms->hearing.has_responded
                ? forms->hearing.facts
                : (struct plan_facts){.lock = {.age_ns = -1}, .last_run = {.age_ns = -1}};
     out->is_armed = forms->arming.state == ARM_ON;
@@ -188,10 +188,10 @@ static void refresh_plan(struct forms *forms)
     plan_hash(plan, forms->hash);
     make_form(forms, plan, &facts);
     plan_destroy(plan);
-    if (!forms->hearing.is_heard) {
+    if (!forms->hearing.has_responded) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
                   "waiting for the servers to respond");
-    } else if (clock_mono_ns() - forms->hearing.heard_mono_ns > FORMS_OLD_NS) {
+    } else if (clock_mono_ns() - forms->hearing.received_mono_ns > FORMS_OLD_NS) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
                   "the servers have not responded for more than 5 seconds");
     }

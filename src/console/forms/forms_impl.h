@@ -143,17 +143,17 @@ struct arming {
 struct hearing {
     struct worker *worker; /* NULL: none is under way */
     struct plan *plan;     /* the worker's own */
-    struct plan_heard received, next;
+    struct plan_live_facts received, next;
     struct plan_here here, next_here;
     struct plan_facts facts, next_facts;
     struct dns_records *records; /* the worker's, while there is one; opened by the first form */
-    struct dns_readings told, next_told;
+    struct dns_readings told, next_readings;
     atomic_bool is_over;   /* the console ends: no provider is waited for */
     bool wants_kube;       /* the worker asks the Kubernetes API servers, too */
     bool wants_records;    /* the worker asks their providers, too */
     int64_t made_mono_ns;  /* of the form that asked; another one has no use for it */
-    int64_t heard_mono_ns; /* the last answer */
-    bool is_heard;         /* once at least */
+    int64_t received_mono_ns; /* the last answer */
+    bool has_responded;         /* once at least */
 };
 
 struct forms {
@@ -225,7 +225,7 @@ void run_arm_first(struct forms *forms, char how); /* arm, then go on with that 
 void run_choose(struct forms *forms, char key);
 void run_answer(struct forms *forms, const char *sentence); /* to what was chosen */
 void run_stopped_finish(struct forms *forms);               /* waits for journals */
-void run_look_for_unfinished(struct forms *forms);          /* each second while it is wanted */
+void run_find_unfinished(struct forms *forms);          /* each second while it is wanted */
 
 /* forms_query.c: asks as long as a plan's form is open. */
 void hearing_go_on(struct forms *forms);

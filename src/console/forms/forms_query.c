@@ -35,12 +35,12 @@ static void hear(void *context)
     if (hearing->wants_records &&
         (hearing->records != NULL || dns_records_open(&hearing->records, forms->host.config,
                                                       &hearing->is_over, NULL) == ST_OK)) {
-        dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_told);
+        dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_readings);
         dns_records_recall(hearing->records, operator_api(forms->arming.link),
                            region != NULL ? region->name : NULL, hearing->next_here.past.runs,
-                           hearing->next_here.past.run_count, &hearing->next_told);
+                           hearing->next_here.past.run_count, &hearing->next_readings);
         if (verb_has(hearing->plan->verb, VERB_ONLY_DNS)) {
-            dns_records_doubt(hearing->records, &hearing->next_told);
+            dns_records_doubt(hearing->records, &hearing->next_readings);
         }
     }
     hearing->next.kube = plan_kube_finish(kube);
@@ -79,10 +79,10 @@ static void take(struct hearing *hearing)
     hearing->here = hearing->next_here;
     memset(&hearing->next, 0, sizeof(hearing->next));
     memset(&hearing->next_here, 0, sizeof(hearing->next_here));
-    if (hearing->next_told.read_mono_ns != 0) {
+    if (hearing->next_readings.read_mono_ns != 0) {
         dns_readings_end(&hearing->told);
-        hearing->told = hearing->next_told;
-        hearing->next_told = (struct dns_readings){0};
+        hearing->told = hearing->next_readings;
+        hearing->next_readings = (struct dns_readings){0};
     }
     hearing->facts = hearing->next_facts;
     hearing->facts.originals = hearing->here.past.originals;
@@ -90,7 +90,7 @@ static void take(struct hearing *hearing)
         hearing->here.journal.why[0] != '\0' ? hearing->here.journal.why : NULL;
     plan_take_heard(&hearing->received, &hearing->facts);
     dns_take_readings(&hearing->told, &hearing->facts);
-    hearing->is_heard = true;
+    hearing->has_responded = true;
 }
 
 static void received(void *context)
@@ -104,9 +104,9 @@ static void received(void *context)
     hearing->plan = NULL;
     take(hearing);
     plan_past_publish_heirs(&hearing->here.past, session_bus(forms->host.session));
-    hearing->is_heard = hearing->made_mono_ns == forms->made_mono_ns;
-    hearing->heard_mono_ns = clock_mono_ns();
-    if (!hearing->is_heard && forms->form == OPEN_FORM_PLAN) {
+    hearing->has_responded = hearing->made_mono_ns == forms->made_mono_ns;
+    hearing->received_mono_ns = clock_mono_ns();
+    if (!hearing->has_responded && forms->form == OPEN_FORM_PLAN) {
         hearing_go_on(forms); /* another form was opened meanwhile, and waits */
     }
     forms_refresh(forms);
@@ -155,8 +155,8 @@ void hearing_finish(struct forms *forms)
     hearing->plan = NULL;
     forget_last(hearing);
     dns_readings_end(&hearing->told);
-    dns_readings_end(&hearing->next_told);
+    dns_readings_end(&hearing->next_readings);
     dns_records_close(hearing->records);
     hearing->records = NULL;
-    hearing->is_heard = false;
+    hearing->has_responded = false;
 }

@@ -357,7 +357,7 @@ static void looked(void *context)
     unfinished->logged = NULL;
 }
 
-void run_look_for_unfinished(struct forms *forms)
+void run_find_unfinished(struct forms *forms)
 {
     struct unfinished *unfinished = &forms->unfinished;
     struct worker_job job = {look_for_one, looked, forms};

@@ -383,7 +383,7 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
 static bool is_recent(const struct model *model, const struct run_row *run)
 {
     return (run->state == ACT_RUNNING || run->state == ACT_DONE) &&
-           model_age(model, run->heard_mono_ns) < ROUND_NS;
+           model_age(model, run->received_mono_ns) < ROUND_NS;
 }
 
 static bool is_reclaim_in(const struct model *model, const struct run_row *run, uint32_t region)

@@ -253,7 +253,7 @@ static bool is_run_at_work(const struct model *model)
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
         if (run->state == ACT_RUNNING &&
-            (run->is_here || model_age(model, run->heard_mono_ns) < RUN_OVERDUE_NS)) {
+            (run->is_here || model_age(model, run->received_mono_ns) < RUN_OVERDUE_NS)) {
             return true;
         }
     }

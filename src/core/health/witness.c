@@ -150,11 +150,11 @@ static void set_connection(const struct model *model, const struct region_row *r
     if (row->conn == CONN_UP) {
         /* Its INFO, then its replies. */
         out->life_mono_ns = is_met ? out->sample_mono_ns : received->newest_mono_ns;
-        bool is_heard =
+        bool has_responded =
             (is_new && is_met) || witness_is_within(model, received->newest_mono_ns, fresh_ns);
         bool is_open =
             is_new || witness_is_login_wrong(row); /* whose server it is, and what it hears */
-        out->says = is_heard ? SAYS_UP : is_open ? SAYS_NOTHING : SAYS_SILENT;
+        out->says = has_responded ? SAYS_UP : is_open ? SAYS_NOTHING : SAYS_SILENT;
     } else {
         out->life_mono_ns = received->newest_mono_ns;
         out->says = witness_has_failed(row) ? SAYS_SILENT : SAYS_NOTHING;
@@ -173,8 +173,8 @@ static void set_servers(const struct model *model, const struct region_row *row,
     bool could_answer = !witness_is_direct(row) || witness_has_failed(row) ||
                         (row->conn == CONN_UP && !witness_is_login_wrong(row) &&
                          !witness_is_within(model, row->conn_mono_ns, fresh_ns));
-    bool is_heard = received->up > 0 && witness_is_within(model, received->newest_mono_ns, fresh_ns);
-    if (!is_heard) {
+    bool has_responded = received->up > 0 && witness_is_within(model, received->newest_mono_ns, fresh_ns);
+    if (!has_responded) {
         bool was_known = received->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
         out->says = could_answer && was_known ? SAYS_SILENT : SAYS_NOTHING;
     } else if (received->up < received->known && witness_is_refilling(model)) {

@@ -60,15 +60,15 @@ size_t witness_link_out(const struct model *model, uint32_t region, struct witne
 /* ---- gateways of another region to it ---- */
 
 struct outbounds {
-    int64_t sample_mono_ns, heard_mono_ns;
-    int64_t after_mono_ns; /* it was heard at some time between this and heard_mono_ns */
+    int64_t sample_mono_ns, received_mono_ns;
+    int64_t after_mono_ns; /* it was heard at some time between this and received_mono_ns */
     uint32_t up, of;
 };
 
 static struct outbounds hear_gateways(const struct model *model, uint32_t region, uint32_t other)
 {
     struct outbounds received = {
-        .sample_mono_ns = NEVER, .heard_mono_ns = NEVER, .after_mono_ns = NEVER};
+        .sample_mono_ns = NEVER, .received_mono_ns = NEVER, .after_mono_ns = NEVER};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->region != other || row->state != SERVER_UP) {
@@ -80,11 +80,11 @@ static struct outbounds hear_gateways(const struct model *model, uint32_t region
             const struct gateway_row *gateway = &row->gateways[g];
             if (gateway->remote == region) {
                 received.up += gateway->is_up ? 1 : 0;
-                received.heard_mono_ns = wide_later(received.heard_mono_ns, gateway->heard_mono_ns);
+                received.received_mono_ns = wide_later(received.received_mono_ns, gateway->received_mono_ns);
                 received.after_mono_ns = wide_later(
-                    received.after_mono_ns, gateway->heard_mono_ns == NEVER
+                    received.after_mono_ns, gateway->received_mono_ns == NEVER
                                              ? NEVER
-                                             : gateway->heard_mono_ns - gateway->heard_span_ns);
+                                             : gateway->received_mono_ns - gateway->heard_span_ns);
             }
         }
     }
@@ -114,8 +114,8 @@ bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other
     }
     int64_t since_ns =
         wide_later(judge_back_ns(model, home, other), model->regions[other].back_mono_ns);
-    return received.heard_mono_ns > since_ns &&
-           model_age(model, received.heard_mono_ns) > witness_fresh_ns(model);
+    return received.received_mono_ns > since_ns &&
+           model_age(model, received.received_mono_ns) > witness_fresh_ns(model);
 }
 
 static void set_gateway(const struct model *model, const struct link_row *link, struct witness *out)
@@ -126,23 +126,23 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
     out->count = received.up;
     out->of = received.of;
     out->sample_mono_ns = received.sample_mono_ns;
-    out->life_mono_ns = received.heard_mono_ns;
+    out->life_mono_ns = received.received_mono_ns;
     out->life_span_ns =
-        received.heard_mono_ns == NEVER ? 0 : received.heard_mono_ns - received.after_mono_ns;
+        received.received_mono_ns == NEVER ? 0 : received.received_mono_ns - received.after_mono_ns;
     if (!is_refilled || received.sample_mono_ns == NEVER) {
         return;
     }
     bool is_moment = is_new(model, link->from) || is_new(model, link->to);
-    bool is_heard = received.heard_mono_ns != NEVER &&
-                    model_age(model, received.heard_mono_ns) <= witness_fresh_ns(model);
+    bool has_responded = received.received_mono_ns != NEVER &&
+                    model_age(model, received.received_mono_ns) <= witness_fresh_ns(model);
     switch (link->state) {
     case LINK_UP:
-        out->says = is_heard ? SAYS_UP : SAYS_NOTHING;
+        out->says = has_responded ? SAYS_UP : SAYS_NOTHING;
         break;
     case LINK_DEGRADED:
         out->says = model_age(model, link->since.mono_ns) > 2 * model->interval_ns && !is_moment
                         ? SAYS_SICK
-                    : is_heard ? SAYS_UP
+                    : has_responded ? SAYS_UP
                                : SAYS_NOTHING;
         break;
     case LINK_DOWN:

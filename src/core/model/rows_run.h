@@ -26,7 +26,7 @@ struct run_row {
     bool is_here;
     int64_t steps_all;
     struct since since;
-    int64_t heard_mono_ns; /* of one that is here: when this process told its state last */
+    int64_t received_mono_ns; /* of one that is here: when this process told its state last */
     struct run_step_row *steps;
     uint32_t step_count, step_capacity;
     /* Derived from the steps by run_rows.c, and not stored. */

@@ -182,7 +182,7 @@ struct gateway_row *server_take_gateway(struct model *model, struct server_row *
     gateway->mono_ns = NEVER;
     gateway->in_msgs = -1;
     gateway->in_mono_ns = NEVER;
-    gateway->heard_mono_ns = NEVER;
+    gateway->received_mono_ns = NEVER;
     gateway->prev_mono_ns = NEVER;
     return gateway;
 }

@@ -98,8 +98,8 @@ void view_region(const struct model *model, size_t index, struct region_view *ou
     out->conn = row->conn;
     out->conn_reason = row->conn_reason;
     out->login_fault = witness_login_fault(row);
-    bool is_heard = model_age(model, row->last_mono_ns) <= MISSES * model->interval_ns;
-    out->via = is_heard && row->via != ROW_NONE ? model->regions[row->via].name : NULL;
+    bool has_responded = model_age(model, row->last_mono_ns) <= MISSES * model->interval_ns;
+    out->via = has_responded && row->via != ROW_NONE ? model->regions[row->via].name : NULL;
     out->streams_interval_ns = judge_streams_interval(model, (uint32_t)index);
     out->is_slowed = row->is_slowed;
     memcpy(out->reason, row->reason, sizeof(out->reason));

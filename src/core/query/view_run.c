@@ -81,8 +81,8 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->begun_ns = begun_at_ns != 0 ? wide_count(wide_add(model->at_ns, -begun_at_ns)) : -1;
     out->for_ns = age_of(model, row->since.mono_ns);
     out->since_at_ns = row->since.at_ns;
-    out->heard_ns = row->is_here ? 0 : age_of(model, row->heard_mono_ns);
-    out->told_ns = row->is_here ? age_of(model, row->heard_mono_ns) : 0;
+    out->heard_ns = row->is_here ? 0 : age_of(model, row->received_mono_ns);
+    out->told_ns = row->is_here ? age_of(model, row->received_mono_ns) : 0;
     out->is_lost = row->state == ACT_RUNNING &&
                    out->heard_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
     out->is_overdue = run_is_overdue(model, row);

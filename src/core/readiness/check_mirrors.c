@@ -43,13 +43,13 @@ static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
 {
     char name[READY_NAME_BYTES];
     struct ready_number contact;
-    bool is_heard = mirror->contact_ns.trust != TRUST_UNKNOWN;
+    bool has_responded = mirror->contact_ns.trust != TRUST_UNKNOWN;
     ready_rests_on(ctx, mirror->contact_ns.age_ns);
     ITEM(ctx, ready_of_mirror(mirror->state),
          ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream),
          name_of(&names_mirror_state, mirror->state), ", last contact with its origin ",
-         is_heard ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
-         is_heard ? " ago" : "", mirror->error != NULL ? ": " : "",
+         has_responded ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
+         has_responded ? " ago" : "", mirror->error != NULL ? ": " : "",
          mirror->error != NULL ? mirror->error : "");
 }
 

@@ -187,8 +187,8 @@ static void tell_servers(const struct model *model, const struct event_sink *out
         if (row->id == NULL) {
             continue; /* named by others, never heard */
         }
-        bool is_heard = row->last_mono_ns != NEVER;
-        int64_t heard_ns = is_heard ? row->last_mono_ns : row->past_mono_ns;
+        bool has_responded = row->last_mono_ns != NEVER;
+        int64_t heard_ns = has_responded ? row->last_mono_ns : row->past_mono_ns;
         struct event event = {.type = EVT_PAST_SERVER,
                               .u.past_server = {.server = row->name,
                                                 .cluster = model->regions[row->region].name,

@@ -74,7 +74,7 @@ static struct run_row *take_run(struct model *model, const struct evt_run *event
     bool is_older = row != NULL && *is_new && strcmp(or_else(row->run, ""), event->run) > 0;
     bool is_kept = row != NULL && (row->state == ACT_RUNNING || row->state == ACT_STOPPED);
     if (is_older &&
-        (event->is_here ? is_kept : model->mono_ns - age_of(event->age_ns) <= row->heard_mono_ns)) {
+        (event->is_here ? is_kept : model->mono_ns - age_of(event->age_ns) <= row->received_mono_ns)) {
         return NULL; /* ids begin with their time */
     }
     if (row == NULL) {
@@ -172,10 +172,10 @@ static void apply_run(struct model *model, const struct event *any)
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
     int64_t heard_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
-    row->heard_mono_ns = is_new ? heard_ns : wide_later(row->heard_mono_ns, heard_ns);
+    row->received_mono_ns = is_new ? heard_ns : wide_later(row->received_mono_ns, heard_ns);
     if (is_new && !event->is_here && model->holder_count > 0 &&
         text_equal(model->holders[0].run, row->run)) {
-        row->heard_mono_ns = wide_later(heard_ns, model->holders[0].beat_mono_ns);
+        row->received_mono_ns = wide_later(heard_ns, model->holders[0].beat_mono_ns);
     }
     if (is_other_state) {
         row->since = since_of(model, age_of(event->age_ns));
@@ -260,7 +260,7 @@ static void apply_step(struct model *model, const struct event *any)
         step->took_ns = wide_count(event->took_ns);
         step->since = since_of(model, event->age_ns);
         if (event->age_ns >= 0 && !is_both) { /* else it may be ours: the lock tells whose it is */
-            row->heard_mono_ns = wide_later(row->heard_mono_ns, step->since.mono_ns);
+            row->received_mono_ns = wide_later(row->received_mono_ns, step->since.mono_ns);
         }
         take_next_states(model, row, event);
         if (was_waiting && !is_both && row->step_count == row->steps_all) {
@@ -300,7 +300,7 @@ static void apply_lock(struct model *model, const struct event *any)
     for (uint32_t i = 0; i < model->run_count; i++) {
         struct run_row *run = &model->runs[i];
         if (event->state == LOCK_OTHERS && !run->is_here && text_equal(run->run, event->run)) {
-            run->heard_mono_ns = wide_later(run->heard_mono_ns, row->beat_mono_ns);
+            run->received_mono_ns = wide_later(run->received_mono_ns, row->beat_mono_ns);
         }
     }
 }
@@ -430,7 +430,7 @@ static const struct state_field run_columns[] = {
     COLUMN("is_here", is_here, STATE_BOOL),
     COLUMN("steps", steps_all, STATE_I64),
     COLUMN_SINCE("since", since),
-    COLUMN("heard_mono_ns", heard_mono_ns, STATE_TIME),
+    COLUMN("heard_mono_ns", received_mono_ns, STATE_TIME),
 };
 #undef ROW
 

@@ -244,7 +244,7 @@ static void apply_gateways(struct model *model, const struct event *any)
         gateway->is_listed = false;
         if (row->inbounds_taken == event->inbound) {
             if (gateway->in_msgs >= 0 && gateway->in_taken > gateway->in_msgs) {
-                gateway->heard_mono_ns = model->mono_ns;
+                gateway->received_mono_ns = model->mono_ns;
                 gateway->heard_span_ns = model->mono_ns - gateway->in_mono_ns;
             }
             gateway->in_msgs = gateway->in_taken;
@@ -489,7 +489,7 @@ static const struct state_field gateway_columns[] = {
     COLUMN("in_msgs", in_msgs, STATE_I64),
     COLUMN("in_taken", in_taken, STATE_I64),
     COLUMN("in_mono_ns", in_mono_ns, STATE_TIME),
-    COLUMN("heard_mono_ns", heard_mono_ns, STATE_TIME),
+    COLUMN("heard_mono_ns", received_mono_ns, STATE_TIME),
     COLUMN("heard_span_ns", heard_span_ns, STATE_TIME),
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),

@@ -54,7 +54,7 @@ static int compare(const void *a, const void *b)
 }
 
 /* Into the rows that the facts have, in their order. */
-static void keep(struct plan_heard *received, const struct plan *plan, char *const *raws)
+static void keep(struct plan_live_facts *received, const struct plan *plan, char *const *raws)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
@@ -69,7 +69,7 @@ static void keep(struct plan_heard *received, const struct plan *plan, char *con
     qsort(received->configs, received->config_count, sizeof(*received->configs), compare);
 }
 
-void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_heard *received)
+void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     size_t unread = 0, read = 0;

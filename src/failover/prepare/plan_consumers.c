@@ -53,13 +53,13 @@ static bool ask(struct plan_each *each, uint32_t at)
 /* ---- rows ---- */
 
 struct rows {
-    struct plan_heard *received;
+    struct plan_live_facts *received;
     size_t capacity;
 };
 
 static bool add(struct rows *rows, const struct plan_consumer *row)
 {
-    struct plan_heard *received = rows->received;
+    struct plan_live_facts *received = rows->received;
     if (received->consumer_count == rows->capacity) {
         size_t more = rows->capacity == 0 ? 64 : 2 * rows->capacity;
         struct plan_consumer *grown = realloc(received->consumers, more * sizeof(*grown));
@@ -97,7 +97,7 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
 static void take_list(struct rows *rows, const struct plan_stream *stream, int which,
                       const struct strbuf *list)
 {
-    struct plan_heard *received = rows->received;
+    struct plan_live_facts *received = rows->received;
     size_t before = received->consumer_count;
     const char *name = stream_of(stream, which);
     const struct plan_consumer row = {.account =
@@ -124,7 +124,7 @@ static int compare(const void *a, const void *b)
     return strcmp(first->consumer, second->consumer);
 }
 
-void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_heard *received)
+void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     struct rows rows = {.received = received};

@@ -8,7 +8,7 @@
 #include "farshore/actions/move_store.h"
 #include "plan_query.h"
 
-static bool keep_side(struct plan_heard *received, const struct move_side *side, struct move_side *out)
+static bool keep_side(struct plan_live_facts *received, const struct move_side *side, struct move_side *out)
 {
     *out = *side;
     if (side->config == NULL) {
@@ -19,7 +19,7 @@ static bool keep_side(struct plan_heard *received, const struct move_side *side,
     return out->config != NULL && out->region != NULL;
 }
 
-static bool query_streams(struct api *api, struct plan_heard *received, size_t count)
+static bool query_streams(struct api *api, struct plan_live_facts *received, size_t count)
 {
     struct move_pair *pairs = calloc(count + 1, sizeof(*pairs));
     bool is_whole = true;
@@ -45,7 +45,7 @@ static bool query_streams(struct api *api, struct plan_heard *received, size_t c
 }
 
 static enum fs_status take_records(struct api *api, struct json_span stored,
-                                   struct plan_heard *received, struct err *err)
+                                   struct plan_live_facts *received, struct err *err)
 {
     struct strbuf record;
     size_t count = 0;
@@ -76,7 +76,7 @@ static enum fs_status take_records(struct api *api, struct json_span stored,
 }
 
 void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
-                     struct plan_heard *received)
+                     struct plan_live_facts *received)
 {
     struct strbuf stored;
     struct err err = {0};

@@ -24,7 +24,7 @@
 #define SUBJECT_MOST 1024
 
 struct rows {
-    struct plan_heard *received;
+    struct plan_live_facts *received;
     size_t capacity;
     bool has_failed; /* out of memory: a stream without a row must not look deleted */
 };
@@ -36,7 +36,7 @@ static int compare_rows(const void *a, const void *b)
     return plan_compare_names(first->account, first->stream, second->account, second->stream);
 }
 
-static void sort_rows(struct plan_heard *received)
+static void sort_rows(struct plan_live_facts *received)
 {
     if (received->origin_count > 0) {
         qsort(received->origins, received->origin_count, sizeof(*received->origins), compare_rows);
@@ -44,7 +44,7 @@ static void sort_rows(struct plan_heard *received)
 }
 
 /* Among the first `count` rows, which are sorted. */
-static struct plan_origin *find_row(const struct plan_heard *received, size_t count,
+static struct plan_origin *find_row(const struct plan_live_facts *received, size_t count,
                                     const char *account, const char *stream)
 {
     const struct plan_origin key = {.account = account, .stream = stream};
@@ -53,7 +53,7 @@ static struct plan_origin *find_row(const struct plan_heard *received, size_t co
 
 static void add_row(struct rows *rows, const char *account, const char *stream, bool is_assigned)
 {
-    struct plan_heard *received = rows->received;
+    struct plan_live_facts *received = rows->received;
     if (received->origin_count == rows->capacity) {
         size_t more = rows->capacity == 0 ? 16 : 2 * rows->capacity;
         struct plan_origin *grown = realloc(received->origins, more * sizeof(*grown));
@@ -97,7 +97,7 @@ static void take_names(struct rows *rows, const char *account, struct json_list 
 /* A stream that answers for itself names a leader; the meta leader's stand-in for a dead one does not. */
 static void take_configs(struct rows *rows, const char *account, struct json_list *list)
 {
-    struct plan_heard *received = rows->received;
+    struct plan_live_facts *received = rows->received;
     while (json_list_object(list)) {
         char name[STREAM_NAME_BYTES];
         struct strbuf raw;
@@ -141,7 +141,7 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
 static void query_account(struct api *root, const struct plan *plan, uint32_t first,
                           struct rows *rows)
 {
-    struct plan_heard *received = rows->received;
+    struct plan_live_facts *received = rows->received;
     const char *account = plan->streams[first].account;
     struct api *api = api_in_account(root, plan->streams[first].account_key);
     size_t before = received->origin_count;
@@ -170,7 +170,7 @@ struct answer {
 };
 
 struct each_context {
-    const struct plan_heard *received;
+    const struct plan_live_facts *received;
     struct answer *answers; /* one for each stream of the plan */
 };
 
@@ -293,7 +293,7 @@ static bool query_origin(struct plan_each *each, uint32_t at)
     return query_consumers(api, each->plan, row, answer);
 }
 
-static void query_origins(struct api *api, const struct plan *plan, struct plan_heard *received)
+static void query_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct each_context context = {received, calloc(plan->stream_count, sizeof(struct answer))};
     struct plan_each each = {.api = api, .plan = plan, .ask = query_origin, .context = &context};
@@ -329,7 +329,7 @@ static bool is_first_unseen(const struct plan *plan, uint32_t at)
     return stream->unseen.is_unseen;
 }
 
-void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *received)
+void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct rows rows = {.received = received};
     for (uint32_t i = 0; i < plan->stream_count; i++) {

@@ -19,7 +19,7 @@
 #define SUBJECT_MOST 1024
 
 /* False without memory: what is not there is not known, and must not look like nobody's. */
-static bool add_owner(struct plan_heard *received, const char *account, const char *subject,
+static bool add_owner(struct plan_live_facts *received, const char *account, const char *subject,
                       const char *stream)
 {
     if (received->owner_count == received->capacity) {
@@ -41,7 +41,7 @@ static bool add_owner(struct plan_heard *received, const char *account, const ch
 }
 
 /* {"total":1,"streams":["ORDERS"]}, or null where nobody has it. */
-static void take_names(struct plan_heard *received, const char *account, const char *subject,
+static void take_names(struct plan_live_facts *received, const char *account, const char *subject,
                        struct json_span reply)
 {
     size_t before = received->owner_count;
@@ -76,7 +76,7 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
 
 /* False when there is no answer: further ones would only wait as long. */
 static bool ask_subject(struct api *api, const struct plan *plan, const char *account,
-                        const char *subject, struct plan_heard *received)
+                        const char *subject, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     bool is_told = plan_query_owners(api, plan, subject, &reply);
@@ -90,7 +90,7 @@ static bool ask_subject(struct api *api, const struct plan *plan, const char *ac
 
 /* Its first `most` subjects. */
 static void ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
-                       size_t most, struct plan_heard *received)
+                       size_t most, struct plan_live_facts *received)
 {
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
@@ -106,7 +106,7 @@ static void ask_stream(struct api *api, const struct plan *plan, const struct pl
 /* One stream's share of the HEAR_SUBJECTS_MOST subjects, and the answers. */
 struct owners_part {
     size_t subjects;
-    struct plan_heard *received; /* NULL: not queried */
+    struct plan_live_facts *received; /* NULL: not queried */
 };
 
 static bool ask_part(struct plan_each *each, uint32_t at)
@@ -122,7 +122,7 @@ static bool ask_part(struct plan_each *each, uint32_t at)
 }
 
 /* A part is taken whole or not at all: a subject with only some of its owners would look free. */
-static void take_part(struct plan_heard *received, struct plan_heard *part)
+static void take_part(struct plan_live_facts *received, struct plan_live_facts *part)
 {
     size_t before = received->owner_count;
     for (size_t i = 0; i < part->owner_count; i++) {
@@ -137,7 +137,7 @@ static void take_part(struct plan_heard *received, struct plan_heard *part)
     free(part);
 }
 
-static void ask_streams(struct api *api, const struct plan *plan, struct plan_heard *received)
+static void ask_streams(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
     struct plan_each each = {.api = api, .plan = plan, .ask = ask_part, .context = parts};
@@ -162,7 +162,7 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_he
     free(parts);
 }
 
-static void ask_accounts(struct api *api, const char *region, struct plan_heard *received)
+static void ask_accounts(struct api *api, const char *region, struct plan_live_facts *received)
 {
     struct api_accounts accounts;
     struct plan_logins *logins = &received->logins;
@@ -183,7 +183,7 @@ static void ask_accounts(struct api *api, const char *region, struct plan_heard 
     strbuf_destroy(&accounts.keys);
 }
 
-bool plan_heard_has_login(const struct plan_heard *received, const struct plan_stream *stream)
+bool plan_heard_has_login(const struct plan_live_facts *received, const struct plan_stream *stream)
 {
     for (size_t i = 0; i < received->logins.count; i++) {
         if (text_equal(received->keys[i], stream->account_key)) {
@@ -194,7 +194,7 @@ bool plan_heard_has_login(const struct plan_heard *received, const struct plan_s
 }
 
 void plan_hear(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
-               const struct plan_stream *stream, struct plan_heard *out)
+               const struct plan_stream *stream, struct plan_live_facts *out)
 {
     plan_heard_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
@@ -221,7 +221,7 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
     }
 }
 
-void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *received)
+void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     plan_heard_end(received);
     ready_facts_begin(&received->texts, alloc_heap());
@@ -230,7 +230,7 @@ void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_hear
     plan_hear_origins(api, plan, received);
 }
 
-void plan_heard_end(struct plan_heard *received)
+void plan_heard_end(struct plan_live_facts *received)
 {
     api_permissions_end(&received->permissions);
     free(received->kube);
@@ -246,7 +246,7 @@ void plan_heard_end(struct plan_heard *received)
     memset(received, 0, sizeof(*received));
 }
 
-void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
+void plan_heard_pass(struct plan_live_facts *from, struct plan_live_facts *to)
 {
     if (to->consumers == NULL && from->consumers != NULL) {
         to->consumers = from->consumers;
@@ -258,13 +258,13 @@ void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
     }
 }
 
-bool plan_heard_more(const struct plan_heard *received)
+bool plan_heard_more(const struct plan_live_facts *received)
 {
     return received->config_count > 0 || received->consumer_count > 0 || received->logins.is_asked ||
            received->kube != NULL;
 }
 
-void plan_take_heard(const struct plan_heard *received, struct plan_facts *facts)
+void plan_take_heard(const struct plan_live_facts *received, struct plan_facts *facts)
 {
     const struct lock_view *lock = &received->lock;
     facts->lock = (struct plan_lock){.state = lock->state,

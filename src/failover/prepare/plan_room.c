@@ -48,7 +48,7 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
 }
 
 static void hear_servers(struct api *api, const char *region, int64_t wanted,
-                         struct plan_heard *received)
+                         struct plan_live_facts *received)
 {
     struct strbuf list;
     strbuf_init(&list, alloc_heap());
@@ -63,7 +63,7 @@ static void hear_servers(struct api *api, const char *region, int64_t wanted,
 }
 
 static void hear_account(struct api *api, const char *region, const struct plan_stream *stream,
-                         struct plan_heard *received)
+                         struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     const struct api_request request = {.region = region, .subject = "$JS.API.INFO"};
@@ -79,7 +79,7 @@ static void hear_account(struct api *api, const char *region, const struct plan_
 }
 
 /* The streams of an account need not be adjacent: failover.priority moves some to the front. */
-static bool has_usage(const struct plan_heard *received, const char *account)
+static bool has_usage(const struct plan_live_facts *received, const char *account)
 {
     for (size_t i = 0; i < received->room.usage_count; i++) {
         if (text_equal(received->usages[i].account, account)) {
@@ -89,7 +89,7 @@ static bool has_usage(const struct plan_heard *received, const char *account)
     return false;
 }
 
-void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *received)
+void plan_hear_room(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     const char *account = NULL;
     if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {

@@ -31,7 +31,7 @@ struct plan_wait {
     const struct plan_request *request;
     struct api *api; /* NULL: no login, so no config can come */
     struct plan *plan;
-    struct plan_heard received;
+    struct plan_live_facts received;
     int64_t begin_ns, printed_ns; /* monotonic */
     unsigned polls, printed;      /* printed: the reasons of the last news */
 };

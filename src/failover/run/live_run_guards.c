@@ -28,7 +28,7 @@
 struct judging {
     size_t step;      /* GUARD_ALL: the whole plan, made anew */
     bool needs_death; /* guard_judge_death() */
-    const struct plan_heard *received;
+    const struct plan_live_facts *received;
     enum fs_status status;
     bool is_of_stream; /* all that is in the way is about the step's stream */
     struct err *err;
@@ -49,7 +49,7 @@ static bool is_alive(const struct model *model, const char *name)
 }
 
 /* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct live_run *live, const struct plan_heard *received,
+static bool may_pass(const struct live_run *live, const struct plan_live_facts *received,
                      enum guard_retry retry)
 {
     switch (retry) {
@@ -139,7 +139,7 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
 }
 
 /* What was heard, and what only the loop can say. */
-static void take_facts(struct live_run *live, const struct plan_heard *received)
+static void take_facts(struct live_run *live, const struct plan_live_facts *received)
 {
     struct plan_facts *facts = &live->facts;
     plan_take_heard(received, facts);
@@ -377,14 +377,14 @@ static void judge_step(struct live_run *live, void *context)
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
-static bool may_be_behind(const struct live_run *live, const struct plan_heard *received)
+static bool may_be_behind(const struct live_run *live, const struct plan_live_facts *received)
 {
     return received->lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
 }
 
 /* Who has the lock, and the stream's subjects if one is given. */
 static void hear_step(const struct live_run *live, const struct plan_stream *stream,
-                      struct plan_heard *received)
+                      struct plan_live_facts *received)
 {
     if (stream != NULL) {
         plan_hear(live->api, live->plan, live->lock_region, live->run, stream, received);
@@ -400,7 +400,7 @@ static enum fs_status hear_and_judge(struct live_run *live, struct judging *judg
     /* The first judgement of a resumed run may accept findings of the whole plan. */
     bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
-    struct plan_heard received = {.lock_region = live->lock_region};
+    struct plan_live_facts received = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + BEHIND_NS;
     do {
         hear_step(live, stream, &received);

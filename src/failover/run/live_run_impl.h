@@ -49,7 +49,7 @@ struct live_run {
     struct api *api;
     const char *lock_region;          /* NULL any */
     struct plan_here here;            /* read once, as the plan borrows of it */
-    struct plan_heard received;          /* for the plan */
+    struct plan_live_facts received;          /* for the plan */
     struct dns_records *records;      /* NULL: none is configured, or concerned */
     struct dns_readings told;             /* before the plan was made */
     struct run_kubernetes kubernetes; /* from the confirmation on */

@@ -25,7 +25,7 @@ struct wall_region {
     struct region_view view;
     struct verdict_view verdict;
     struct moved_view moved;
-    bool is_heard; /* its servers answered within WALL_MISSES intervals: its numbers hold */
+    bool has_responded; /* its servers answered within WALL_MISSES intervals: its numbers hold */
 };
 
 /* Where users go by DNS; it has a place on the board only while something watches it. */

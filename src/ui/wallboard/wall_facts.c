@@ -66,7 +66,7 @@ static void read_regions(const struct model *model, struct wall_facts *out)
         view_region(model, i, &region->view);
         view_verdict(model, i, &region->verdict);
         view_moved(model, i, &region->moved);
-        region->is_heard = out->has_data && region->view.via != NULL;
+        region->has_responded = out->has_data && region->view.via != NULL;
     }
     size_t count = 0;
     for (int severity = SEV_CRIT; severity >= SEV_OK; severity--) {
@@ -98,7 +98,7 @@ static bool has_run_failed_over(const struct model *model, const struct wall_reg
 {
     struct run_view run;
 
-    return !from->is_heard && view_last_run(model, &run) && run.state == ACT_DONE &&
+    return !from->has_responded && view_last_run(model, &run) && run.state == ACT_DONE &&
            (text_equal(run.verb, "failover") || text_equal(run.verb, "promote")) &&
            text_equal(run.to, to->view.name);
 }
@@ -146,7 +146,7 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
         bool holds_mirrors = mirrors->region != NULL
                                  ? text_equal(mirrors->region, region->view.name)
                                  : region->view.role == ROLE_STANDBY;
-        if (holds_mirrors && !region->is_heard) {
+        if (holds_mirrors && !region->has_responded) {
             out->loss_silent = region->view.name;
         }
     }

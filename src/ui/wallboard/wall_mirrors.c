@@ -78,7 +78,7 @@ static bool is_current(const struct wall *wall, const struct mirror_view *view)
     for (size_t i = 0; i < wall->facts.regions; i++) {
         const struct wall_region *region = &wall->facts.region[i];
         if (text_equal(region->view.name, view->region)) {
-            return region->is_heard;
+            return region->has_responded;
         }
     }
     return wall->facts.has_data;

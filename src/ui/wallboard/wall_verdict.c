@@ -111,7 +111,7 @@ static void clients_text(const struct wall_region *region, bool is_wide, char *o
     char delta[NUMBER_TEXT_BYTES];
     bool has_delta = view->clients_delta_60s != 0;
 
-    if (!region->is_heard || view->clients.trust != TRUST_OK) {
+    if (!region->has_responded || view->clients.trust != TRUST_OK) {
         (void)snprintf(out, out_bytes, "?");
         return;
     }
@@ -131,14 +131,14 @@ static void well_segments(const struct wall_region *region, bool is_wide, struct
     char clients[96];
     bool is_short = region->view.servers_up < region->view.servers;
 
-    if (!region->is_heard) {
+    if (!region->has_responded) {
         (void)snprintf(text, sizeof(text), "servers ?");
     } else {
         (void)snprintf(text, sizeof(text), "servers %u/%u", region->view.servers_up,
                        region->view.servers);
     }
     segment_set(&parts[0],
-                !region->is_heard ? ROLE_UNKNOWN
+                !region->has_responded ? ROLE_UNKNOWN
                 : is_short        ? ROLE_WARN
                                   : ROLE_TEXT,
                 1, text);
@@ -206,7 +206,7 @@ static void put_row(const struct wall *wall, struct line *line, const struct wal
     (void)duration_print_clock(clock, for_ns < 0 ? 0 : for_ns);
     if (severity != SEV_OK) {
         (void)snprintf(text, sizeof(text), "for %s", clock);
-    } else if (region->is_heard) {
+    } else if (region->has_responded) {
         (void)snprintf(text, sizeof(text), "servers %u/%u", view->servers_up, view->servers);
     } else {
         (void)snprintf(text, sizeof(text), "servers ?");

@@ -16,7 +16,7 @@ int main(int count, char **words)
 {
     struct err err = {0};
     struct api *api = NULL;
-    struct plan_heard heard = {0};
+    struct plan_live_facts heard = {0};
     char mirror[128];
     FS_ASSERT(count == 4);
     const char *url = words[1];
