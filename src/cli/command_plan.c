@@ -54,7 +54,7 @@ struct plan_command {
     struct operator_link *link;
     struct dns_records
         *records; /* opened and read by the thread, too; NULL: no record is concerned */
-    struct dns_readings told;
+    struct dns_readings reported;
     enum fs_status status; /* of link */
     struct err err;
 };
@@ -73,9 +73,9 @@ static void *open_entry(void *context)
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&
         !cmd->asked->request.is_without_dns &&
         dns_records_open(&cmd->records, cmd->config, &cmd->is_over, NULL) == ST_OK) {
-        dns_records_read(cmd->records, dns_wait_ns(cmd->asked->request.verb), &cmd->told);
+        dns_records_read(cmd->records, dns_wait_ns(cmd->asked->request.verb), &cmd->reported);
         if (verb_has(cmd->asked->request.verb, VERB_ONLY_DNS)) {
-            dns_records_doubt(cmd->records, &cmd->told);
+            dns_records_doubt(cmd->records, &cmd->reported);
         }
     }
     atomic_store(&cmd->has_opened, true);
@@ -171,8 +171,8 @@ static int print_plan(struct plan_command *cmd)
     plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
     facts.is_dry = true;
     dns_records_recall(cmd->records, cmd->link != NULL ? operator_api(cmd->link) : NULL,
-                       cmd->config->lock.region, here.past.runs, here.past.run_count, &cmd->told);
-    dns_take_readings(&cmd->told, &facts);
+                       cmd->config->lock.region, here.past.runs, here.past.run_count, &cmd->reported);
+    dns_take_readings(&cmd->reported, &facts);
     struct plan *plan = make_heard_plan(cmd, &received, &facts);
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
@@ -181,7 +181,7 @@ static int print_plan(struct plan_command *cmd)
         return EXIT_NO_PLAN;
     }
     dns_records_print(cmd->records, plan);
-    guard_judge(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
@@ -273,7 +273,7 @@ static int observe(const struct options *options, const struct config *config,
         code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
     }
     end_opening(&cmd);
-    dns_readings_end(&cmd.told);
+    dns_readings_end(&cmd.reported);
     dns_records_close(cmd.records);
     operator_close(cmd.link);
     live_session_close(&cmd.live);

@@ -69,7 +69,7 @@ static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
     if (region != SIZE_MAX) {
         view_return(session_model(returner->live.session), region, &view);
     }
-    if (age_ns >= most_ns || (age_ns >= least_ns && view.streams > 0 && view.told == view.alive)) {
+    if (age_ns >= most_ns || (age_ns >= least_ns && view.streams > 0 && view.reported == view.alive)) {
         ev_break(loop, EVBREAK_ALL);
     }
 }

@@ -43,14 +43,14 @@ static struct record_change change_to(const struct plan_record *row,
 }
 
 /* All targets of one provider that are to be heard; places has where each one's answer goes. */
-static size_t gather_changes(const struct dns_records *records, const struct dns_readings *told,
+static size_t gather_changes(const struct dns_records *records, const struct dns_readings *reported,
                              const char *provider, struct record_change *changes,
                              struct received **places)
 {
     struct received *received = records->received;
     size_t count = 0;
-    for (size_t i = 0; i < told->count; i++) {
-        const struct plan_record *row = &told->rows[i];
+    for (size_t i = 0; i < reported->count; i++) {
+        const struct plan_record *row = &reported->rows[i];
         for (size_t k = 0; k < row->target_count; k++, received++) {
             if (strcmp(row->provider, provider) != 0 || !is_to_hear(row, &row->targets[k], received)) {
                 continue;
@@ -62,9 +62,9 @@ static size_t gather_changes(const struct dns_records *records, const struct dns
     return count;
 }
 
-void dns_records_doubt(struct dns_records *records, struct dns_readings *told)
+void dns_records_doubt(struct dns_records *records, struct dns_readings *reported)
 {
-    if (records == NULL || told->count == 0) {
+    if (records == NULL || reported->count == 0) {
         return;
     }
     size_t most = records->received_count;
@@ -75,7 +75,7 @@ void dns_records_doubt(struct dns_records *records, struct dns_readings *told)
     bool is_good = changes != NULL && doubts != NULL && places != NULL && out != NULL;
     for (size_t i = 0; is_good && i < records->count; i++) {
         const struct run_provider *provider = &records->providers[i];
-        size_t count = gather_changes(records, told, provider->name, changes, places);
+        size_t count = gather_changes(records, reported, provider->name, changes, places);
         if (count > 0) {
             provider_doubt(provider->provider, changes, count, doubts);
         }
@@ -92,14 +92,14 @@ void dns_records_doubt(struct dns_records *records, struct dns_readings *told)
         free(out);
         return;
     }
-    free(told->doubts);
-    told->doubts = out;
+    free(reported->doubts);
+    reported->doubts = out;
     for (size_t i = 0; i < most; i++) {
         out[i] = records->received[i].doubt;
     }
-    for (size_t i = 0; i < told->count; i++) {
-        told->rows[i].doubts = out;
-        out += told->rows[i].target_count;
+    for (size_t i = 0; i < reported->count; i++) {
+        reported->rows[i].doubts = out;
+        out += reported->rows[i].target_count;
     }
 }
 
@@ -116,16 +116,16 @@ static struct provider *provider_of(const struct dns_records *records,
     return NULL;
 }
 
-void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *told)
+void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *reported)
 {
     size_t at = 0;
-    told->doubts = calloc(records->received_count + 1, sizeof(*told->doubts));
-    for (size_t i = 0; told->doubts != NULL && i < told->count; i++) {
-        struct plan_record *row = &told->rows[i];
+    reported->doubts = calloc(records->received_count + 1, sizeof(*reported->doubts));
+    for (size_t i = 0; reported->doubts != NULL && i < reported->count; i++) {
+        struct plan_record *row = &reported->rows[i];
         struct provider *provider = provider_of(records, row);
         for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
             const struct record_change change = change_to(row, &row->targets[k]);
-            struct plan_doubt *out = &told->doubts[at + k];
+            struct plan_doubt *out = &reported->doubts[at + k];
             struct record_doubt doubt;
             if (!provider_offline_doubt(provider, &change, 1, &doubt)) {
                 break;
@@ -136,7 +136,7 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *t
             if (records->received[at + k].mono_ns == 0) {
                 records->received[at + k].doubt = *out;
             }
-            row->doubts = &told->doubts[at];
+            row->doubts = &reported->doubts[at];
         }
         at += row->target_count;
     }

@@ -296,19 +296,19 @@ static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
                       struct dns_readings *out)
 {
     struct dns_asking *asking = records->entries[index].asking;
-    bool is_told = asking != NULL && await_end(asking, end_ns);
+    bool is_reported = asking != NULL && await_end(asking, end_ns);
     for (size_t i = 0; i < out->count; i++) {
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
-            out->rows[i] = is_told ? asking->rows[i] : out->rows[i];
-            out->results[i] = is_told ? asking->results[i]
+            out->rows[i] = is_reported ? asking->rows[i] : out->rows[i];
+            out->results[i] = is_reported ? asking->results[i]
                                       : (struct dns_read_result){
                                             .status = asking != NULL ? ST_TIMEOUT : ST_NO_MEMORY};
-            out->rows[i].why = is_told          ? out->rows[i].why
+            out->rows[i].why = is_reported          ? out->rows[i].why
                                : asking != NULL ? "the provider did not respond in time"
                                                 : "out of memory";
         }
     }
-    if (is_told) {
+    if (is_reported) {
         records->entries[index].asking = NULL;
         out->askings[index] = asking;
         out->read_mono_ns =
@@ -355,25 +355,25 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_r
     out->took_ns = clock_mono_ns() - begin_ns;
 }
 
-void dns_readings_end(struct dns_readings *told)
+void dns_readings_end(struct dns_readings *reported)
 {
-    for (size_t i = 0; told->askings != NULL && i < told->asking_count; i++) {
-        dns_asking_end(told->askings[i]);
+    for (size_t i = 0; reported->askings != NULL && i < reported->asking_count; i++) {
+        dns_asking_end(reported->askings[i]);
     }
-    free(told->askings);
-    free(told->rows);
-    free(told->results);
-    free(told->doubts);
-    dns_restores_free(told->restores);
-    *told = (struct dns_readings){0};
+    free(reported->askings);
+    free(reported->rows);
+    free(reported->results);
+    free(reported->doubts);
+    dns_restores_free(reported->restores);
+    *reported = (struct dns_readings){0};
 }
 
-void dns_take_readings(struct dns_readings *told, struct plan_facts *facts)
+void dns_take_readings(struct dns_readings *reported, struct plan_facts *facts)
 {
-    int64_t age_ns = clock_mono_ns() - told->read_mono_ns;
-    for (size_t i = 0; i < told->count; i++) {
-        told->rows[i].age_ns = told->rows[i].why == NULL ? age_ns : -1;
+    int64_t age_ns = clock_mono_ns() - reported->read_mono_ns;
+    for (size_t i = 0; i < reported->count; i++) {
+        reported->rows[i].age_ns = reported->rows[i].why == NULL ? age_ns : -1;
     }
-    facts->records = told->rows;
-    facts->record_count = told->count;
+    facts->records = reported->rows;
+    facts->record_count = reported->count;
 }

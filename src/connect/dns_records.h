@@ -58,13 +58,13 @@ int64_t dns_wait_ns(enum plan_verb verb);
 /* Ask all of them at once, for at most wait_ns; INT64_MAX: for as long as their requests may take. What was told before
  * is freed. Borrows from records. A provider that throttles gets wait_ns again after each back-off, for up to 25 s more. */
 void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_readings *out);
-void dns_readings_end(struct dns_readings *told);
+void dns_readings_end(struct dns_readings *reported);
 
 /*
  * Ask the providers' health checks, too, whether users would get to where each record may be led. For a flip alone: it takes
  * some seconds, which a failover does not have. What was heard in the last half minute is not asked again.
  */
-void dns_records_doubt(struct dns_records *records, struct dns_readings *told);
+void dns_records_doubt(struct dns_records *records, struct dns_readings *reported);
 
 /*
  * Find out what a flip to each target restores, once after each dns_records_read(). It takes one request, and a second at most.
@@ -73,10 +73,10 @@ void dns_records_doubt(struct dns_records *records, struct dns_readings *told);
  * runs  this machine's journals, newest first. Nothing is borrowed from them.
  */
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_state *const *runs, size_t run_count, struct dns_readings *told);
+                        struct journal_state *const *runs, size_t run_count, struct dns_readings *reported);
 
 /* Into the facts, which borrow it, with its present age. */
-void dns_take_readings(struct dns_readings *told, struct plan_facts *facts);
+void dns_take_readings(struct dns_readings *reported, struct plan_facts *facts);
 
 /* Say in each flip of the plan which request it would send. */
 void dns_records_print(struct dns_records *records, struct plan *plan);

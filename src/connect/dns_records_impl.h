@@ -40,7 +40,7 @@ struct dns_records {
 void dns_asking_end(struct dns_asking *asking);
 
 /* Add the doubts that need no request to what was just read, so that a failover has them too. */
-void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *told);
+void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *reported);
 
 /* ---- dns_restore.c ---- */
 

@@ -273,27 +273,27 @@ void dns_restores_free(struct dns_restores *restores)
 }
 
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_state *const *runs, size_t run_count, struct dns_readings *told)
+                        struct journal_state *const *runs, size_t run_count, struct dns_readings *reported)
 {
     size_t count = 0;
-    for (size_t i = 0; i < told->count; i++) {
-        count += told->rows[i].target_count;
+    for (size_t i = 0; i < reported->count; i++) {
+        count += reported->rows[i].target_count;
     }
-    if (count == 0 || told->restores != NULL) {
+    if (count == 0 || reported->restores != NULL) {
         return;
     }
-    told->restores = calloc(1, sizeof(*told->restores) + count * sizeof(struct plan_restore));
-    if (told->restores == NULL) {
+    reported->restores = calloc(1, sizeof(*reported->restores) + count * sizeof(struct plan_restore));
+    if (reported->restores == NULL) {
         return;
     }
-    struct flip_history *history = &told->restores->history;
-    struct plan_restore *next = told->restores->rows;
+    struct flip_history *history = &reported->restores->history;
+    struct plan_restore *next = reported->restores->rows;
     bool is_local = api == NULL || flip_history_fetch(history, api, lock_region, NULL) != ST_OK;
     for (size_t i = run_count; i-- > 0;) {
         flip_history_add_run(history, runs[i]);
     }
-    for (size_t i = 0; i < told->count; i++) {
-        struct plan_record *row = &told->rows[i];
+    for (size_t i = 0; i < reported->count; i++) {
+        struct plan_record *row = &reported->rows[i];
         for (size_t k = 0; k < records->count; k++) {
             if (text_equal(records->providers[k].name, row->provider)) {
                 dns_restore_decide(records->providers[k].provider, history, is_local, row, next);

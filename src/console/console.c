@@ -314,7 +314,7 @@ static void close_all(struct console *console)
     bridge_close(console->bridge);
     session_close(console->session);
     strbuf_destroy(&console->screen);
-    strbuf_destroy(&console->told);
+    strbuf_destroy(&console->reported);
     screen_loop_end(&console->tty); /* plain lines may follow */
     ev_loop_destroy(console->loop);
 }
@@ -332,7 +332,7 @@ int console_run(const struct console_options *options)
     console->options = options;
     console->loop = loop;
     strbuf_init(&console->screen, alloc_heap());
-    strbuf_init(&console->told, alloc_heap());
+    strbuf_init(&console->reported, alloc_heap());
     struct session_options session = {.loop = loop,
                                       .config = options->config,
                                       .mode = options->mode,

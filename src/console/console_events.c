@@ -16,14 +16,14 @@ void console_emit_screen(struct console *console)
 {
     strbuf_reset(&console->screen);
     ui_save(console->ui, &console->screen);
-    if (console->screen.has_failed || strcmp(console->screen.text, console->told.text) == 0) {
+    if (console->screen.has_failed || strcmp(console->screen.text, console->reported.text) == 0) {
         return;
     }
     struct event event = {.type = EVT_SCREEN, .u.screen = {.state = console->screen.text}};
     bus_put(session_bus(console->session), &event);
-    struct strbuf told = console->told;
-    console->told = console->screen;
-    console->screen = told;
+    struct strbuf reported = console->reported;
+    console->reported = console->screen;
+    console->screen = reported;
 }
 
 void console_emit_shown(struct console *console)

@@ -121,16 +121,16 @@ void draft_put(struct set_draft *draft, size_t set, const char *value, size_t le
 void draft_tell(struct set_draft *draft, size_t set, const struct record_set *about)
 {
     if (set < draft->count) {
-        struct draft_set *told = &draft->sets[set];
-        told->ttl_s = about->ttl_s;
-        told->is_proxied = about->is_proxied;
-        told->is_private = about->is_private;
-        told->is_flattened = about->is_flattened;
-        told->switch_id = keep(draft, about->switch_id);
-        told->note = keep_clean(draft, about->note);
-        told->how = keep(draft, about->how);
-        told->detail = keep(draft, about->detail);
-        told->status = keep(draft, about->status);
+        struct draft_set *reported = &draft->sets[set];
+        reported->ttl_s = about->ttl_s;
+        reported->is_proxied = about->is_proxied;
+        reported->is_private = about->is_private;
+        reported->is_flattened = about->is_flattened;
+        reported->switch_id = keep(draft, about->switch_id);
+        reported->note = keep_clean(draft, about->note);
+        reported->how = keep(draft, about->how);
+        reported->detail = keep(draft, about->detail);
+        reported->status = keep(draft, about->status);
     }
 }
 

@@ -136,7 +136,7 @@ static const char *find_custom_step(const struct plan_past *past, const char *ta
     for (size_t i = 0; i < past->run_count; i++) {
         const struct journal_state *logged = past->runs[i];
         const char *from = logged->head.from, *to = logged->head.to;
-        run_turn_way(logged->head.verb, &from, &to);
+        run_switch_route(logged->head.verb, &from, &to);
         if (has_moved(logged) && !text_equal(to, target)) {
             return NULL;
         }
@@ -165,7 +165,7 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
     const struct journal_state *last = past->runs[newest];
     const char *from = last->head.from;
     const char *to = last->head.to;
-    run_turn_way(last->head.verb, &from, &to);
+    run_switch_route(last->head.verb, &from, &to);
     facts->last_run =
         (struct plan_last_run){.run = last->head.run,
                                .from = from,

@@ -6,7 +6,7 @@
  *        `consumers` and `failback` need it.
  * Rules: of the runs that promoted an origin's mirror, only the newest counts. A stream that got
  *        its name back has no successor, and neither has the interim stream that it was copied from.
- * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_HEIR_SEQ or PLAN_MIRROR_SEQ
+ * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_SUCCESSOR_SEQ or PLAN_MIRROR_SEQ
  */
 #include <string.h>
 
@@ -97,13 +97,13 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
 {
     const struct journal_state *logged = past->runs[run];
     const char *account = view_account_name(bus->model, plan_step_key(step));
-    uint64_t heir_seq = 0;
-    bool is_unseen = read_seq(step, PLAN_HEIR_SEQ, &heir_seq);
+    uint64_t successor_seq = 0;
+    bool is_unseen = read_seq(step, PLAN_SUCCESSOR_SEQ, &successor_seq);
     bool is_seen =
-        read_seq(step, PLAN_MIRROR_SEQ, &heir_seq) &&
+        read_seq(step, PLAN_MIRROR_SEQ, &successor_seq) &&
         plan_has_origin(bus->model, account, origin_of(step), logged->head.from, logged->begun_at_ns);
     if ((!is_unseen && !is_seen) ||
-        !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, logged->last_at_ns) ||
+        !plan_lacks_successor(bus->model, account, origin_of(step), step->stream, logged->last_at_ns) ||
         is_superseded(past, run, step) || is_name_reclaimed(logged, step)) {
         return;
     }
@@ -116,11 +116,11 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
                                               .stream = origin_of(step),
                                               .cluster = logged->head.from,
                                               .age_ns = age_ns > 0 ? age_ns : 0,
-                                              .last_seq = heir_seq,
+                                              .last_seq = successor_seq,
                                               .config_age_ns = -1,
                                               .before = config_before_fence(past, step),
-                                              .heir = step->stream,
-                                              .heir_seq = heir_seq,
+                                              .successor = step->stream,
+                                              .successor_seq = successor_seq,
                                               .away_at_ns = is_seen ? 0 : logged->begun_at_ns}});
 }
 

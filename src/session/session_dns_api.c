@@ -18,7 +18,7 @@
 struct session_dns_api {
     struct dns_api *api;
     struct dns_records *records;
-    struct dns_readings told; /* the reading thread's, until it has ended */
+    struct dns_readings reported; /* the reading thread's, until it has ended */
     atomic_bool is_stopping;
 };
 
@@ -26,11 +26,11 @@ static void on_status(const struct plan_record *record, struct event_sink out)
 {
     struct strbuf name;
     struct strbuf values;
-    bool is_told = record->why == NULL;
+    bool is_reported = record->why == NULL;
     strbuf_init(&name, alloc_heap());
     strbuf_init(&values, alloc_heap());
     session_dns_put_name(&name, record->name);
-    for (size_t i = 0; is_told && i < record->value_count; i++) {
+    for (size_t i = 0; is_reported && i < record->value_count; i++) {
         strbuf_put(&values, i > 0 ? " " : "");
         strbuf_put(&values, record->values[i]);
     }
@@ -40,16 +40,16 @@ static void on_status(const struct plan_record *record, struct event_sink out)
                          .kind = record->type,
                          .role = DNS_ROLE_PROVIDER,
                          .server = record->provider,
-                         .outcome = !is_told                  ? DNS_ANSWER_ERROR
+                         .outcome = !is_reported                  ? DNS_ANSWER_ERROR
                                     : record->value_count > 0 ? DNS_ANSWER_OK
                                                               : DNS_ANSWER_NODATA,
-                         .values = is_told ? values.text : NULL,
-                         .ttl_s = is_told ? record->ttl_s : -1,
+                         .values = is_reported ? values.text : NULL,
+                         .ttl_s = is_reported ? record->ttl_s : -1,
                          .rtt_ns = -1,
                          .detail = record->why,
-                         .is_proxied = is_told && record->is_proxied,
-                         .is_private = is_told && record->is_private,
-                         .is_weighted = is_told && plan_record_is_weighted(record)}};
+                         .is_proxied = is_reported && record->is_proxied,
+                         .is_private = is_reported && record->is_private,
+                         .is_weighted = is_reported && plan_record_is_weighted(record)}};
     if (!name.has_failed && !values.has_failed) {
         out.put(out.context, &event);
     }
@@ -60,9 +60,9 @@ static void on_status(const struct plan_record *record, struct event_sink out)
 static void read_all(void *context, struct event_sink out)
 {
     struct session_dns_api *api = context;
-    dns_records_read(api->records, INT64_MAX, &api->told);
-    for (size_t i = 0; i < api->told.count && !atomic_load(&api->is_stopping); i++) {
-        on_status(&api->told.rows[i], out);
+    dns_records_read(api->records, INT64_MAX, &api->reported);
+    for (size_t i = 0; i < api->reported.count && !atomic_load(&api->is_stopping); i++) {
+        on_status(&api->reported.rows[i], out);
     }
 }
 
@@ -105,7 +105,7 @@ static enum fs_status join_dns_api(void *context, int wait_ms)
 static void close_dns_api(void *context)
 {
     struct session_dns_api *api = context;
-    dns_readings_end(&api->told);
+    dns_readings_end(&api->reported);
     dns_records_close(api->records);
     free(api);
 }

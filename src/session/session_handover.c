@@ -84,7 +84,7 @@ static void put_search(void *context, const struct event *event)
 static bool is_same(const struct session_past *past, const struct model *model)
 {
     struct search search = {.alive = past->alive.text};
-    hand_over_tell(model, HAND_OVER_SERVERS, &(struct event_sink){&search, put_search});
+    hand_over_emit(model, HAND_OVER_SERVERS, &(struct event_sink){&search, put_search});
     return search.is_found;
 }
 
@@ -99,7 +99,7 @@ static bool on_status(struct session_past *past, const struct player *player)
     }
     past->at_ns = player_place(player).at_ns;
     for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_tell(player_model(player), (enum hand_over_part)part, &out);
+        hand_over_emit(player_model(player), (enum hand_over_part)part, &out);
     }
     return true;
 }
@@ -107,11 +107,11 @@ static bool on_status(struct session_past *past, const struct player *player)
 static bool read_one(struct session_past *past, const char *path)
 {
     struct player *player = NULL;
-    bool is_told = player_open(path, &player, NULL) == ST_OK &&
+    bool is_reported = player_open(path, &player, NULL) == ST_OK &&
                    player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
                    on_status(past, player);
     player_close(player);
-    return is_told;
+    return is_reported;
 }
 
 /* On a thread of its own: a folder may be slow. It may outlive the configuration. */
@@ -204,7 +204,7 @@ static void tick_handover(void *context, const struct feed_env *env)
         return;
     }
     text_copy(past->own_file, sizeof(past->own_file), recorder.file);
-    hand_over_tell(env->model, HAND_OVER_SERVERS, &(struct event_sink){&past->alive, put_alive});
+    hand_over_emit(env->model, HAND_OVER_SERVERS, &(struct event_sink){&past->alive, put_alive});
     struct worker_job job = {run, done, past};
     if (worker_start(&past->worker, env->bridge, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "session",

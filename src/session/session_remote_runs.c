@@ -36,7 +36,7 @@ static bool is_ours(const struct model *model, const char *run, int64_t age_ns)
 {
     struct run_view here;
     return view_run(model, RUN_HERE, &here) && text_equal(here.run, run) &&
-           (here.state != ACT_STOPPED || age_ns + SLACK_NS >= here.told_ns);
+           (here.state != ACT_STOPPED || age_ns + SLACK_NS >= here.reported_ns);
 }
 
 static bool is_known_run(const struct model *model, const struct evt_run *event)
@@ -88,11 +88,11 @@ void told_filter_put(void *context, const struct event *event)
 static void login_done(void *context, const struct login *login,
                        const struct nats_login_source *source)
 {
-    struct session_told *told = context;
+    struct session_told *reported = context;
     struct nats_endpoint region = login_shared_region(login, source);
-    bool is_first = login->region == session_lock_region(told->env->config);
+    bool is_first = login->region == session_lock_region(reported->env->config);
     if (login->status == ST_OK) { /* why not, others tell that use the same one */
-        (void)run_watch_connect(told->watch, &region, told->is_view, is_first, NULL);
+        (void)run_watch_connect(reported->watch, &region, reported->is_view, is_first, NULL);
     }
 }
 
@@ -102,55 +102,55 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     if (region == NULL) {
         return ST_OK;
     }
-    struct session_told *told = calloc(1, sizeof(*on_progress));
-    if (told == NULL) {
+    struct session_told *reported = calloc(1, sizeof(*on_progress));
+    if (reported == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    *out = told;
-    told->env = env;
-    told->is_view = region->nats.observe.count == 0;
-    told->filter = (struct told_filter){.sink = env->sink, .model = env->model};
+    *out = reported;
+    reported->env = env;
+    reported->is_view = region->nats.observe.count == 0;
+    reported->filter = (struct told_filter){.sink = env->sink, .model = env->model};
     const struct logins_options logins = {.loop = env->loop,
                                           .bridge = env->bridge,
                                           .config = env->config,
                                           .which =
-                                              told->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
+                                              reported->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
-                                          .context = told};
+                                          .context = reported};
     enum fs_status status = run_watch_open(
-        &told->watch, env->loop, &(struct event_sink){&told->filter, told_filter_put}, err);
-    return status == ST_OK ? logins_start(&told->logins, &logins, err) : status;
+        &reported->watch, env->loop, &(struct event_sink){&reported->filter, told_filter_put}, err);
+    return status == ST_OK ? logins_start(&reported->logins, &logins, err) : status;
 }
 
 static bool hurry_remote_runs(void *context, const struct agreement *agreement,
                               enum agreement_use use)
 {
-    const struct session_told *told = context;
+    const struct session_told *reported = context;
     (void)agreement;
     (void)use;
-    return run_watch_knows_run(told->watch);
+    return run_watch_knows_run(reported->watch);
 }
 
 static void stop_remote_runs(void *context)
 {
-    struct session_told *told = context;
-    logins_stop(told->logins);
-    run_watch_stop(told->watch);
+    struct session_told *reported = context;
+    logins_stop(reported->logins);
+    run_watch_stop(reported->watch);
 }
 
 static enum fs_status disconnect_remote_runs(void *context, int wait_ms)
 {
-    struct session_told *told = context;
-    enum fs_status status = run_watch_close(told->watch, wait_ms);
-    told->watch = NULL;
+    struct session_told *reported = context;
+    enum fs_status status = run_watch_close(reported->watch, wait_ms);
+    reported->watch = NULL;
     return status;
 }
 
 static void close_remote_runs(void *context)
 {
-    struct session_told *told = context;
-    logins_close(told->logins);
-    free(told);
+    struct session_told *reported = context;
+    logins_close(reported->logins);
+    free(reported);
 }
 
 const struct session_feed feed_remote_runs = {

@@ -29,16 +29,16 @@ struct session_heirs {
 
 static void read_journals(void *context)
 {
-    struct session_heirs *heirs = context;
-    plan_past_read(heirs->folder, heirs->cluster, &heirs->past);
+    struct session_heirs *successors = context;
+    plan_past_read(successors->folder, successors->cluster, &successors->past);
 }
 
 static void journals_read(void *context)
 {
-    struct session_heirs *heirs = context;
-    heirs->has_read = true;
-    heirs->until_ns = model_mono_ns(heirs->bus->model) + PUBLISH_NS;
-    plan_past_publish_heirs(&heirs->past, heirs->bus);
+    struct session_heirs *successors = context;
+    successors->has_read = true;
+    successors->until_ns = model_mono_ns(successors->bus->model) + PUBLISH_NS;
+    plan_past_publish_heirs(&successors->past, successors->bus);
 }
 
 static enum fs_status open_successors(const struct feed_env *env, void **out, struct err *err)
@@ -46,24 +46,24 @@ static enum fs_status open_successors(const struct feed_env *env, void **out, st
     if (env->options->is_view_only) {
         return ST_OK;
     }
-    struct session_heirs *heirs = calloc(1, sizeof(*heirs));
-    if (heirs == NULL) {
+    struct session_heirs *successors = calloc(1, sizeof(*successors));
+    if (successors == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    heirs->bridge = env->bridge;
-    heirs->bus = env->bus;
-    *out = heirs;
+    successors->bridge = env->bridge;
+    successors->bus = env->bus;
+    *out = successors;
     return ST_OK;
 }
 
-static void begin(struct session_heirs *heirs)
+static void begin(struct session_heirs *successors)
 {
     struct err err = {0};
-    const struct worker_job job = {read_journals, journals_read, heirs};
-    plan_past_cluster(heirs->bus->model, heirs->cluster);
-    heirs->has_begun = heirs->cluster[0] != '\0';
-    if (heirs->has_begun && state_folder("runs", heirs->folder, sizeof(heirs->folder)) &&
-        worker_start(&heirs->worker, heirs->bridge, &job, &err) != ST_OK) {
+    const struct worker_job job = {read_journals, journals_read, successors};
+    plan_past_cluster(successors->bus->model, successors->cluster);
+    successors->has_begun = successors->cluster[0] != '\0';
+    if (successors->has_begun && state_folder("runs", successors->folder, sizeof(successors->folder)) &&
+        worker_start(&successors->worker, successors->bridge, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "session", "cannot read the journals: %s", err.text);
     }
 }
@@ -71,17 +71,17 @@ static void begin(struct session_heirs *heirs)
 /* Once the lock bucket identifies the servers, a worker reads the journals. */
 static void tick_successors(void *context, const struct feed_env *env)
 {
-    struct session_heirs *heirs = context;
+    struct session_heirs *successors = context;
     if (!session_is_ready(env->session)) {
         return;
     }
-    if (!heirs->has_begun) {
-        begin(heirs);
-    } else if (heirs->until_ns > model_mono_ns(heirs->bus->model)) {
-        plan_past_publish_heirs(&heirs->past, heirs->bus);
-    } else if (heirs->until_ns != 0) {
-        heirs->until_ns = 0;
-        plan_past_end(&heirs->past);
+    if (!successors->has_begun) {
+        begin(successors);
+    } else if (successors->until_ns > model_mono_ns(successors->bus->model)) {
+        plan_past_publish_heirs(&successors->past, successors->bus);
+    } else if (successors->until_ns != 0) {
+        successors->until_ns = 0;
+        plan_past_end(&successors->past);
     }
 }
 
@@ -89,30 +89,30 @@ static void tick_successors(void *context, const struct feed_env *env)
 static bool hurry_successors(void *context, const struct agreement *agreement,
                              enum agreement_use use)
 {
-    struct session_heirs *heirs = context;
+    struct session_heirs *successors = context;
     (void)agreement;
     if (use == AGREE_FOR_PLAN) {
         return true;
     }
-    if (!heirs->has_begun) {
-        begin(heirs);
-    } else if (heirs->until_ns != 0) {
-        plan_past_publish_heirs(&heirs->past, heirs->bus);
+    if (!successors->has_begun) {
+        begin(successors);
+    } else if (successors->until_ns != 0) {
+        plan_past_publish_heirs(&successors->past, successors->bus);
     }
-    return heirs->has_read || (heirs->has_begun && heirs->worker == NULL);
+    return successors->has_read || (successors->has_begun && successors->worker == NULL);
 }
 
 static enum fs_status join_successors(void *context, int wait_ms)
 {
-    struct session_heirs *heirs = context;
-    return worker_leave(heirs->worker, wait_ms);
+    struct session_heirs *successors = context;
+    return worker_leave(successors->worker, wait_ms);
 }
 
 static void close_successors(void *context)
 {
-    struct session_heirs *heirs = context;
-    plan_past_end(&heirs->past);
-    free(heirs);
+    struct session_heirs *successors = context;
+    plan_past_end(&successors->past);
+    free(successors);
 }
 
 const struct session_feed feed_successors = {

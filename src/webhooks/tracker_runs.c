@@ -188,7 +188,7 @@ void tracker_update_run(struct tracker *tracker, const struct tracker_input *inp
     }
     enum phase phase = phase_of(tracker, input);
     int64_t at_ns =
-        phase == PHASE_LOST ? input->at_ns - run->heard_ns + RUN_LOST_NS : run->since_at_ns;
+        phase == PHASE_LOST ? input->at_ns - run->contact_ns + RUN_LOST_NS : run->since_at_ns;
     if (phase == PHASE_WAITING || (phase == PHASE_RUNNING && is_in(tracker, PHASE_WAITING) &&
                                    text_equal(tracker->run.subject, run->run))) {
         at_ns = input->at_ns; /* the run's own state has not changed */

@@ -29,7 +29,7 @@ static void plan_each_stage(const struct model *model, struct plan_move *move)
         move->mirror = sides[i % SIDES];
         struct plan *plan = plan_make(model, &facts, &request, alloc_heap());
         if (plan != NULL) {
-            guard_judge(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+            guard_evaluate(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
             guard_report_end(&report);
         }
         plan_destroy(plan);

@@ -20,7 +20,7 @@ static void check(const struct resolver_answer *answer, uint16_t type, bool is_o
     dns_word(answer, "api.corp.test.", type, is_of_zone, &word, &values);
     FS_ASSERT(text_is_clean(values.text, values.length));
     FS_ASSERT(text_is_clean(word.detail, strlen(word.detail)));
-    FS_ASSERT(word.is_told || values.length == 0);
+    FS_ASSERT(word.is_reported || values.length == 0);
     FS_ASSERT((word.outcome == DNS_ANSWER_OK) == (values.length > 0));
     FS_ASSERT(word.ttl_s >= -1);
     strbuf_destroy(&values);

@@ -17,7 +17,7 @@
 struct permit;
 
 struct permit_grounds {
-    const char *sentence; /* that confirms the plan: plan_sentence() */
+    const char *sentence; /* that confirms the plan: plan_phrase() */
     const char *typed;    /* by the operator, or --confirm */
     const char *reason;   /* why it is done; not empty */
     int64_t lasts_ns;     /* from now; 0: until it is revoked */

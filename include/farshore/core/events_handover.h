@@ -19,7 +19,7 @@ struct evt_past_server {
     const char *cluster;
     const char *id, *version, *host; /* NULL unknown */
     bool has_jetstream;
-    bool has_said_bye;
+    bool has_shut_down;
     int64_t age_ns;       /* since it last answered; -1 never */
     int64_t push_age_ns;  /* since its last STATSZ of its own accord; -1 never */
     const char *raw;      /* that push, whole; NULL none */
@@ -44,8 +44,8 @@ struct evt_past_stream {
     int64_t config_age_ns; /* since a server last told the config; -1 never */
     const char *raw;       /* the config, byte for byte; NULL never seen */
     const char *before;    /* as it was before a fence moved its subjects; NULL: they are its own */
-    const char *heir;      /* the mirror that was promoted in its place; NULL none */
-    uint64_t heir_seq;     /* where that one ended then */
+    const char *successor;      /* the mirror that was promoted in its place; NULL none */
+    uint64_t successor_seq;     /* where that one ended then */
     uint64_t end_seq;      /* where this one ended when it came back; 0 it was not away */
     int64_t away_at_ns;    /* in the middle of that silence */
     bool is_end_unsure;    /* it may have ended a little behind end_seq */

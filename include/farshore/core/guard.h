@@ -9,7 +9,7 @@
  * When: a plan's form and `farshore plan` judge all guards of the verb (GUARD_ALL). The run judges,
  * before step n, those that belong to it, on the live model with facts read a moment ago.
  *
- * Thread  the model's. guard_judge() is pure.
+ * Thread  the model's. guard_evaluate() is pure.
  * Source  GUARDS.md
  */
 #ifndef FARSHORE_CORE_GUARD_H
@@ -92,10 +92,10 @@ struct guard_report {
  * step    index below plan->step_count, or GUARD_ALL. A step that only reads has few.
  * alloc   of the report's rows; given back by guard_report_end(). The report is filled anew.
  */
-void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
+void guard_evaluate(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
                  size_t step, const struct fs_alloc *alloc, struct guard_report *out);
 /* For a step that deletes an origin, once it has found the region silent: is that region dead? */
-void guard_judge_death(const struct model *model, const struct plan_facts *facts,
+void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                        const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                        struct guard_report *out);
 /* Do the guards of such a step read plan_facts.owners of its stream? */

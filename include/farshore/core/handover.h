@@ -31,7 +31,7 @@ enum hand_over_part {
 };
 
 /* Tell all of one part, in the order of the model's tables. Stamps: at_ns alone, of the model. */
-void hand_over_tell(const struct model *model, enum hand_over_part part,
+void hand_over_emit(const struct model *model, enum hand_over_part part,
                     const struct event_sink *out);
 
 /*

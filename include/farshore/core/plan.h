@@ -88,7 +88,7 @@ struct plan_stream {
     const char *account, *account_key, *origin;
     const char *name;   /* in ids: "AGENTESE", or "APP/AGENTESE" where there are several accounts */
     const char *mirror; /* in the region `to`; NULL none */
-    const char *heir;   /* that takes the writes in the end: mostly the mirror */
+    const char *successor;   /* that takes the writes in the end: mostly the mirror */
     const char *subjects; /* that clients write to: a JSON array; NULL unknown */
     enum plan_recipe recipe;
     struct loss_view loss;
@@ -193,7 +193,7 @@ struct plan *plan_make_leads(const struct plan_record *records, size_t count, co
                              const struct fs_alloc *alloc);
 
 /* The region that the plan points DNS records to. */
-const char *plan_led_to(const struct plan *plan);
+const char *plan_dns_points_to(const struct plan *plan);
 
 /* Keep a copy of what a step sends where that is no subject and body. */
 void plan_show_request(struct plan *plan, size_t step, const char *request);
@@ -213,7 +213,7 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
  * waivers  ids, each once; printed in the order of the guards. accept-unknown stands there when a
  *          stream's loss is unknown and the verb promotes, delete-origins when the plan does that.
  */
-void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
+void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                    struct strbuf *out);
 
 #endif

@@ -27,8 +27,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
  *
  * ended_ns  of the run; UTC.
  */
-bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
-                     const char *heir, int64_t ended_ns);
+bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
+                     const char *successor, int64_t ended_ns);
 
 /* The value of a promotion whose dead origin an observer had seen: the mirror's last sequence. */
 #define PLAN_MIRROR_SEQ "mirror_seq"

@@ -66,7 +66,7 @@ struct plan_value {
 #define PLAN_VALUES_MOST 6
 #define PLAN_READER "reader"      /* the value of a CONSUMER that REMOVE took from its stream */
 #define PLAN_READERS_OF "readers" /* and of that REMOVE: the names of all of them */
-#define PLAN_HEIR_SEQ "heir_seq"  /* of COPY and REMOVE: the last message that the successor had */
+#define PLAN_SUCCESSOR_SEQ "heir_seq"  /* of COPY and REMOVE: the last message that the successor had */
 #define PLAN_AWAY                                                                                  \
     "away_at" /* of a FENCE in a region that lives: UTC in ns, while it was away; 0 unknown */
 #define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */
@@ -140,7 +140,7 @@ enum fs_status plan_fill(const char *template, const struct plan_value *values, 
  * Append a stream's config as the model keeps it: told, the one of a STREAM.INFO, without what that
  * adds of its own. Plans made of either have the same hash. Returns as edit_object().
  */
-enum fs_status plan_read_config(const char *told, size_t told_bytes, struct strbuf *out,
+enum fs_status plan_read_config(const char *reported, size_t reported_bytes, struct strbuf *out,
                                 struct err *err);
 
 /*
@@ -153,27 +153,27 @@ enum fs_status plan_read_config(const char *told, size_t told_bytes, struct strb
  *
  * Returns  as edit_object().
  */
-enum fs_status plan_renew(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err);
 
 /* The same for an origin that is made again as a mirror: what it was right before its end, but for `mirror` and
  * what no mirror has. */
-enum fs_status plan_renew_mirror(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, const char *config,
                                  size_t config_bytes, struct strbuf *out, struct err *err);
 
 /* The same for an origin that is fenced, or gets its subjects back: they are all that changes. */
-enum fs_status plan_renew_subjects(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
 
 /* The same for a mirror that gets or loses PLAN_HOME; and that member of a config's metadata. */
-enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err);
 struct json_span plan_find_home(struct json_span config);
 
 /* The same for a stream that moves to another region: only `retention`, or only `placement`, changes. */
 enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
                                     size_t config_bytes, struct strbuf *out, struct err *err);
-enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,
                                 size_t config_bytes, struct strbuf *out, struct err *err);
 
 #endif

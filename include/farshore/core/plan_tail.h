@@ -17,7 +17,7 @@ struct plan_tail_subject {
 };
 
 struct plan_tail {
-    const char *account, *account_key, *stream, *heir;
+    const char *account, *account_key, *stream, *successor;
     const char *name; /* as in the step's id: with the account where a plan has several */
     char why[200];    /* why nothing is known; "" it is */
     uint64_t messages, there, missing;

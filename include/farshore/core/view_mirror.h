@@ -22,7 +22,7 @@ enum mirror_limit {
     LIMIT_SEEN,     /* metadata: seen-critical */
     LIMIT_TIME,     /* objectives.lag_warn */
     LIMIT_BAD,      /* its metadata cannot be read as limits */
-    LIMIT_UNTOLD,   /* behind since before we looked: whether that is too far is not known */
+    LIMIT_UNDETERMINED,   /* behind since before we looked: whether that is too far is not known */
     LIMIT_BREAK,    /* its origin was thrown back or made anew: what it holds is not its */
 };
 

@@ -19,7 +19,7 @@
 enum moved_state {
     MOVED_NOTHING,  /* its streams are where they were */
     MOVED_AWAY,     /* it is silent */
-    MOVED_UNTOLD,   /* it lives; not each of its servers has said what it holds */
+    MOVED_UNREPORTED,   /* it lives; not each of its servers has said what it holds */
     MOVED_SPLIT,    /* a server has subjects that another stream took over: split brain */
     MOVED_UNSERVED, /* it lives, fenced, and nothing was promoted: nobody takes the writes */
     MOVED_FENCED,   /* each of its servers shows the fence */
@@ -33,7 +33,7 @@ struct moved_view {
     uint32_t streams;                /* that others took over */
     uint32_t servers, fenced, split; /* that answer; that show the fence; that have old subjects */
     const char *server;              /* one of the split ones; NULL none */
-    const char *stream, *heir;       /* one of the streams, and who took over; NULL none */
+    const char *stream, *successor;       /* one of the streams, and who took over; NULL none */
     int64_t strays;                  /* written to it since its return; -1 unknown */
     int64_t tail;                    /* that it had and its heirs have not; -1 unknown */
     uint32_t
@@ -67,8 +67,8 @@ void view_moved_server(const struct model *model, size_t index, struct moved_ser
 
 /* The streams of all regions that others took over, in no order. */
 struct moved_stream_view {
-    const char *region, *account, *stream, *heir;
-    int64_t heir_seq; /* the last message that the heir had of it */
+    const char *region, *account, *stream, *successor;
+    int64_t successor_seq; /* the last message that the heir had of it */
     int64_t end_seq;  /* its own last one when it was back; -1 unknown, or not back */
     int64_t last_seq;
     int64_t strays; /* behind end_seq; -1 unknown */

@@ -33,13 +33,13 @@ enum run_place {
 
 struct run_view {
     const char *run, *verb;           /* "20261123T031244Z-failover-9f3a", "failover" */
-    const char *from, *to;            /* as the writes go: run_turn_way(); NULL unknown */
+    const char *from, *to;            /* as the writes go: run_switch_route(); NULL unknown */
     const char *operator_name, *host; /* NULL unknown */
     enum act_state state;
     int64_t begun_ns, begun_at_ns; /* since it began, and when (UTC) */
     int64_t for_ns, since_at_ns;   /* in this state */
-    int64_t heard_ns;              /* since anything was heard of it; 0 of RUN_HERE */
-    int64_t told_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
+    int64_t contact_ns;              /* since anything was heard of it; 0 of RUN_HERE */
+    int64_t reported_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
     bool is_lost;     /* it was RUNNING when it was last heard, RUN_LOST_NS or RUN_QUIET_NS ago */
     bool is_overdue;  /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     const char *text; /* how it ended, or why it stopped; NULL none */
@@ -55,7 +55,7 @@ struct run_view {
  * From where to where a run takes the writes. The words of a failback's plan are about the old streams:
  * its `from` is the region that they come home to. Both change places then; done twice they are as before.
  */
-void run_turn_way(const char *verb, const char **from, const char **to);
+void run_switch_route(const char *verb, const char **from, const char **to);
 
 /* False: no such run was ever told. */
 bool view_run(const struct model *model, enum run_place place, struct run_view *out);

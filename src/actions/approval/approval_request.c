@@ -79,7 +79,7 @@ static void describe_steps(const struct journal_state *logged, size_t own,
 static void describe_run(const struct journal_head *head, struct approval_value *out)
 {
     const char *from = head->from, *to = head->to;
-    run_turn_way(head->verb, &from, &to);
+    run_switch_route(head->verb, &from, &to);
     text_copy(out->run, sizeof(out->run), head->run);
     text_copy(out->hash, sizeof(out->hash), head->hash);
     text_copy(out->verb, sizeof(out->verb), head->verb);

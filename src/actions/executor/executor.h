@@ -114,7 +114,7 @@ void run_notify_undone(const struct executor *exec, size_t index);
 
 /* Look until it is so, or for_ns are over. With is_told any answer will do. */
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
-                             bool is_told);
+                             bool is_reported);
 
 /* A step's body with the values that were read. */
 enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);

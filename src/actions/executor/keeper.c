@@ -245,14 +245,14 @@ static bool is_shown_by_all(const struct keeping *keeping)
 static enum fs_status send_fence(const struct keeping *keeping, size_t index)
 {
     const struct plan_step *fence = &keeping->options->fences[index];
-    const struct strbuf *told = &keeping->shown[index].config;
+    const struct strbuf *reported = &keeping->shown[index].config;
     struct api_reply reply = {0};
     struct api_right right = *keeping->options->right;
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     right.step = fence->id;
-    bool is_fresh = told->length > 0 && !told->has_failed &&
-                    plan_renew_subjects(told->text, told->length, fence->body, strlen(fence->body),
+    bool is_fresh = reported->length > 0 && !reported->has_failed &&
+                    plan_renew_subjects(reported->text, reported->length, fence->body, strlen(fence->body),
                                         &body, NULL) == ST_OK;
     const struct api_request request = {.region = fence->region,
                                         .subject = fence->subject,
@@ -276,8 +276,8 @@ static bool fence_again(const struct keeping *keeping)
     bool is_fresh = clock_mono_ns() - keeping->news_ns < RETURN_NS;
     for (size_t i = 0; i < options->fence_count; i++) {
         const struct plan_step *fence = &options->fences[i];
-        bool is_told = keeping->shown[i].fenced >= replicas_of(fence);
-        if (keeping->shown[i].is_gone || (keeping->shown[i].open == 0 && (is_told || !is_fresh))) {
+        bool is_reported = keeping->shown[i].fenced >= replicas_of(fence);
+        if (keeping->shown[i].is_gone || (keeping->shown[i].open == 0 && (is_reported || !is_fresh))) {
             continue;
         }
         if (!is_any && !has_quorum(keeping)) {

@@ -216,11 +216,11 @@ static bool wait_for_news(struct run_copy *copy, bool is_idle)
     }
     bool is_ending = copy->end_ns != 0;
     /* Where no state was ever taken there is no bucket to wait for. */
-    bool is_told = copy->state == NULL && (copy->unsent == NULL || !copy->was_taken);
+    bool is_reported = copy->state == NULL && (copy->unsent == NULL || !copy->was_taken);
     int64_t late_ns = is_ending ? clock_mono_ns() - copy->end_ns : 0;
     /* One more look after the end was asked for: the last lines came right before. */
     bool is_over = is_ending &&
-                   (late_ns >= (is_told ? 0 : LAST_NS) || (is_idle && copy->was_ending && is_told));
+                   (late_ns >= (is_reported ? 0 : LAST_NS) || (is_idle && copy->was_ending && is_reported));
     copy->was_ending = is_ending;
     pthread_mutex_unlock(&copy->mutex);
     return !is_over;

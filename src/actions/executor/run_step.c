@@ -86,7 +86,7 @@ static void run_tell_progress(void *context, const char *text)
 }
 
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
-                             bool is_told)
+                             bool is_reported)
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
     int64_t wait_ns = NS_PER_MS;
@@ -105,7 +105,7 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
         bool is_denied = checked == STEP_CHECK_NO_RESPONSE && api_was_denied(ctx->api, ctx->text);
-        if (checked == STEP_CHECK_YES || (is_told && checked == STEP_CHECK_NO) || is_left || is_denied ||
+        if (checked == STEP_CHECK_YES || (is_reported && checked == STEP_CHECK_NO) || is_left || is_denied ||
             ops->is_checked_once || clock_mono_ns() >= until_ns) {
             return checked;
         }

@@ -336,7 +336,7 @@ static size_t match(struct copy_index *index, const struct stream_message *messa
     uint64_t key[2];
     uint64_t seq = id != NULL ? copied_seq(index, id) : 0;
     struct entry *entry = seq != 0 ? entry_of(index, seq) : NULL;
-    if (entry != NULL && message->seq > index->options.heir_seq) {
+    if (entry != NULL && message->seq > index->options.successor_seq) {
         entry->is_there = 1;
         return (size_t)(entry - index->entries) + 1;
     }
@@ -368,7 +368,7 @@ static void note_subject(struct copy_index *index, const struct stream_message *
     subject->newest_seq = message->seq > subject->newest_seq ? message->seq : subject->newest_seq;
     if (found > 0) {
         subject->copied = found > subject->copied ? (uint32_t)found : subject->copied;
-    } else if (message->seq > index->options.heir_seq && at_ms > subject->newest_ms &&
+    } else if (message->seq > index->options.successor_seq && at_ms > subject->newest_ms &&
                stream_message_header(message, COPY_MARKER) == NULL) { /* that ended an older one */
         subject->newest_ms = at_ms;
     }

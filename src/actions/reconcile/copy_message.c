@@ -57,9 +57,9 @@ bool copy_has_room(const struct stream_message *message, const char *stream, siz
 
 uint64_t copy_size(const struct stream_message *message)
 {
-    const char *told = stream_message_header(message, "Nats-Msg-Size");
+    const char *reported = stream_message_header(message, "Nats-Msg-Size");
     uint64_t size = 0;
-    return message->length == 0 && told != NULL && number_parse_u64(told, strlen(told), &size)
+    return message->length == 0 && reported != NULL && number_parse_u64(reported, strlen(reported), &size)
                ? size
                : message->length;
 }

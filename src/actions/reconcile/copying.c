@@ -43,7 +43,7 @@ struct copying *copying_new(const struct copying_options *options)
         copying->options = *options;
         text_copy(copying->region, sizeof(copying->region), options->region);
         copying->options.region = copying->region;
-        copying->told_ns = clock_mono_ns();
+        copying->reported_ns = clock_mono_ns();
     }
     return copying;
 }
@@ -57,9 +57,9 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
     }
     options.stream = step->stream;
     options.region = home;
-    options.heir = step->expect;
-    options.heir_region = step->region;
-    options.heir_seq = json_u64(json_span_text(plan_step_value(step, PLAN_HEIR_SEQ)), "");
+    options.successor = step->expect;
+    options.successor_region = step->region;
+    options.successor_seq = json_u64(json_span_text(plan_step_value(step, PLAN_SUCCESSOR_SEQ)), "");
     options.is_tail_mirror = step->kind == DO_COPY && plan_step_value(step, PLAN_TAIL) != NULL;
     options.reads_queues = step_kind_has(step->kind, STEP_DELETES_ORIGIN);
     return copying_new(&options);
@@ -77,10 +77,10 @@ void copying_report_progress(struct copying *copying, const char *what, uint64_t
 {
     char text[ERR_TEXT_BYTES], first[NUMBER_TEXT_BYTES], second[NUMBER_TEXT_BYTES];
     int64_t now_ns = clock_mono_ns();
-    if (copying->options.on_status == NULL || now_ns - copying->told_ns < NS_PER_S) {
+    if (copying->options.on_status == NULL || now_ns - copying->reported_ns < NS_PER_S) {
         return;
     }
-    copying->told_ns = now_ns;
+    copying->reported_ns = now_ns;
     number_print_grouped(first, (int64_t)done);
     number_print_grouped(second, (int64_t)all);
     (void)snprintf(text, sizeof(text), "%s of %s %s", first, second, what);
@@ -94,13 +94,13 @@ bool copying_is_stopping(const struct copying *copying)
 
 /* ---- what the servers say of the two ---- */
 
-struct told {
+struct reported {
     struct stream_state state;
     bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest, is_full, has_sources;
     int64_t created_ns;
 };
 
-static bool read_told(const struct strbuf *body, struct told *out)
+static bool read_told(const struct strbuf *body, struct reported *out)
 {
     struct json_span info = json_span_buf(body);
     struct json_span config = json_get(info, "config");
@@ -121,7 +121,7 @@ static bool read_told(const struct strbuf *body, struct told *out)
 }
 
 static enum fs_status ask(struct copying *copying, const char *region, const char *stream,
-                          bool may_be_queue, struct told *out, struct err *err)
+                          bool may_be_queue, struct reported *out, struct err *err)
 {
     struct strbuf subject;
     struct api_reply reply = {0};
@@ -229,7 +229,7 @@ static enum fs_status compare_again(struct copying *copying, struct err *err)
 {
     uint64_t read = 0;
     struct passing passing = {
-        .range = {.region = copying->options.heir_region, .stream = copying->options.heir},
+        .range = {.region = copying->options.successor_region, .stream = copying->options.successor},
         .what = "messages without an id compared",
         .take = take_heirs,
         .read = &read};
@@ -253,56 +253,56 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     const struct copying_options *options = &copying->options;
     struct stored_message ours = {0}, theirs = {0};
     struct api_reply reply = {0};
-    uint64_t last = own->last_seq < options->heir_seq ? own->last_seq : options->heir_seq;
+    uint64_t last = own->last_seq < options->successor_seq ? own->last_seq : options->successor_seq;
     *after_ns = 0;
     if (last == 0 || own->messages == 0 || options->is_tail_mirror) {
         return ST_OK;
     }
     enum fs_status status =
         stored_message_query(options->api, copying->way, options->stream, last, &reply, &ours, err);
-    if (status == ST_OK && ours.seq <= options->heir_seq) {
-        status = stored_message_query(options->api, options->heir_region, options->heir,
-                                    options->heir_seq, &reply, &theirs, err);
+    if (status == ST_OK && ours.seq <= options->successor_seq) {
+        status = stored_message_query(options->api, options->successor_region, options->successor,
+                                    options->successor_seq, &reply, &theirs, err);
     }
-    int64_t skew_ns = theirs.seq == options->heir_seq ? 0 : SKEW_NS;
-    if (status == ST_OK && theirs.seq >= options->heir_seq && ours.at_ns > theirs.at_ns + skew_ns) {
+    int64_t skew_ns = theirs.seq == options->successor_seq ? 0 : SKEW_NS;
+    if (status == ST_OK && theirs.seq >= options->successor_seq && ours.at_ns > theirs.at_ns + skew_ns) {
         *after_ns = theirs.at_ns;
     }
     api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
-static enum fs_status begin(struct copying *copying, const struct told *own,
-                            const struct told *heirs, struct err *err)
+static enum fs_status begin(struct copying *copying, const struct reported *own,
+                            const struct reported *successors, struct err *err)
 {
     const struct copying_options *options = &copying->options;
     uint64_t behind =
-        own->state.last_seq > options->heir_seq ? own->state.last_seq - options->heir_seq : 0;
+        own->state.last_seq > options->successor_seq ? own->state.last_seq - options->successor_seq : 0;
     enum fs_status status = find_overwritten(copying, &own->state, &copying->after_ns, err);
     if (status != ST_OK) {
         return status;
     }
-    copying->most_bytes = bulk_payload(options->api, options->heir_region);
+    copying->most_bytes = bulk_payload(options->api, options->successor_region);
     copying->by_server = 0;
-    copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->heir_seq : 0;
+    copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
     copying->has_sources = own->has_sources && !options->is_tail_mirror;
     copying->is_queue = !own->keeps_all;
-    copying->is_successor_queue = !heirs->keeps_all;
+    copying->is_successor_queue = !successors->keeps_all;
     copying->is_full = options->is_tail_mirror && own->is_full;
     copying->filter = (struct tail_filter){.api = options->api,
-                                           .stream = options->heir,
-                                           .region = options->heir_region,
-                                           .created_ns = heirs->created_ns,
-                                           .last_seq = heirs->state.last_seq,
-                                           .keeps_newest = heirs->keeps_newest,
-                                           .after_seq = options->heir_seq};
+                                           .stream = options->successor,
+                                           .region = options->successor_region,
+                                           .created_ns = successors->created_ns,
+                                           .last_seq = successors->state.last_seq,
+                                           .keeps_newest = successors->keeps_newest,
+                                           .after_seq = options->successor_seq};
     copying->stream_read = copying->had;
-    copying->successor_read = heirs->keeps_newest ? 0 : options->heir_seq;
+    copying->successor_read = successors->keeps_newest ? 0 : options->successor_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
         .expected = behind < own->state.messages ? behind : own->state.messages,
-        .heir_seq = options->heir_seq,
-        .keeps_newest = heirs->keeps_newest,
+        .successor_seq = options->successor_seq,
+        .keeps_newest = successors->keeps_newest,
         .most_bytes = copying->most_bytes});
     copying->replayed = replayed_new();
     if (copying->index == NULL || copying->replayed == NULL) {
@@ -329,24 +329,24 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
 enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct told own = {0}, heirs = {0};
+    struct reported own = {0}, successors = {0};
     copying->way =
-        bulk_payload(options->api, options->region) > 0 ? options->region : options->heir_region;
+        bulk_payload(options->api, options->region) > 0 ? options->region : options->successor_region;
     enum fs_status status =
         ask(copying, copying->way, options->stream, options->reads_queues, &own, err);
-    status = status == ST_OK ? ask(copying, options->heir_region, options->heir,
-                                   options->is_tail_mirror, &heirs, err)
+    status = status == ST_OK ? ask(copying, options->successor_region, options->successor,
+                                   options->is_tail_mirror, &successors, err)
                              : status;
-    if (status == ST_OK && heirs.is_mirror) {
+    if (status == ST_OK && successors.is_mirror) {
         status =
-            err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it", options->heir);
+            err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it", options->successor);
     }
     if (own.state.messages > 0 && own.state.last_seq > copying->stream_read &&
         !(copying->is_fenced && own.is_fenced)) {
         copying_forget(copying); /* clients write to it: what was passed over may be the same */
     }
     if (status == ST_OK && copying->index == NULL) {
-        status = begin(copying, &own, &heirs, err);
+        status = begin(copying, &own, &successors, err);
     }
     if (status != ST_OK) {
         return status;
@@ -363,10 +363,10 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         .what = "messages read",
         .take = take_own,
         .read = &copying->stream_read};
-    const struct passing heir = {.range = {.region = options->heir_region,
-                                           .stream = options->heir,
+    const struct passing successor = {.range = {.region = options->successor_region,
+                                           .stream = options->successor,
                                            .first = copying->successor_read + 1,
-                                           .last = heirs.state.last_seq,
+                                           .last = successors.state.last_seq,
                                            .is_bare = true},
                                  .what = "messages compared",
                                  .take = take_heirs,
@@ -375,7 +375,7 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     status = pass(copying, &stream, err);
     copy_index_count(copying->index, &counts);
     status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
-                 ? pass(copying, &heir, err)
+                 ? pass(copying, &successor, err)
                  : status;
     return status == ST_OK ? compare_again(copying, err) : status;
 }

@@ -21,8 +21,8 @@
 struct copying_options {
     struct api *api;
     const char *stream, *region;    /* the fenced one, and where it is */
-    const char *heir, *heir_region; /* that took its place */
-    uint64_t heir_seq;              /* the last message that this one had of it */
+    const char *successor, *successor_region; /* that took its place */
+    uint64_t successor_seq;              /* the last message that this one had of it */
     bool is_tail_mirror; /* `stream` is the held tail mirror of the one that was deleted */
     bool reads_queues;   /* `stream` may delete what was consumed: what it has left is copied */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */

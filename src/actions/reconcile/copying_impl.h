@@ -18,7 +18,7 @@ struct copying {
     int64_t after_ns;                /* not 0: up to this time, whatever the number */
     uint64_t stream_read, successor_read; /* up to these messages */
     uint64_t read, copied, renamed, by_server;
-    int64_t told_ns;
+    int64_t reported_ns;
     size_t most_bytes; /* of one message, by the successor's servers */
     bool is_fenced;
     bool is_refused_by_config;

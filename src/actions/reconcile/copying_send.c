@@ -68,7 +68,7 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
                             struct err *err)
 {
     struct copying *copying = sending->copying;
-    const char *heir = copying->options.heir;
+    const char *successor = copying->options.successor;
     struct api_reply reply = {0};
     if (part->status != 0) {
         return err_set(err, ST_REFUSED,
@@ -85,10 +85,10 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }
-    if (!json_is_text(ack, "stream", heir)) {
+    if (!json_is_text(ack, "stream", successor)) {
         return err_set(err, ST_REFUSED,
                        "message %" PRIu64 " was stored by a stream other than %s: %.200s", seq,
-                       heir, part->bytes);
+                       successor, part->bytes);
     }
     /* Of itself, as the next comparison shows, or of another message with that id. */
     if (json_is_true(ack, "duplicate") &&
@@ -226,12 +226,12 @@ static enum fs_status write_intent(const struct sending *sending, uint64_t first
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream", options->stream);
-    json_text(&out, "to", options->heir);
+    json_text(&out, "to", options->successor);
     json_uint(&out, "first_seq", first);
     json_uint(&out, "messages", left < BATCH_MOST ? left : BATCH_MOST);
     json_close(&out, '}');
     const struct journal_request intent = {.step = sending->right->step,
-                                           .region = options->heir_region,
+                                           .region = options->successor_region,
                                            .subject = "(each message's own)",
                                            .body = body.text,
                                            .epoch = lock_epoch(sending->right->lock)};
@@ -248,28 +248,28 @@ static enum fs_status change(struct sending *sending, uint64_t first, struct err
     const struct api_right *right = sending->right;
     int64_t begin_ns = clock_mono_ns();
     uint64_t number = 0, copied = sending->copied;
-    struct err told = {0};
+    struct err reported = {0};
     enum fs_status status = api_check_right(right, err);
     status = status == ST_OK ? write_intent(sending, first, &number, err) : status;
     if (status != ST_OK) {
         return status;
     }
     api_reach(right, "intent");
-    status = api_check_right(right, &told);
-    status = status == ST_OK ? send_batch(sending, &told) : status;
+    status = api_check_right(right, &reported);
+    status = status == ST_OK ? send_batch(sending, &reported) : status;
     api_reach(right, "sent");
     bool is_done = status == ST_OK || status == ST_END;
     if (is_done) {
-        (void)snprintf(told.text, sizeof(told.text), "%" PRIu64 " messages were acknowledged",
+        (void)snprintf(reported.text, sizeof(reported.text), "%" PRIu64 " messages were acknowledged",
                        sending->copied - copied);
     }
     const struct journal_answer answer = {.outcome = is_done            ? OUTCOME_OK
                                                      : sending->out > 0 ? OUTCOME_UNKNOWN
                                                                         : OUTCOME_REFUSED,
-                                          .text = told.text,
+                                          .text = reported.text,
                                           .took_ns = clock_mono_ns() - begin_ns};
     (void)journal_answer(right->journal, number, &answer, NULL);
-    return is_done ? status : err_set(err, status, "%s", told.text);
+    return is_done ? status : err_set(err, status, "%s", reported.text);
 }
 
 enum fs_status copying_send(struct copying *copying, const struct api_right *right, struct err *err)
@@ -301,7 +301,7 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sending->all = counts.missing;
     strbuf_init(&sending->headers, alloc_heap());
     enum fs_status status =
-        bulk_open_writer(options->api, options->heir_region, counts.missing, &sending->writer, err);
+        bulk_open_writer(options->api, options->successor_region, counts.missing, &sending->writer, err);
     status =
         status == ST_OK ? stream_reader_open(&sending->reader, options->api, &range, err) : status;
     while (status == ST_OK && first != 0) {

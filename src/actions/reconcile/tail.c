@@ -91,7 +91,7 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
     *out = (struct plan_tail){.account = step->account,
                               .account_key = plan_step_key(step),
                               .stream = step->stream,
-                              .heir = step->expect,
+                              .successor = step->expect,
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
     enum fs_status status = copying == NULL || counting == NULL || out->subjects == NULL

@@ -252,7 +252,7 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
                       struct api_reply *reply);
 /* Write down what a fenced origin held when its successor had all of it: later steps hold on to it. */
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
-                                 uint64_t heir_seq, struct err *err);
+                                 uint64_t successor_seq, struct err *err);
 /* Has only its server written to the step's stream after this message? count: how many that one wrote. */
 enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
                                   uint64_t *count);

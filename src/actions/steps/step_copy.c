@@ -110,7 +110,7 @@ static bool is_tail_renewed(struct step_ctx *ctx)
 static enum step_check look_tail(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
-    struct stream_state heir = {0};
+    struct stream_state successor = {0};
     struct err err = {0};
     if (ctx->options != NULL && ctx->options->logged != NULL && is_tail_renewed(ctx)) {
         text_copy(ctx->text, sizeof(ctx->text), "the tail mirror was already replaced");
@@ -129,10 +129,10 @@ static enum step_check look_tail(struct step_ctx *ctx)
             (reads_tail_mirror(ctx) && state.held.messages > 0)) {
             return STEP_CHECK_NO;
         }
-        if (step_query_state(ctx, ctx->step->expect, &heir) != STEP_CHECK_YES) {
+        if (step_query_state(ctx, ctx->step->expect, &successor) != STEP_CHECK_YES) {
             return STEP_CHECK_NO_RESPONSE;
         }
-        status = step_keep_drained(ctx, &state.held, heir.last_seq, &err);
+        status = step_keep_drained(ctx, &state.held, successor.last_seq, &err);
         if (status == ST_OK && !reads_tail_mirror(ctx)) {
             say_history(ctx);
         }

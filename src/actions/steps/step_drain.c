@@ -90,8 +90,8 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
 static enum step_check ask_server(struct step_ctx *ctx, const char *server)
 {
     struct api_reply reply = {0};
-    bool is_told = step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
-    enum step_check checked = is_told ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
+    bool is_reported = step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
+    enum step_check checked = is_reported ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
     if (checked != STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
                        checked == STEP_CHECK_NO ? "still has the old subjects"
@@ -200,12 +200,12 @@ enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_
 /* ---- the step ---- */
 
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
-                                 uint64_t heir_seq, struct err *err)
+                                 uint64_t successor_seq, struct err *err)
 {
     char json[128];
     (void)snprintf(json, sizeof(json),
                    "{\"messages\":%" PRIu64 ",\"last_seq\":%" PRIu64 ",\"heir_seq\":%" PRIu64 "}",
-                   state->messages, state->last_seq, heir_seq);
+                   state->messages, state->last_seq, successor_seq);
     return step_keep(ctx, "drained", json, err);
 }
 
@@ -362,10 +362,10 @@ static enum step_check look_before(struct step_ctx *ctx)
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
-    bool is_told = origin.state.first_seq == mirror.state.first_seq && mirror.state.messages > 0 &&
+    bool is_reported = origin.state.first_seq == mirror.state.first_seq && mirror.state.messages > 0 &&
                    (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
     int64_t more = holes(&origin.state) - holes(&mirror.state);
-    if (is_told && more != 0) {
+    if (is_reported && more != 0) {
         say_more(ctx, more);
         return STEP_CHECK_NO;
     }

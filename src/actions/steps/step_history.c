@@ -110,19 +110,19 @@ static enum fs_status judge(const struct plan_step *step, const char *what, uint
 
 /* Has the successor as many messages from first to last? */
 static enum fs_status compare_messages(struct step_ctx *ctx, const struct history *origin,
-                                       const struct history *heir, uint64_t first, uint64_t last,
+                                       const struct history *successor, uint64_t first, uint64_t last,
                                        struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    uint64_t since = heir->state.last_seq > last ? heir->state.last_seq - last : 0;
+    uint64_t since = successor->state.last_seq > last ? successor->state.last_seq - last : 0;
     uint64_t dropped =
-        heir->has_limit ? since : 0; /* at most: each new one pushed out an old one */
+        successor->has_limit ? since : 0; /* at most: each new one pushed out an old one */
     uint64_t all = 0, found = 0;
     enum fs_status status = count(ctx, step->stream, first, last, &all, err);
-    uint64_t told = count_told(&origin->state, first, last);
-    all = told > all ? told : all; /* the replica that counts may be behind */
+    uint64_t reported = count_told(&origin->state, first, last);
+    all = reported > all ? reported : all; /* the replica that counts may be behind */
     all = all > dropped ? all - dropped : 0;
-    found = count_told(&heir->state, first, last);
+    found = count_told(&successor->state, first, last);
     if (status == ST_OK && found < all) {
         status = count(ctx, step->expect, first, last, &found, err);
     }
@@ -133,28 +133,28 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
 static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct history origin = {0}, heir = {0};
+    struct history origin = {0}, successor = {0};
     enum fs_status status = ask(ctx, step->stream, &origin, err);
-    status = status == ST_OK ? ask(ctx, step->expect, &heir, err) : status;
+    status = status == ST_OK ? ask(ctx, step->expect, &successor, err) : status;
     uint64_t first = origin.state.first_seq;
-    if (heir.is_full && heir.state.first_seq > first) {
-        first = heir.state.first_seq;
+    if (successor.is_full && successor.state.first_seq > first) {
+        first = successor.state.first_seq;
     }
-    if (status != ST_OK || first > last || heir.is_objects) {
+    if (status != ST_OK || first > last || successor.is_objects) {
         return status;
     }
-    if (heir.keeps_newest || heir.has_limit) {
-        status = judge(step, "subjects", heir.subjects, heir.is_full ? 0 : origin.subjects, err);
+    if (successor.keeps_newest || successor.has_limit) {
+        status = judge(step, "subjects", successor.subjects, successor.is_full ? 0 : origin.subjects, err);
     }
-    return status == ST_OK && !heir.keeps_newest
-               ? compare_messages(ctx, &origin, &heir, first, last, err)
+    return status == ST_OK && !successor.keeps_newest
+               ? compare_messages(ctx, &origin, &successor, first, last, err)
                : status;
 }
 
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
-    uint64_t last = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_HEIR_SEQ)), "");
+    uint64_t last = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ)), "");
     enum fs_status status = last > 0 ? compare(ctx, last, err) : ST_OK;
     for (int i = 1; status == ST_REFUSED && i < TRIES; i++) {
         (void)nanosleep(&pause, NULL);

@@ -48,25 +48,25 @@ static bool is_spread(const struct step_ctx *ctx, struct json_span info)
 /* Has its successor, which may drop old messages, none before this one any more? */
 static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
-    struct stream_state heir = {0};
-    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
-           heir.first_seq >= first_seq;
+    struct stream_state successor = {0};
+    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+           successor.first_seq >= first_seq;
 }
 
 /* Does its successor keep messages before this one? Who is silent says nothing. */
 static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
-    struct stream_state heir = {0};
-    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES && heir.first_seq < first_seq;
+    struct stream_state successor = {0};
+    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES && successor.first_seq < first_seq;
 }
 
 /* Its successor is asked first: that one goes on taking writes. */
 static enum step_check look_mirrored(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
-    struct stream_state heir = {0}, copy = {0};
+    struct stream_state successor = {0}, copy = {0};
     struct api_reply reply = {0};
-    enum step_check checked = step_query_state(ctx, step->expect, &heir);
+    enum step_check checked = step_query_state(ctx, step->expect, &successor);
     checked = checked == STEP_CHECK_YES ? step_query_stream(ctx, step->stream, &reply) : checked;
     if (checked == STEP_CHECK_YES &&
         (!json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect) ||
@@ -76,11 +76,11 @@ static enum step_check look_mirrored(struct step_ctx *ctx)
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES) {
         bool is_whole =
-            step_has_copied(ctx, step->expect, copy.last_seq, heir.last_seq) == STEP_CHECK_YES &&
-            (copy.messages >= heir.messages || begins_with(ctx, copy.first_seq));
+            step_has_copied(ctx, step->expect, copy.last_seq, successor.last_seq) == STEP_CHECK_YES &&
+            (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
-                       copy.messages, heir.messages);
+                       copy.messages, successor.messages);
         checked = is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
     api_reply_end(&reply);
@@ -96,13 +96,13 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
-    struct api_reply told = {0}, reply = {0};
+    struct api_reply reported = {0}, reply = {0};
     struct strbuf body;
     enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", step->expect);
-    enum step_check checked = step_query_stream(ctx, step->expect, &told);
-    struct json_span config = json_get(json_span_buf(&told.body), "config");
+    enum step_check checked = step_query_stream(ctx, step->expect, &reported);
+    struct json_span config = json_get(json_span_buf(&reported.body), "config");
     if (checked != STEP_CHECK_YES || config.length == 0 || json_has(config, "mirror")) {
         status =
             err_set(err, ST_REFUSED, "cannot confirm that %.100s accepts writes", step->expect);
@@ -114,7 +114,7 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
         status = api_change(ctx->api, &ctx->right, &request, &reply, err);
     }
     api_reply_end(&reply);
-    api_reply_end(&told);
+    api_reply_end(&reported);
     strbuf_destroy(&body);
     return status;
 }
@@ -140,10 +140,10 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 /* Has it the first message, or is there none? Each later one finds all replicas at the same place. */
 static bool has_begun(struct step_ctx *ctx)
 {
-    struct stream_state heir = {0}, copy = {0};
-    return step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
+    struct stream_state successor = {0}, copy = {0};
+    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
            step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_YES &&
-           (copy.messages > 0 || heir.messages == 0);
+           (copy.messages > 0 || successor.messages == 0);
 }
 
 /* The mirror has one replica: give it those of its plan. */
@@ -268,10 +268,10 @@ static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *repl
 static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
                                 struct err *err)
 {
-    struct stream_state heir = {0};
+    struct stream_state successor = {0};
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
-        (!is_there && step_query_state(ctx, ctx->step->expect, &heir) == STEP_CHECK_YES &&
-         heir.first_seq <= 1)) {
+        (!is_there && step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+         successor.first_seq <= 1)) {
         return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);

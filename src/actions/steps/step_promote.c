@@ -215,10 +215,10 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
 {
     const char *known = step_value(ctx, STEP_CONFIG);
     struct json_span config = {0};
-    struct api_reply told = {0};
+    struct api_reply reported = {0};
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = step_query_config(ctx, &told, &config, err);
+    enum fs_status status = step_query_config(ctx, &reported, &config, err);
     if (status == ST_OK) {
         strbuf_put_bytes(&text, config.text, config.length);
         status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
@@ -226,7 +226,7 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
     if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
         status = step_keep(ctx, STEP_CONFIG, text.text, err);
     }
-    api_reply_end(&told);
+    api_reply_end(&reported);
     strbuf_destroy(&text);
     return status;
 }

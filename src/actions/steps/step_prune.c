@@ -69,7 +69,7 @@ static void put_filter(const struct pruning *pruning, const char *key, const cha
 static enum fs_status read_objects(struct pruning *pruning, uint64_t last_seq)
 {
     const struct plan_step *step = pruning->ctx->step;
-    uint64_t replicated = json_u64(json_span_text(plan_step_value(step, PLAN_HEIR_SEQ)), "");
+    uint64_t replicated = json_u64(json_span_text(plan_step_value(step, PLAN_SUCCESSOR_SEQ)), "");
     struct stream_reader *reader = NULL;
     struct stream_message message;
     struct strbuf filter;

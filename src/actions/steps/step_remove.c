@@ -51,14 +51,14 @@ static enum step_check look_removed(struct step_ctx *ctx)
 static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *found, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct stream_state heir = {0};
+    struct stream_state successor = {0};
     uint64_t by_server = 0;
     enum step_check checked = step_query_state(ctx, step->stream, found) == STEP_CHECK_YES &&
-                                    step_query_state(ctx, step->expect, &heir) == STEP_CHECK_YES
-                                ? step_is_copied(ctx, heir.first_seq > 0 ? heir.first_seq : 1)
+                                    step_query_state(ctx, step->expect, &successor) == STEP_CHECK_YES
+                                ? step_is_copied(ctx, successor.first_seq > 0 ? successor.first_seq : 1)
                                 : STEP_CHECK_NO_RESPONSE;
-    if (checked == STEP_CHECK_YES && heir.last_seq < found->last_seq) {
-        checked = step_is_untouched(ctx, heir.last_seq, found->last_seq, &by_server);
+    if (checked == STEP_CHECK_YES && successor.last_seq < found->last_seq) {
+        checked = step_is_untouched(ctx, successor.last_seq, found->last_seq, &by_server);
     }
     return checked == STEP_CHECK_YES
                ? ST_OK
@@ -69,7 +69,7 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
 
 /* What it held when a step of this run found all of it in its successor, which went up to heir_seq. */
 static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
-                                 uint64_t *heir_seq, struct err *err)
+                                 uint64_t *successor_seq, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct json_span json = json_span_text(step_value(ctx, "drained"));
@@ -83,7 +83,7 @@ static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *foun
     }
     found->messages = json_u64(json, "messages");
     found->last_seq = json_u64(json, "last_seq");
-    *heir_seq = json_u64(json, "heir_seq");
+    *successor_seq = json_u64(json, "heir_seq");
     return ST_OK;
 }
 
@@ -115,22 +115,22 @@ static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *f
 }
 
 /* Has its successor what it had then? */
-static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct err *err)
+static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct stream_state heir = {0};
-    if (step_query_state(ctx, step->expect, &heir) != STEP_CHECK_YES) {
+    struct stream_state successor = {0};
+    if (step_query_state(ctx, step->expect, &successor) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
-    if (heir.last_seq < heir_seq) { /* one in memory, whose servers began anew */
+    if (successor.last_seq < successor_seq) { /* one in memory, whose servers began anew */
         return err_set(err, ST_REFUSED,
                        "%s had messages up to %" PRIu64 ", but now only up to %" PRIu64
                        ": it lost messages that %s still has",
-                       step->expect, heir_seq, heir.last_seq, step->stream);
+                       step->expect, successor_seq, successor.last_seq, step->stream);
     }
     /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
-    enum step_check checked = plan_step_value(step, PLAN_INTERIM) != NULL && heir_seq > 0
-                                ? step_is_copied(ctx, heir_seq)
+    enum step_check checked = plan_step_value(step, PLAN_INTERIM) != NULL && successor_seq > 0
+                                ? step_is_copied(ctx, successor_seq)
                                 : STEP_CHECK_YES;
     return checked == STEP_CHECK_YES
                ? ST_OK
@@ -304,7 +304,7 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
 {
     struct api_reply info = {0};
     struct stream_state found = {0};
-    uint64_t heir_seq = 0;
+    uint64_t successor_seq = 0;
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
     checked = checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
     api_reply_end(&info);
@@ -316,7 +316,7 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     status = status == ST_OK ? check_heir(ctx, err) : status;
     status = status == ST_OK ? step_check_history(ctx, err) : status;
     status = status == ST_OK ? check_consumers(ctx, err) : status;
-    status = status == ST_OK ? read_found(ctx, &found, &heir_seq, err) : status;
+    status = status == ST_OK ? read_found(ctx, &found, &successor_seq, err) : status;
     status = status == ST_OK ? check_content(ctx, &found, err) : status;
     status = status == ST_OK ? step_keep_config(ctx, err) : status;
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
@@ -324,7 +324,7 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
         return status;
     }
     status = check_content(ctx, &found, err); /* last of all: as near to its end as can be */
-    status = status == ST_OK ? check_end(ctx, heir_seq, err) : status;
+    status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
     return status == ST_OK ? step_send(ctx, reply, err) : status;
 }
 

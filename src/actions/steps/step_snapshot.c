@@ -128,15 +128,15 @@ static bool is_next(const struct nats_event *part, uint64_t number)
 {
     const char *last = strrchr(part->reply, '.');
     const char *size = last;
-    uint64_t length = 0, told = 0;
+    uint64_t length = 0, reported = 0;
     if (part->reply[0] == '\0') {
         return true;
     }
     while (size != NULL && size > part->reply && size[-1] != '.') {
         size--;
     }
-    return last != NULL && number_parse_u64(last + 1, strlen(last + 1), &told) &&
-           number_parse_u64(size, (size_t)(last - size), &length) && told == number &&
+    return last != NULL && number_parse_u64(last + 1, strlen(last + 1), &reported) &&
+           number_parse_u64(size, (size_t)(last - size), &length) && reported == number &&
            length == part->length;
 }
 

@@ -56,7 +56,7 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
 {
     struct bulk *bulk = NULL;
     uint64_t most = skip->max_batch > 0 && skip->max_batch < BATCH ? skip->max_batch : BATCH;
-    int64_t begin_ns = clock_mono_ns(), heard_ns = begin_ns;
+    int64_t begin_ns = clock_mono_ns(), contact_ns = begin_ns;
     enum fs_status status = bulk_open_reader(api, skip->region, &bulk, err);
     for (uint64_t left = skip->count; status == ST_OK && left > 0;) {
         char body[96];
@@ -69,9 +69,9 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
         status = status == ST_OK ? take_batch(bulk, skip, batch, &taken, err) : status;
         left -= taken;
         int64_t now_ns = clock_mono_ns();
-        heard_ns = taken > 0 ? now_ns : heard_ns;
+        contact_ns = taken > 0 ? now_ns : contact_ns;
         if (status == ST_OK && left > 0 &&
-            (now_ns - heard_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
+            (now_ns - contact_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
             status = err_set(err, ST_TIMEOUT,
                              "%" PRIu64 " of the consumer's old messages were not delivered", left);
         }

@@ -22,7 +22,7 @@
 struct link {
     bool is_elected;  /* it has several replicas, and a leader */
     bool is_current;  /* each of them could take over */
-    int64_t heard_ns; /* monotonic, at the earliest; 0 never */
+    int64_t contact_ns; /* monotonic, at the earliest; 0 never */
 };
 
 static struct link read_link(struct api *api, const char *region, const char *mirror)
@@ -41,7 +41,7 @@ static struct link read_link(struct api *api, const char *region, const char *mi
             link.is_current = link.is_current && json_is_true(peers.item, "current");
         }
         if (json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0) {
-            link.heard_ns = asked_ns - active_ns;
+            link.contact_ns = asked_ns - active_ns;
         }
     }
     api_reply_end(&reply);
@@ -72,7 +72,7 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
             elected_ns = 0;
         } else if (elected_ns == 0) {
             elected_ns = now_ns;
-        } else if (link.heard_ns > elected_ns + SETTLE_NS) {
+        } else if (link.contact_ns > elected_ns + SETTLE_NS) {
             return ST_OK;
         } else if (link.is_current && now_ns - elected_ns > SILENT_NS) {
             enum fs_status status = step_down(api, right, region, mirror, err);

@@ -154,18 +154,18 @@ static void make_form(struct forms *forms, const struct plan *plan, struct plan_
     facts->waivers = waivers;
     facts->waiver_count = 0;
     add_waived(&forms->ask, facts, waivers);
-    guard_judge(model, facts, plan, GUARD_ALL, alloc_heap(), &first);
+    guard_evaluate(model, facts, plan, GUARD_ALL, alloc_heap(), &first);
     size_t count = guard_waivable(&first, waivers, OPTIONS_LIST);
     facts->waiver_count = count < OPTIONS_LIST ? count : OPTIONS_LIST;
     add_waived(&forms->ask, facts, waivers);
     strbuf_init(&sentence, alloc_heap());
-    plan_sentence(plan, facts->waivers, facts->waiver_count, &sentence);
+    plan_phrase(plan, facts->waivers, facts->waiver_count, &sentence);
     facts->typed = sentence.text;
     forms->waiver_count = facts->waiver_count;
     for (size_t i = 0; i < forms->waiver_count; i++) {
         text_copy(forms->waived[i], sizeof(forms->waived[i]), facts->waivers[i].id);
     }
-    guard_judge(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     remember_reasons(forms, &report);
     plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, forms->page, &forms->shown);
     guard_report_end(&report);

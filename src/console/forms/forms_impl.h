@@ -59,7 +59,7 @@ struct console_run {
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
     char *reasons; /* that its form showed as waived; NULL: it is resumed */
-    bool is_told;  /* its first step has begun: the model knows it */
+    bool is_reported;  /* its first step has begun: the model knows it */
     bool is_stopping;
     bool is_left;            /* without a screen by now */
     int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
@@ -82,7 +82,7 @@ struct taking_up {
     /* Of one that is given up by an armed console, for all others; else NULL. */
     struct permit *permit;
     struct strbuf last_word;
-    enum fs_status told;
+    enum fs_status reported;
 };
 
 /* The newest run of this machine on these servers that has no end. */
@@ -147,7 +147,7 @@ struct hearing {
     struct plan_here here, next_here;
     struct plan_facts facts, next_facts;
     struct dns_records *records; /* the worker's, while there is one; opened by the first form */
-    struct dns_readings told, next_readings;
+    struct dns_readings reported, next_readings;
     atomic_bool is_over;   /* the console ends: no provider is waited for */
     bool wants_kube;       /* the worker asks the Kubernetes API servers, too */
     bool wants_records;    /* the worker asks their providers, too */

@@ -53,9 +53,9 @@ static bool wants_records(const struct forms *forms)
     const struct plan_request *request = &forms->ask.asked.request;
     const struct hearing *hearing = &forms->hearing;
     return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns &&
-           (hearing->told.read_mono_ns == 0 || hearing->made_mono_ns != forms->made_mono_ns ||
-            clock_mono_ns() - hearing->told.read_mono_ns >
-                FORMS_DNS_NS + FORMS_SLOW_TIMES * hearing->told.took_ns);
+           (hearing->reported.read_mono_ns == 0 || hearing->made_mono_ns != forms->made_mono_ns ||
+            clock_mono_ns() - hearing->reported.read_mono_ns >
+                FORMS_DNS_NS + FORMS_SLOW_TIMES * hearing->reported.took_ns);
 }
 
 static void forget_last(struct hearing *hearing)
@@ -80,8 +80,8 @@ static void take(struct hearing *hearing)
     memset(&hearing->next, 0, sizeof(hearing->next));
     memset(&hearing->next_here, 0, sizeof(hearing->next_here));
     if (hearing->next_readings.read_mono_ns != 0) {
-        dns_readings_end(&hearing->told);
-        hearing->told = hearing->next_readings;
+        dns_readings_end(&hearing->reported);
+        hearing->reported = hearing->next_readings;
         hearing->next_readings = (struct dns_readings){0};
     }
     hearing->facts = hearing->next_facts;
@@ -89,7 +89,7 @@ static void take(struct hearing *hearing)
     hearing->facts.journal.why =
         hearing->here.journal.why[0] != '\0' ? hearing->here.journal.why : NULL;
     plan_take_heard(&hearing->received, &hearing->facts);
-    dns_take_readings(&hearing->told, &hearing->facts);
+    dns_take_readings(&hearing->reported, &hearing->facts);
     hearing->has_responded = true;
 }
 
@@ -154,7 +154,7 @@ void hearing_finish(struct forms *forms)
     plan_destroy(hearing->plan);
     hearing->plan = NULL;
     forget_last(hearing);
-    dns_readings_end(&hearing->told);
+    dns_readings_end(&hearing->reported);
     dns_readings_end(&hearing->next_readings);
     dns_records_close(hearing->records);
     hearing->records = NULL;

@@ -116,7 +116,7 @@ static void fill(struct forms *forms)
         current->place = RUN_ELSEWHERE;
         current->how = '\0';
     }
-    if (current->live != NULL && !current->is_told) {
+    if (current->live != NULL && !current->is_reported) {
         current->how = '\0';
         run_form_begin(current->options.reread, current->is_stopping, &forms->shown);
     } else if (run_form(model, current->place, current->lists_steps, &forms->shown) &&
@@ -139,7 +139,7 @@ static void fill(struct forms *forms)
             }
         }
     }
-    if (current->how == '\0' && (current->live == NULL || current->is_told)) {
+    if (current->how == '\0' && (current->live == NULL || current->is_reported)) {
         run_form_decisions(model, current->place, &forms->shown);
     }
 }
@@ -180,7 +180,7 @@ static void on_told(void *context, const struct run_news *news)
     struct forms *forms = context;
     struct console_run *current = &forms->current;
     char text[512];
-    current->is_told = true;
+    current->is_reported = true;
     if (current->is_left && news->has_ended) {
         (void)snprintf(text, sizeof(text), "%-7s  %.100s%s%.300s",
                        names_outcome.words[news->outcome], news->plan->id,
@@ -248,7 +248,7 @@ void run_begin(struct forms *forms)
         .shown = current->reasons,
         .hooks = {.context = forms, .on_progress = on_told, .ended = on_ended}};
 
-    current->is_told = current->is_explained = current->lists_steps = false;
+    current->is_reported = current->is_explained = current->lists_steps = false;
     current->leaving_mono_ns = 0;
     text_copy(current->reason, sizeof(current->reason), forms->arming.reason);
     current->options.reason = current->reason;

@@ -41,7 +41,7 @@ static void tell_others(struct forms *forms, struct taking_up *job)
                                              .permit = job->permit,
                                              .region = region != NULL ? region->name : NULL,
                                              .run = job->run};
-    job->told = run_copy_last_state(&options, job->last_word.text, &job->err);
+    job->reported = run_copy_last_state(&options, job->last_word.text, &job->err);
 }
 
 static void read_or_end(void *context)
@@ -97,7 +97,7 @@ static void say_given_up(struct forms *forms)
         text_copy(text, sizeof(text),
                   "run given up; completed steps stay in effect. Not armed, so other consoles were "
                   "not notified");
-    } else if (job->told != ST_OK) {
+    } else if (job->reported != ST_OK) {
         (void)snprintf(
             text, sizeof(text),
             "run given up; completed steps stay in effect. Cannot notify other consoles: %s",
@@ -105,7 +105,7 @@ static void say_given_up(struct forms *forms)
     } else {
         text_copy(text, sizeof(text), "run given up; completed steps stay in effect");
     }
-    forms_dismiss(forms, job->told == ST_OK ? SEV_INFO : SEV_WARN, text);
+    forms_dismiss(forms, job->reported == ST_OK ? SEV_INFO : SEV_WARN, text);
 }
 
 /* Another console went on with it, or gave it up, while its form stood here. */

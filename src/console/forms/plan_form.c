@@ -77,7 +77,7 @@ static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *ou
         if (lead->lack != NULL) {
             strbuf_put(&text, lead->lack);
         } else if (lead->is_there) {
-            strbuf_printf(&text, "already points to %s", plan_led_to(plan));
+            strbuf_printf(&text, "already points to %s", plan_dns_points_to(plan));
         } else {
             plan_put_values(lead->before, &text);
             strbuf_put(&text, " -> ");

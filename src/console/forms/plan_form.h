@@ -18,7 +18,7 @@ enum plan_page {
  * Fill a form anew; it never closes by itself until `left_ns` is set.
  *
  * report    all guards, judged with the waivers that the sentence names.
- * sentence  that confirms it: plan_sentence().
+ * sentence  that confirms it: plan_phrase().
  */
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
                enum plan_page page, struct ui_form *out);

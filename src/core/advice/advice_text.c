@@ -103,7 +103,7 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
     }
 }
 
-void step_say_blind(const struct situation *now, const struct step_region *region,
+void step_text_blind(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     (void)region;
@@ -114,7 +114,7 @@ void step_say_blind(const struct situation *now, const struct step_region *regio
     cost(out, "meanwhile, run farshore on another machine");
 }
 
-void step_say_refilling(const struct situation *now, const struct step_region *region,
+void step_text_refilling(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)now;
@@ -133,7 +133,7 @@ static struct total_loss_view region_loss(const struct situation *now,
     return loss;
 }
 
-void step_say_partition(const struct situation *now, const struct step_region *region,
+void step_text_partition(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -148,7 +148,7 @@ void step_say_partition(const struct situation *now, const struct step_region *r
     }
 }
 
-void step_say_unreachable(const struct situation *now, const struct step_region *region,
+void step_text_unreachable(const struct situation *now, const struct step_region *region,
                           struct step_view *out)
 {
     (void)now;
@@ -158,7 +158,7 @@ void step_say_unreachable(const struct situation *now, const struct step_region 
     cost(out, "a failover now would cause split brain");
 }
 
-void step_say_flapping(const struct situation *now, const struct step_region *region,
+void step_text_flapping(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -168,7 +168,7 @@ void step_say_flapping(const struct situation *now, const struct step_region *re
     out->left_ns = region->clear_left_ns;
 }
 
-void step_say_suspect(const struct situation *now, const struct step_region *region,
+void step_text_suspect(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     (void)now;
@@ -194,7 +194,7 @@ void step_say_suspect(const struct situation *now, const struct step_region *reg
     out->left_ns = region->hold_left_ns;
 }
 
-void step_say_no_target(const struct situation *now, const struct step_region *region,
+void step_text_no_target(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)now;
@@ -217,7 +217,7 @@ static void say_peers(const struct situation *now, struct step_view *out)
     text(out, " needed");
 }
 
-void step_say_rescue(const struct situation *now, const struct step_region *region,
+void step_text_rescue(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     text(out, "rescue the JetStream quorum, then fail over from ");
@@ -228,7 +228,7 @@ void step_say_rescue(const struct situation *now, const struct step_region *regi
               "during a partition");
 }
 
-void step_say_no_quorum(const struct situation *now, const struct step_region *region,
+void step_text_no_quorum(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)region;
@@ -244,7 +244,7 @@ void step_say_no_quorum(const struct situation *now, const struct step_region *r
                   : "until then no stream can be created, changed or failed over");
 }
 
-void step_say_no_leader(const struct situation *now, const struct step_region *region,
+void step_text_no_leader(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)now;
@@ -252,7 +252,7 @@ void step_say_no_leader(const struct situation *now, const struct step_region *r
     text(out, "wait for a JetStream meta leader: the quorum is still unknown");
 }
 
-void step_say_fence(const struct situation *now, const struct step_region *region,
+void step_text_fence(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -278,7 +278,7 @@ void step_say_fence(const struct situation *now, const struct step_region *regio
     out->left_ns = region->fence.left_ns;
 }
 
-void step_say_unknown_loss(const struct situation *now, const struct step_region *region,
+void step_text_unknown_loss(const struct situation *now, const struct step_region *region,
                            struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -289,12 +289,12 @@ void step_say_unknown_loss(const struct situation *now, const struct step_region
     cost_loss(out, &loss);
 }
 
-void step_say_unconfigured(const struct situation *now, const struct step_region *region,
+void step_text_unconfigured(const struct situation *now, const struct step_region *region,
                            struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     if (loss.unknown - loss.partial == loss.mirrors) {
-        step_say_unknown_loss(now, region, out);
+        step_text_unknown_loss(now, region, out);
         return;
     }
     out->plan = "failover";
@@ -306,7 +306,7 @@ void step_say_unconfigured(const struct situation *now, const struct step_region
                   : "`farshore plan failover` gets the config from the meta leader");
 }
 
-void step_say_unknown_fence(const struct situation *now, const struct step_region *region,
+void step_text_unknown_fence(const struct situation *now, const struct step_region *region,
                             struct step_view *out)
 {
     (void)now;
@@ -316,7 +316,7 @@ void step_say_unknown_fence(const struct situation *now, const struct step_regio
     text(out, " can still be fenced: its servers or the server versions are unknown");
 }
 
-void step_say_promote(const struct situation *now, const struct step_region *region,
+void step_text_promote(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -348,7 +348,7 @@ void step_say_promote(const struct situation *now, const struct step_region *reg
     out->verb = "failover";
 }
 
-void step_say_disabled(const struct situation *now, const struct step_region *region,
+void step_text_disabled(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -360,7 +360,7 @@ void step_say_disabled(const struct situation *now, const struct step_region *re
                   : "until then the streams there are unavailable");
 }
 
-void step_say_keeper(const struct situation *now, const struct step_region *region,
+void step_text_keeper(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     (void)now;
@@ -372,7 +372,7 @@ void step_say_keeper(const struct situation *now, const struct step_region *regi
               "once it is leader");
 }
 
-void step_say_link(const struct situation *now, const struct step_region *region,
+void step_text_link(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -386,7 +386,7 @@ void step_say_link(const struct situation *now, const struct step_region *region
     cost_loss(out, &loss);
 }
 
-void step_say_asleep(const struct situation *now, const struct step_region *region,
+void step_text_asleep(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     (void)now;
@@ -397,7 +397,7 @@ void step_say_asleep(const struct situation *now, const struct step_region *regi
     cost(out, "or wait: a mirror retries by itself within about a minute");
 }
 
-void step_say_sick(const struct situation *now, const struct step_region *region,
+void step_text_sick(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)region;
@@ -407,7 +407,7 @@ void step_say_sick(const struct situation *now, const struct step_region *region
     text(out, now->sickness);
 }
 
-void step_say_stalled(const struct situation *now, const struct step_region *region,
+void step_text_stalled(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -418,16 +418,16 @@ void step_say_stalled(const struct situation *now, const struct step_region *reg
     cost_loss(out, &loss);
 }
 
-void step_say_untold(const struct situation *now, const struct step_region *region,
+void step_text_unreported(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     (void)now;
     text(out, "check mirror ");
-    text_name(out, region->untold_name);
+    text_name(out, region->unreported_name);
     text(out, ": its origin was never seen, so its lag is unknown");
 }
 
-void step_say_late(const struct situation *now, const struct step_region *region,
+void step_text_late(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
@@ -438,7 +438,7 @@ void step_say_late(const struct situation *now, const struct step_region *region
     cost_loss(out, &loss);
 }
 
-void step_say_no_lock(const struct situation *now, const struct step_region *region,
+void step_text_no_lock(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     if (now->lock_home == NULL) {
@@ -455,7 +455,7 @@ void step_say_no_lock(const struct situation *now, const struct step_region *reg
     cost(out, ", which does not respond: delete it first with `nats kv del FARSHORE_LOCK`");
 }
 
-void step_say_bare(const struct situation *now, const struct step_region *region,
+void step_text_bare(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     text(out, "create a mirror of ");
@@ -469,7 +469,7 @@ void step_say_bare(const struct situation *now, const struct step_region *region
     cost(out, "or list streams that may be lost under objectives.accept_loss");
 }
 
-void step_say_clearing(const struct situation *now, const struct step_region *region,
+void step_text_clearing(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -482,7 +482,7 @@ void step_say_clearing(const struct situation *now, const struct step_region *re
     out->left_ns = region->clear_left_ns;
 }
 
-void step_say_trouble(const struct situation *now, const struct step_region *region,
+void step_text_trouble(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     (void)now;
@@ -493,7 +493,7 @@ void step_say_trouble(const struct situation *now, const struct step_region *reg
     cost(out, region->is_target ? "until then a failover to this region may not be possible" : "");
 }
 
-void step_say_move(const struct situation *now, const struct step_region *region,
+void step_text_move(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)now;
@@ -506,7 +506,7 @@ void step_say_move(const struct situation *now, const struct step_region *region
               "an outage");
 }
 
-void step_say_well(const struct situation *now, const struct step_region *region,
+void step_text_well(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)now;

@@ -38,7 +38,7 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
     TEXT(out, " records still point");
 }
 
-void step_say_flip(const struct situation *now, const struct step_region *region,
+void step_text_flip(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
@@ -56,7 +56,7 @@ void step_say_flip(const struct situation *now, const struct step_region *region
     }
 }
 
-void step_say_flip_blocked(const struct situation *now, const struct step_region *region,
+void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
                            struct step_view *out)
 {
     (void)region;
@@ -81,7 +81,7 @@ static void text_value(struct step_view *out, const char *values)
     TEXT(out, length > VALUE_SHOWN ? "..." : values[length] != '\0' ? " and others" : "");
 }
 
-void step_say_foreign(const struct situation *now, const struct step_region *region,
+void step_text_foreign(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     (void)region;
@@ -95,7 +95,7 @@ void step_say_foreign(const struct situation *now, const struct step_region *reg
     COST(out, "first find out who changed the record, and why: the change may be repeated");
 }
 
-void step_say_spreading(const struct situation *now, const struct step_region *region,
+void step_text_spreading(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     char left[DURATION_TEXT_BYTES];
@@ -107,7 +107,7 @@ void step_say_spreading(const struct situation *now, const struct step_region *r
     TEXT(out, ": resolvers may still have the old DNS answer cached");
 }
 
-void step_say_nowhere(const struct situation *now, const struct step_region *region,
+void step_text_nowhere(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     (void)region;

@@ -38,7 +38,7 @@ static void text_words(struct step_view *out, const char *words)
     }
 }
 
-void step_say_login(const struct situation *now, const struct step_region *region,
+void step_text_login(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     (void)now;
@@ -49,7 +49,7 @@ void step_say_login(const struct situation *now, const struct step_region *regio
     cost(out, "until then the region's servers and streams are unknown");
 }
 
-void step_say_no_login(const struct situation *now, const struct step_region *region,
+void step_text_no_login(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -60,7 +60,7 @@ void step_say_no_login(const struct situation *now, const struct step_region *re
     cost(out, "waiting does not help; `farshore config check` shows the line to fix");
 }
 
-void step_say_unjudged(const struct situation *now, const struct step_region *region,
+void step_text_unjudged(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;

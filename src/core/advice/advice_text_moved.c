@@ -23,7 +23,7 @@ static void cost_strays(struct step_view *out, const struct moved_view *moved)
     }
 }
 
-void step_say_split(const struct situation *now, const struct step_region *region,
+void step_text_split(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     (void)now;
@@ -40,7 +40,7 @@ void step_say_split(const struct situation *now, const struct step_region *regio
     cost_strays(out, &region->moved);
 }
 
-void step_say_back(const struct situation *now, const struct step_region *region,
+void step_text_back(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     TEXT(out, "keep clients away from ");
@@ -63,7 +63,7 @@ void step_say_back(const struct situation *now, const struct step_region *region
     cost_strays(out, &region->moved);
 }
 
-void step_say_served(const struct situation *now, const struct step_region *region,
+void step_text_served(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     (void)now;
@@ -79,7 +79,7 @@ void step_say_served(const struct situation *now, const struct step_region *regi
     COST(out, "writes are failing; messages written since the failover exist only in that region");
 }
 
-void step_say_away(const struct situation *now, const struct step_region *region,
+void step_text_away(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     char clock[DURATION_TEXT_BYTES];
@@ -113,7 +113,7 @@ void step_say_away(const struct situation *now, const struct step_region *region
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
 }
 
-void step_say_starting(const struct situation *now, const struct step_region *region,
+void step_text_starting(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -123,7 +123,7 @@ void step_say_starting(const struct situation *now, const struct step_region *re
     TEXT(out, region->reason != NULL ? region->reason : "");
 }
 
-void step_say_acting(const struct situation *now, struct step_view *out)
+void step_text_acting(const struct situation *now, struct step_view *out)
 {
     if (now->overdue_verb == NULL) {
         TEXT(out, "wait: a run is in progress, ");
@@ -155,7 +155,7 @@ static bool say_open_run(const struct situation *now, struct step_view *out)
     return now->open_run != NULL;
 }
 
-void step_say_open(const struct situation *now, const struct step_region *region,
+void step_text_open(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)region;
@@ -167,7 +167,7 @@ void step_say_open(const struct situation *now, const struct step_region *region
                   : " may reject writes");
 }
 
-void step_say_unfinished(const struct situation *now, const struct step_region *region,
+void step_text_unfinished(const struct situation *now, const struct step_region *region,
                          struct step_view *out)
 {
     const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
@@ -192,7 +192,7 @@ void step_say_unfinished(const struct situation *now, const struct step_region *
     COST(out, ": until then its writes, reads and consumers may fail");
 }
 
-void step_say_unserved(const struct situation *now, const struct step_region *region,
+void step_text_unserved(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     if (say_open_run(now, out)) {
@@ -222,7 +222,7 @@ static void text_alone(struct step_view *out, const struct moved_view *moved)
     TEXT(out, known == 1 && is_known ? " message" : " messages");
 }
 
-void step_say_parted(const struct situation *now, const struct step_region *region,
+void step_text_parted(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
     if (say_open_run(now, out)) {

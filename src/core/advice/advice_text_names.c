@@ -33,7 +33,7 @@ static struct stream_count to_reclaim(const struct step_region *region)
                                                                     : region->buckets.first};
 }
 
-void step_say_reclaim(const struct situation *now, const struct step_region *region,
+void step_text_reclaim(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     ADD(out->text, "reclaim ");
@@ -51,7 +51,7 @@ void step_say_reclaim(const struct situation *now, const struct step_region *reg
     ADD(out->cost, "follow `farshore plan return` to start ", region->name);
 }
 
-void step_say_queue_reclaim(const struct situation *now, const struct step_region *region,
+void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
                             struct step_view *out)
 {
     (void)now;
@@ -62,7 +62,7 @@ void step_say_queue_reclaim(const struct situation *now, const struct step_regio
                    "fail back after reclaim");
 }
 
-void step_say_queue_stays(const struct situation *now, const struct step_region *region,
+void step_text_queue_stays(const struct situation *now, const struct step_region *region,
                           struct step_view *out)
 {
     (void)now;
@@ -72,7 +72,7 @@ void step_say_queue_stays(const struct situation *now, const struct step_region 
         ", delete the fenced stream, and create a mirror of the promoted one");
 }
 
-void step_say_stale(const struct situation *now, const struct step_region *region,
+void step_text_stale(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     (void)now;
@@ -84,7 +84,7 @@ void step_say_stale(const struct situation *now, const struct step_region *regio
         " if this lasts over a minute");
 }
 
-void step_say_held(const struct situation *now, const struct step_region *region,
+void step_text_held(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)now;
@@ -94,7 +94,7 @@ void step_say_held(const struct situation *now, const struct step_region *region
     ADD(out->cost, "those messages are in its tail mirrors: delete nothing there by hand");
 }
 
-void step_say_failback(const struct situation *now, const struct step_region *region,
+void step_text_failback(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
@@ -111,7 +111,7 @@ static void say_alarm(const struct situation *now, enum alarm_kind kind, struct 
     ADD(out->text, text);
 }
 
-void step_say_waiting(const struct situation *now, const struct step_region *region,
+void step_text_waiting(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     ADD(out->text, region->renamed_queue != NULL ? "reclaim: "
@@ -122,7 +122,7 @@ void step_say_waiting(const struct situation *now, const struct step_region *reg
         "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
-void step_say_misplaced(const struct situation *now, const struct step_region *region,
+void step_text_misplaced(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)region;
@@ -131,7 +131,7 @@ void step_say_misplaced(const struct situation *now, const struct step_region *r
     ADD(out->cost, "until then the stream accepts no writes; the runbook has the request to send");
 }
 
-void step_say_unplanned(const struct situation *now, const struct step_region *region,
+void step_text_unplanned(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)region;
@@ -141,7 +141,7 @@ void step_say_unplanned(const struct situation *now, const struct step_region *r
                    "a move back");
 }
 
-void step_say_unprotected(const struct situation *now, const struct step_region *region,
+void step_text_unprotected(const struct situation *now, const struct step_region *region,
                           struct step_view *out)
 {
     (void)region;

@@ -24,10 +24,10 @@
 /* When a server that said no goodbye may be flagged at the earliest. */
 static int64_t flagged_at(const struct model *model, const struct server_row *row)
 {
-    int64_t heard_ns = judge_last_answer(model, row);
-    bool has_push = row->push_mono_ns != NEVER && row->push_mono_ns < heard_ns &&
-                    heard_ns - row->push_mono_ns <= PUSHES_NS;
-    return (has_push ? row->push_mono_ns : heard_ns - PUSH_AGE_NS) + FLAGGED_NS;
+    int64_t contact_ns = judge_last_answer(model, row);
+    bool has_push = row->push_mono_ns != NEVER && row->push_mono_ns < contact_ns &&
+                    contact_ns - row->push_mono_ns <= PUSHES_NS;
+    return (has_push ? row->push_mono_ns : contact_ns - PUSH_AGE_NS) + FLAGGED_NS;
 }
 
 static bool is_alive(const struct model *model, uint32_t region)
@@ -75,11 +75,11 @@ void view_fence(const struct model *model, size_t region_index, struct fence_vie
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         bool is_peer = row->region == region && row->has_jetstream;
-        if (!is_peer || (!row->has_said_bye && judge_last_answer(model, row) == NEVER)) {
+        if (!is_peer || (!row->has_shut_down && judge_last_answer(model, row) == NEVER)) {
             continue;
         }
         known++;
-        if (!row->has_said_bye && flagged_at(model, row) > until_ns) {
+        if (!row->has_shut_down && flagged_at(model, row) > until_ns) {
             until_ns = flagged_at(model, row);
         }
     }

@@ -77,7 +77,7 @@ static bool fits_back(const struct situation *now, const struct step_region *reg
 {
     (void)now;
     /* STALE lasts until the next tick after the last server has erased its copy. */
-    return region->moved.state == MOVED_UNTOLD || region->moved.state == MOVED_STALE;
+    return region->moved.state == MOVED_UNREPORTED || region->moved.state == MOVED_STALE;
 }
 
 /* Without a quorum or the lock nothing is unfenced either: that comes first. */
@@ -366,7 +366,7 @@ static bool fits_stalled(const struct situation *now, const struct step_region *
 static bool fits_untold(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->untold > 0;
+    return region->unreported > 0;
 }
 
 static bool fits_late(const struct situation *now, const struct step_region *region)
@@ -455,68 +455,68 @@ static bool fits_well(const struct situation *now, const struct step_region *reg
 }
 
 static const struct rule rules[] = {
-    {STEP_WAIT, SEV_UNKNOWN, fits_refilling, step_say_refilling},
-    {STEP_RECONNECT, SEV_UNKNOWN, fits_blind, step_say_blind},
-    {STEP_RESTART, SEV_CRIT, fits_stuck, step_say_keeper},
-    {STEP_FENCE, SEV_CRIT, fits_split, step_say_split},
-    {STEP_FINISH, SEV_CRIT, fits_unfinished, step_say_unfinished},
-    {STEP_WAIT, SEV_CRIT, fits_stale, step_say_stale},
-    {STEP_WAIT, SEV_CRIT, fits_back, step_say_back},
-    {STEP_WATCH, SEV_CRIT, fits_unserved_no_lock, step_say_no_lock},
-    {STEP_UNFENCE, SEV_CRIT, fits_unserved, step_say_unserved},
-    {STEP_REPAIR_LINK, SEV_CRIT, fits_partition, step_say_partition},
-    {STEP_RECONNECT, SEV_CRIT, fits_unreachable, step_say_unreachable},
-    {STEP_WAIT, SEV_WARN, fits_flapping, step_say_flapping},
-    {STEP_WAIT, SEV_WARN, fits_suspect, step_say_suspect},
-    {STEP_WATCH, SEV_CRIT, fits_no_target, step_say_no_target},
-    {STEP_RESCUE, SEV_CRIT, fits_rescue, step_say_rescue},
-    {STEP_WATCH, SEV_CRIT, fits_down_no_quorum, step_say_no_quorum},
-    {STEP_WAIT, SEV_CRIT, fits_down_no_leader, step_say_no_leader},
-    {STEP_WATCH, SEV_CRIT, fits_no_lock, step_say_no_lock},
-    {STEP_PROMOTE, SEV_CRIT, fits_open, step_say_open},
-    {STEP_WATCH, SEV_CRIT, fits_unconfigured, step_say_unconfigured},
-    {STEP_FENCE, SEV_CRIT, fits_fence, step_say_fence},
-    {STEP_WATCH, SEV_CRIT, fits_unknown_loss, step_say_unknown_loss},
-    {STEP_WATCH, SEV_CRIT, fits_unknown_fence, step_say_unknown_fence},
-    {STEP_PROMOTE, SEV_CRIT, fits_promote, step_say_promote},
-    {STEP_WATCH, SEV_CRIT, fits_misplaced, step_say_misplaced},
-    {STEP_WATCH, SEV_CRIT, fits_served, step_say_served},
-    {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_say_flip},
-    {STEP_WATCH, SEV_CRIT, fits_blocked_of_dead, step_say_flip_blocked},
-    {STEP_WATCH, SEV_CRIT, fits_nowhere, step_say_nowhere},
-    {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_say_no_quorum},
-    {STEP_RESTART, SEV_CRIT, fits_disabled, step_say_disabled},
-    {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_say_flip_blocked},
-    {STEP_FLIP, SEV_WARN, fits_foreign, step_say_foreign},
-    {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_say_reclaim},
-    {STEP_WAIT, SEV_WARN, fits_spreading, step_say_spreading},
-    {STEP_WATCH, SEV_WARN, fits_away, step_say_away},
-    {STEP_RESTART, SEV_WARN, fits_keeper, step_say_keeper},
-    {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_say_link},
-    {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_say_waiting},
-    {STEP_FAILBACK, SEV_WARN, fits_waiting, step_say_waiting},
-    {STEP_NUDGE, SEV_WARN, fits_asleep, step_say_asleep},
-    {STEP_WATCH, SEV_WARN, fits_sick, step_say_sick},
-    {STEP_WATCH, SEV_WARN, fits_stalled, step_say_stalled},
-    {STEP_RECONNECT, SEV_UNKNOWN, fits_login, step_say_login},
-    {STEP_RECONNECT, SEV_UNKNOWN, fits_no_login, step_say_no_login},
-    {STEP_FLIP, SEV_WARN, fits_flip, step_say_flip},
-    {STEP_WAIT, SEV_WARN, fits_clearing, step_say_clearing},
-    {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_say_queue_reclaim},
-    {STEP_RECONCILE, SEV_WARN, fits_held, step_say_held},
-    {STEP_WATCH, SEV_WARN, fits_queue_stays, step_say_queue_stays},
-    {STEP_RECONCILE, SEV_WARN, fits_parted, step_say_parted},
-    {STEP_FAILBACK, SEV_WARN, fits_failback, step_say_failback},
-    {STEP_WAIT, SEV_WARN, fits_starting, step_say_starting},
-    {STEP_WATCH, SEV_WARN, fits_trouble, step_say_trouble},
-    {STEP_WATCH, SEV_WARN, fits_unplanned, step_say_unplanned},
-    {STEP_WATCH, SEV_WARN, fits_unprotected, step_say_unprotected},
-    {STEP_WATCH, SEV_WARN, fits_untold, step_say_untold},
-    {STEP_WATCH, SEV_WARN, fits_late, step_say_late},
-    {STEP_WATCH, SEV_WARN, fits_bare, step_say_bare},
-    {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_say_unjudged},
-    {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_say_move},
-    {STEP_NOTHING, SEV_OK, fits_well, step_say_well},
+    {STEP_WAIT, SEV_UNKNOWN, fits_refilling, step_text_refilling},
+    {STEP_RECONNECT, SEV_UNKNOWN, fits_blind, step_text_blind},
+    {STEP_RESTART, SEV_CRIT, fits_stuck, step_text_keeper},
+    {STEP_FENCE, SEV_CRIT, fits_split, step_text_split},
+    {STEP_FINISH, SEV_CRIT, fits_unfinished, step_text_unfinished},
+    {STEP_WAIT, SEV_CRIT, fits_stale, step_text_stale},
+    {STEP_WAIT, SEV_CRIT, fits_back, step_text_back},
+    {STEP_WATCH, SEV_CRIT, fits_unserved_no_lock, step_text_no_lock},
+    {STEP_UNFENCE, SEV_CRIT, fits_unserved, step_text_unserved},
+    {STEP_REPAIR_LINK, SEV_CRIT, fits_partition, step_text_partition},
+    {STEP_RECONNECT, SEV_CRIT, fits_unreachable, step_text_unreachable},
+    {STEP_WAIT, SEV_WARN, fits_flapping, step_text_flapping},
+    {STEP_WAIT, SEV_WARN, fits_suspect, step_text_suspect},
+    {STEP_WATCH, SEV_CRIT, fits_no_target, step_text_no_target},
+    {STEP_RESCUE, SEV_CRIT, fits_rescue, step_text_rescue},
+    {STEP_WATCH, SEV_CRIT, fits_down_no_quorum, step_text_no_quorum},
+    {STEP_WAIT, SEV_CRIT, fits_down_no_leader, step_text_no_leader},
+    {STEP_WATCH, SEV_CRIT, fits_no_lock, step_text_no_lock},
+    {STEP_PROMOTE, SEV_CRIT, fits_open, step_text_open},
+    {STEP_WATCH, SEV_CRIT, fits_unconfigured, step_text_unconfigured},
+    {STEP_FENCE, SEV_CRIT, fits_fence, step_text_fence},
+    {STEP_WATCH, SEV_CRIT, fits_unknown_loss, step_text_unknown_loss},
+    {STEP_WATCH, SEV_CRIT, fits_unknown_fence, step_text_unknown_fence},
+    {STEP_PROMOTE, SEV_CRIT, fits_promote, step_text_promote},
+    {STEP_WATCH, SEV_CRIT, fits_misplaced, step_text_misplaced},
+    {STEP_WATCH, SEV_CRIT, fits_served, step_text_served},
+    {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_text_flip},
+    {STEP_WATCH, SEV_CRIT, fits_blocked_of_dead, step_text_flip_blocked},
+    {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere},
+    {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum},
+    {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled},
+    {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_text_flip_blocked},
+    {STEP_FLIP, SEV_WARN, fits_foreign, step_text_foreign},
+    {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_text_reclaim},
+    {STEP_WAIT, SEV_WARN, fits_spreading, step_text_spreading},
+    {STEP_WATCH, SEV_WARN, fits_away, step_text_away},
+    {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper},
+    {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link},
+    {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
+    {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
+    {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
+    {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
+    {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled},
+    {STEP_RECONNECT, SEV_UNKNOWN, fits_login, step_text_login},
+    {STEP_RECONNECT, SEV_UNKNOWN, fits_no_login, step_text_no_login},
+    {STEP_FLIP, SEV_WARN, fits_flip, step_text_flip},
+    {STEP_WAIT, SEV_WARN, fits_clearing, step_text_clearing},
+    {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_text_queue_reclaim},
+    {STEP_RECONCILE, SEV_WARN, fits_held, step_text_held},
+    {STEP_WATCH, SEV_WARN, fits_queue_stays, step_text_queue_stays},
+    {STEP_RECONCILE, SEV_WARN, fits_parted, step_text_parted},
+    {STEP_FAILBACK, SEV_WARN, fits_failback, step_text_failback},
+    {STEP_WAIT, SEV_WARN, fits_starting, step_text_starting},
+    {STEP_WATCH, SEV_WARN, fits_trouble, step_text_trouble},
+    {STEP_WATCH, SEV_WARN, fits_unplanned, step_text_unplanned},
+    {STEP_WATCH, SEV_WARN, fits_unprotected, step_text_unprotected},
+    {STEP_WATCH, SEV_WARN, fits_untold, step_text_unreported},
+    {STEP_WATCH, SEV_WARN, fits_late, step_text_late},
+    {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
+    {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
+    {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
+    {STEP_NOTHING, SEV_OK, fits_well, step_text_well},
 };
 
 /* Rules that speak of the whole, though they are tried on each region. */
@@ -576,7 +576,7 @@ static void say(const struct rule *rule, const struct situation *now,
     if (now->acting[0] != '\0' && is_for_run(rule)) {
         out->kind = STEP_WAIT;
         out->severity = now->overdue_verb != NULL ? rule->severity : SEV_INFO;
-        step_say_acting(now, out);
+        step_text_acting(now, out);
         return;
     }
     out->kind = rule->kind;

@@ -61,8 +61,8 @@ struct step_region {
     bool is_target_weak;       /* so few of its servers answer that its streams have no leader */
     /* Mirrors of its streams; untold: UNKNOWN for a while; late: further behind than they may be.
      */
-    uint32_t asleep, stalled, untold, late;
-    const char *asleep_name, *stalled_name, *untold_name, *late_name;
+    uint32_t asleep, stalled, unreported, late;
+    const char *asleep_name, *stalled_name, *unreported_name, *late_name;
     /* Its streams after a failover. */
     struct stream_count renamed;   /* promoted under another name, which reclaim can change */
     struct stream_count buckets;   /* not promoted at all; reclaim brings them back */

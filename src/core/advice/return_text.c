@@ -33,7 +33,7 @@ static void put_streams(const struct model *model, size_t region, const struct r
     strbuf_put_u64(out, view->streams);
     PUT(out,
         view->streams == 1 ? " stream of this region is now" : " streams of this region are now",
-        " in ", view->heir_region != NULL ? view->heir_region : "another region", ": ");
+        " in ", view->successor_region != NULL ? view->successor_region : "another region", ": ");
     uint32_t count = 0;
     for (size_t at = 0; count < NAMES_MOST && view_return_stream(model, region, &at, &stream);
          count++) {
@@ -78,7 +78,7 @@ static void put_under_way(const struct model *model, size_t region, const struct
                           struct strbuf *out)
 {
     struct return_server_view server;
-    bool is_shown = find_server(model, region, false, &server) && server.is_told &&
+    bool is_shown = find_server(model, region, false, &server) && server.is_reported &&
                     server.open == 0 &&
                     (server.fenced > 0 || (view->deleted > 0 && view->shown > 0));
     if (is_shown) {
@@ -155,7 +155,7 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
         put_cell(out, server.is_alive ? "yes" : "no");
         put_cell(out, word_of(server.has_gateway, "up", "down"));
         put_cell(out, word_of(server.is_current, "current", "behind"));
-        if (server.is_told) {
+        if (server.is_reported) {
             strbuf_put_u64(out, server.fenced);
             PUT(out, " of ");
             strbuf_put_u64(out, (uint64_t)server.fenced + server.open);

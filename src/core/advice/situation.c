@@ -111,10 +111,10 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     uint32_t at = stream->region;
     const struct stream_row *origin = &model->streams[mirror->origin];
     /* A mirror that is left beside the one that took over is nothing to promote. */
-    uint32_t heir = moved_heir_of(model, origin);
+    uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
         moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL);
-    bool has_moved = is_left_behind || (heir != ROW_NONE && model->streams[heir].region != home);
+    bool has_moved = is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
     if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
         versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
         count_stream(&region->buckets, origin->stream);
@@ -136,7 +136,7 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {
-        region->untold_name = region->untold++ == 0 ? stream->stream : region->untold_name;
+        region->unreported_name = region->unreported++ == 0 ? stream->stream : region->unreported_name;
     }
     if (is_late(model, mirror)) {
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
@@ -208,7 +208,7 @@ static void read_renamed(const struct model *model, uint32_t region, struct step
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->region != region || row->gone_mono_ns != NEVER ||
-            moved_heir_of(model, row) == ROW_NONE) {
+            moved_successor_of(model, row) == ROW_NONE) {
             continue;
         }
         struct json_span config = json_span_text(row->raw_config);
@@ -255,20 +255,20 @@ static void read_heirs(const struct model *model, struct situation *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->stream == NULL || row->heir == NULL || row->gone_mono_ns != NEVER) {
+        if (row->stream == NULL || row->successor == NULL || row->gone_mono_ns != NEVER) {
             continue;
         }
-        uint32_t heir = moved_heir_of(model, row);
-        uint32_t at = heir != ROW_NONE ? model->streams[heir].region : ROW_NONE;
+        uint32_t successor = moved_successor_of(model, row);
+        uint32_t at = successor != ROW_NONE ? model->streams[successor].region : ROW_NONE;
         if (at >= out->region_count || row->region >= out->region_count || at == row->region) {
             continue;
         }
-        out->unopened = model->streams[heir].is_restored ? row->heir : out->unopened;
+        out->unopened = model->streams[successor].is_restored ? row->successor : out->unopened;
         struct step_region *home = &out->regions[row->region];
         struct step_region *successor = &out->regions[at];
         home->successor = successor;
-        home->successor_at_ns = wide_later(home->successor_at_ns, row->heir_at_ns);
-        if (!is_copied_elsewhere(model, &model->streams[heir])) {
+        home->successor_at_ns = wide_later(home->successor_at_ns, row->successor_at_ns);
+        if (!is_copied_elsewhere(model, &model->streams[successor])) {
             successor->served = successor->serves++ == 0 ? row->stream : successor->served;
         }
     }
@@ -404,7 +404,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
 /* Is the lock's bucket where servers answer? Not before all of them have told their streams. */
 static enum tri has_lock(const struct model *model, const char **home)
 {
-    uint32_t told = 0;
+    uint32_t reported = 0;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream == NULL || strcmp(row->stream, "KV_FARSHORE_LOCK") != 0 ||
@@ -424,9 +424,9 @@ static enum tri has_lock(const struct model *model, const char **home)
         if (row->streams_mono_ns == NEVER) {
             return TRI_UNKNOWN;
         }
-        told++;
+        reported++;
     }
-    return told > 0 ? TRI_NO : TRI_UNKNOWN;
+    return reported > 0 ? TRI_NO : TRI_UNKNOWN;
 }
 
 static bool is_verb(const struct run_view *run, const char *a, const char *b)
@@ -511,7 +511,7 @@ static void read_runs(const struct model *model, struct situation *out)
         }
         if (run->run != NULL && run->is_overdue && !run->is_lost) {
             out->overdue_verb = run->verb != NULL ? run->verb : "run";
-            out->overdue_left_ns = RUN_LOST_NS - run->heard_ns;
+            out->overdue_left_ns = RUN_LOST_NS - run->contact_ns;
         }
     }
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&

@@ -91,7 +91,7 @@ static void say_virtual_down(const struct model *model, const struct situation *
 {
     begin_step(out, SEV_CRIT, dead->name);
     if (now->has_quorum == TRI_NO) {
-        step_say_no_quorum(now, dead, out);
+        step_text_no_quorum(now, dead, out);
         return;
     }
     if (now->has_dns && now->are_users_home) {
@@ -104,7 +104,7 @@ static void say_virtual_down(const struct model *model, const struct situation *
         add(out, other->name);
         add(out, ": no dns.records are configured");
     } else if (now->has_lock == TRI_NO) {
-        step_say_no_lock(now, dead, out);
+        step_text_no_lock(now, dead, out);
         return;
     } else {
         out->kind = STEP_FLIP;

@@ -15,7 +15,7 @@
 static bool is_waiting_in(const struct stream_row *row, uint32_t region)
 {
     return row->stream != NULL && row->region == region && row->mirror == ROW_NONE &&
-           row->heir == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
+           row->successor == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
 }
 
 static void read_outage(const struct model *model, const struct situation *now,

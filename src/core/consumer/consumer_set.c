@@ -62,7 +62,7 @@ static void take_origin(struct consumer_set *set, const struct stream_row *origi
         json_is_text(json_span_text(target->origin_config), "retention", "workqueue");
     target->has_other_history = found == ORIGIN_RECREATED || found == ORIGIN_THROWN_BACK;
     target->origin_first_seq = origin->first_seq;
-    target->last_seq = set->pair.is_promoted ? origin->heir_seq : mirror->last_seq;
+    target->last_seq = set->pair.is_promoted ? origin->successor_seq : mirror->last_seq;
 }
 
 void consumer_set_begin(struct consumer_set *set, const struct model *model,

@@ -72,7 +72,7 @@ static const char *keep_filled(struct plan *plan, const struct custom_step *row,
 {
     const char *verb = name_of(&names_plan_verb, plan->verb), *from = plan->from, *to = plan->to;
     struct strbuf filled;
-    run_turn_way(verb, &from, &to);
+    run_switch_route(verb, &from, &to);
     strbuf_init(&filled, plan->alloc);
     placeholders_fill(text, (const char *const[]){NULL, verb, from, to, row->name}, &filled);
     return plan_keep_end(plan, &filled);
@@ -91,7 +91,7 @@ static void add_custom(struct plan_ctx *ctx, enum custom_phase phase)
             ctx, row->kind, JOIN(plan, step_kind_of(row->kind)->non_stream_prefix, row->name),
             keep_filled(plan, row, row->title));
         step->subject = row->kind == DO_APPROVAL ? "$KV.FARSHORE_LOCK.approval" : NULL;
-        step->region = plan_led_to(plan);
+        step->region = plan_dns_points_to(plan);
         step->body = plan_keep(plan, row->body);
         step->request = keep_filled(plan, row, row->request);
         step->undo = row->undo != NULL ? keep_filled(plan, row, row->undo) : NULL;

@@ -112,7 +112,7 @@ static const char *const verdict_words[] = {
 TABLE(names_verdict, verdict_words);
 
 static const char *const moved_words[] = {
-    [MOVED_NOTHING] = "NOTHING",   [MOVED_AWAY] = "AWAY",         [MOVED_UNTOLD] = "UNTOLD",
+    [MOVED_NOTHING] = "NOTHING",   [MOVED_AWAY] = "AWAY",         [MOVED_UNREPORTED] = "UNTOLD",
     [MOVED_SPLIT] = "SPLIT BRAIN", [MOVED_UNSERVED] = "UNSERVED", [MOVED_FENCED] = "FENCED",
     [MOVED_STALE] = "STALE COPY",
 };

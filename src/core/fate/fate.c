@@ -146,7 +146,7 @@ static void judge_unmirrored(const struct model *model, const struct stream_row 
         out->action = FATE_SOURCED;
         return;
     }
-    if (row->bare_mono_ns == NEVER && !judge_has_told(model, to)) {
+    if (row->bare_mono_ns == NEVER && !judge_has_reported(model, to)) {
         out->action = FATE_UNKNOWN;
         return;
     }
@@ -167,20 +167,20 @@ static bool is_concerned(const struct model *model, const struct stream_row *row
         (row->mirror != ROW_NONE && row->first_mirror == ROW_NONE)) {
         return false;
     }
-    return row->region != ROW_NONE || row->heir != NULL ||
+    return row->region != ROW_NONE || row->successor != NULL ||
            (row->first_mirror != ROW_NONE && model->mirrors[row->first_mirror].external == NULL);
 }
 
 static bool judge(const struct model *model, const struct stream_row *row, uint32_t to,
                   const struct fate_options *options, struct stream_fate *out)
 {
-    uint32_t heir = moved_heir_of(model, row);
-    out->has_successor = heir != ROW_NONE && model->streams[heir].region == to;
+    uint32_t successor = moved_successor_of(model, row);
+    out->has_successor = successor != ROW_NONE && model->streams[successor].region == to;
     if (out->has_successor &&
         (row->raw_before != NULL || row->region == ROW_NONE || row->first_mirror != ROW_NONE ||
          !judge_answers(model, row->region))) {
         out->action = FATE_PROMOTED;
-        out->mirror = model->streams[heir].stream;
+        out->mirror = model->streams[successor].stream;
         return true;
     }
     const struct mirror_choice choice = fate_choose_mirror(model, row, to, options);

@@ -90,7 +90,7 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
 /* Its mirror was promoted, and it is silent or fenced: nothing is left to mirror. */
 static bool is_replaced(const struct model *model, const struct stream_row *row)
 {
-    return row->heir != NULL && (row->raw_before != NULL || !judge_answers(model, row->region));
+    return row->successor != NULL && (row->raw_before != NULL || !judge_answers(model, row->region));
 }
 
 void fate_link_copies(struct model *model)
@@ -98,7 +98,7 @@ void fate_link_copies(struct model *model)
     const struct role_pair roles = model_roles(model);
     struct prefixes prefixes = {0};
     if (roles.primary == ROW_NONE || roles.standby == ROW_NONE ||
-        !judge_has_told(model, roles.standby)) {
+        !judge_has_reported(model, roles.standby)) {
         return;
     }
     link_copies(model, roles.standby, &prefixes);
@@ -121,7 +121,7 @@ void view_coverage(const struct model *model, struct coverage_view *out)
     struct stream_fate fate;
     *out = (struct coverage_view){.primary = options.from, .standby = options.to};
     out->is_known = options.from != NULL && options.to != NULL &&
-                    judge_has_told(model, model_find_region(model, options.to));
+                    judge_has_reported(model, model_find_region(model, options.to));
     for (uint32_t i = 0; i < model->stream_count; i++) {
         if (model->streams[i].bare_mono_ns != NEVER && stream_fate(model, i, &options, &fate) &&
             fate.action == FATE_LOSE && !fate.is_recent && !fate.is_loss_accepted &&

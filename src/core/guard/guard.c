@@ -126,13 +126,13 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     }
 }
 
-void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
+void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                const char *const *parts)
 {
     add_finding(ctx, NULL, (struct guard_reason){0}, state, age_ns, parts);
 }
 
-void guard_say_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
+void guard_add_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
                       int64_t age_ns, const char *const *parts)
 {
     add_finding(ctx, NULL, reason, state, age_ns, parts);
@@ -146,7 +146,7 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check)
     }
 }
 
-void guard_say_of(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
+void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
                   enum guard_state state, const char *const *parts)
 {
     const struct guard_reason reason = {kind, stream->account, stream->origin};
@@ -285,13 +285,13 @@ static void judge(const struct model *model, const struct plan_facts *facts,
     }
 }
 
-void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
+void guard_evaluate(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
                  size_t step, const struct fs_alloc *alloc, struct guard_report *out)
 {
     judge(model, facts, plan, step, false, alloc, out);
 }
 
-void guard_judge_death(const struct model *model, const struct plan_facts *facts,
+void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                        const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                        struct guard_report *out)
 {

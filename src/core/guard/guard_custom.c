@@ -52,7 +52,7 @@ static void check_repeats(struct guard_ctx *ctx)
     if (!has_calls) {
         return;
     }
-    if (last->custom_step != NULL && text_equal(last->to, plan_led_to(plan))) {
+    if (last->custom_step != NULL && text_equal(last->to, plan_dns_points_to(plan))) {
         FIND_REASON(ctx, "repeated", NULL, NULL, GUARD_WARN, last->age_ns, "an earlier run to ",
                     last->to, " has started ", last->custom_step,
                     ", and this plan has the custom steps again");

@@ -163,7 +163,7 @@ static bool is_verified(const struct plan *plan, const struct stream_row *row)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         bool is_leaving = step_kind_has(step->kind, STEP_MOVES_STREAM) &&
-                          !text_equal(step->expect, plan_led_to(plan));
+                          !text_equal(step->expect, plan_dns_points_to(plan));
         if ((step->kind == DO_VERIFY || is_leaving) && step->stream != NULL &&
             text_equal(step->account, row->account) &&
             strncmp(step->stream, row->stream, length) == 0 &&
@@ -206,7 +206,7 @@ static bool stays_mirror(const struct guard_ctx *ctx, const struct stream_row *m
 static void check_served(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
-    const char *region = plan_led_to(ctx->plan);
+    const char *region = plan_dns_points_to(ctx->plan);
     uint32_t to = model_find_region(model, region);
     struct ready_number count;
     int64_t ready = 0;
@@ -383,7 +383,7 @@ const struct guard guard_ttl = {
 static const struct probe_row *find_probe(const struct guard_ctx *ctx, const struct plan_lead *lead)
 {
     const struct model *model = ctx->model;
-    uint32_t region = model_find_region(model, plan_led_to(ctx->plan));
+    uint32_t region = model_find_region(model, plan_dns_points_to(ctx->plan));
     for (uint32_t i = 0; i < model->probe_count; i++) {
         const struct probe_row *row = &model->probes[i];
         if (row->region == region && row->pin != NULL && lead_is_host(row->target, lead->name)) {
@@ -435,12 +435,12 @@ static void check_reached(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, reached),
              reached == 1 ? " public name responds at a pinned address of "
                           : " public names respond at pinned addresses of ",
-             plan_led_to(plan));
+             plan_dns_points_to(plan));
     }
     if (unprobed > 0) {
         NOT_CHECKED(ctx, ready_print(&count, unprobed),
                     unprobed == 1 ? " record has" : " records have",
-                    " no probe that is pinned to an address of ", plan_led_to(plan));
+                    " no probe that is pinned to an address of ", plan_dns_points_to(plan));
     } else if (failed + reached == 0) {
         FIND(ctx, GUARD_GO, -1, "no DNS record changes");
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);

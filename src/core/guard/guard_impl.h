@@ -114,10 +114,10 @@ struct guard_ctx {
 };
 
 /* One finding of the present guard; parts of its text end with NULL. */
-void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
+void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                const char *const *parts);
 #define FIND(ctx, state, age_ns, ...)                                                              \
-    guard_say((ctx), (state), (age_ns), (const char *const[]){__VA_ARGS__, NULL})
+    guard_add_finding((ctx), (state), (age_ns), (const char *const[]){__VA_ARGS__, NULL})
 
 /*
  * One of several findings of the present guard: call it for each kind of reason and each stream or record.
@@ -126,10 +126,10 @@ void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
  * kind     a literal such as "no-mirror". Journals store it: never change one.
  * account, subject  the stream; or NULL and a DNS record; or NULL and NULL. They are copied.
  */
-void guard_say_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
+void guard_add_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
                       int64_t age_ns, const char *const *parts);
 #define FIND_REASON(ctx, kind, account, subject, state, age_ns, ...)                               \
-    guard_say_reason((ctx), (struct guard_reason){(kind), (account), (subject)}, (state),          \
+    guard_add_reason((ctx), (struct guard_reason){(kind), (account), (subject)}, (state),          \
                      (age_ns), (const char *const[]){__VA_ARGS__, NULL})
 
 /* Mark the last finding, a GO, as not being the result of a check. */
@@ -141,10 +141,10 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
 
 /* A finding about one stream, which is waived by itself: "G23:JOBS". */
-void guard_say_of(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
+void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
                   enum guard_state state, const char *const *parts);
 #define FIND_BY_STREAM(ctx, kind, stream, state, ...)                                              \
-    guard_say_of((ctx), (kind), (stream), (state), (const char *const[]){__VA_ARGS__, NULL})
+    guard_add_stream_finding((ctx), (kind), (stream), (state), (const char *const[]){__VA_ARGS__, NULL})
 
 /* Has the present guard reported anything yet? */
 bool guard_has_found(const struct guard_ctx *ctx);

@@ -200,7 +200,7 @@ static void check_sentence(struct guard_ctx *ctx)
         return;
     }
     strbuf_init(&sentence, ctx->report->alloc);
-    plan_sentence(ctx->plan, facts->waivers, facts->waiver_count, &sentence);
+    plan_phrase(ctx->plan, facts->waivers, facts->waiver_count, &sentence);
     bool is_typed = !sentence.has_failed && text_equal(facts->typed, sentence.text);
     bool has_words = facts->typed != NULL && strstr(facts->typed, " waive ") != NULL;
     FIND(ctx, is_typed ? GUARD_GO : GUARD_STOP, 0,

@@ -19,7 +19,7 @@
 
 /* What was told of one stream's subjects. */
 struct owners {
-    bool is_told;        /* of each of them */
+    bool is_reported;        /* of each of them */
     const char *other;   /* who has one and may not; NULL nobody */
     const char *subject; /* that one */
     bool is_origin;      /* the origin has one still */
@@ -29,22 +29,22 @@ static bool is_allowed(const struct guard_ctx *ctx, const struct plan_stream *st
                        const char *owner)
 {
     if (ctx->step != GUARD_ALL) {
-        const char *heir = ctx->plan->steps[ctx->step].stream;
-        return heir != NULL && strcmp(owner, heir) == 0;
+        const char *successor = ctx->plan->steps[ctx->step].stream;
+        return successor != NULL && strcmp(owner, successor) == 0;
     }
-    return strcmp(owner, stream->heir) == 0;
+    return strcmp(owner, stream->successor) == 0;
 }
 
 static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *stream,
                        const char *subject, struct owners *out)
 {
-    bool is_told = false;
+    bool is_reported = false;
     for (size_t i = 0; i < ctx->facts->owner_count; i++) {
         const struct plan_owner *row = &ctx->facts->owners[i];
         if (strcmp(row->account, stream->account) != 0 || strcmp(row->subject, subject) != 0) {
             continue;
         }
-        is_told = true;
+        is_reported = true;
         if (row->stream == NULL || is_allowed(ctx, stream, row->stream)) {
             continue;
         }
@@ -55,17 +55,17 @@ static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *st
             out->subject = row->subject;
         }
     }
-    return is_told;
+    return is_reported;
 }
 
 static struct owners owners_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    struct owners owners = {.is_told = stream->subjects != NULL};
+    struct owners owners = {.is_reported = stream->subjects != NULL};
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
         char subject[NAME_MAX_BYTES];
         (void)json_get_text(list.item, "", subject, sizeof(subject));
-        owners.is_told = take_owner(ctx, stream, subject, &owners) && owners.is_told;
+        owners.is_reported = take_owner(ctx, stream, subject, &owners) && owners.is_reported;
     }
     return owners;
 }
@@ -188,7 +188,7 @@ static void check_fence(struct guard_ctx *ctx)
         if (owners.is_origin) {
             FIND_REASON(ctx, "not-fenced", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " still has its subjects: fence it, then promote");
-        } else if (!owners.is_told && !is_known_parked(ctx, stream)) {
+        } else if (!owners.is_reported && !is_known_parked(ctx, stream)) {
             FIND_REASON(ctx, "fence-unknown", stream->account, stream->origin,
                         ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
                         "the servers did not report whether ", stream->origin, " is fenced",
@@ -260,11 +260,11 @@ static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream
                     owners.other != NULL ? owners.subject : "the same subjects",
                     owners.other != NULL ? ", as does " : " as ", stream->origin,
                     ": subjects must not overlap");
-    } else if (!owners.is_told && ctx->step != GUARD_ALL) {
+    } else if (!owners.is_reported && ctx->step != GUARD_ALL) {
         FIND_REASON(ctx, "owner-unknown", stream->account, stream->origin, GUARD_STOP, -1,
                     "no server reported which stream has the subjects of ", stream->origin);
     }
-    return owners.is_told;
+    return owners.is_reported;
 }
 
 static void check_writers(struct guard_ctx *ctx)

@@ -33,9 +33,9 @@ bool coverage_is_own(const char *stream)
            move_is_trial(stream);
 }
 
-bool judge_has_told(const struct model *model, uint32_t region)
+bool judge_has_reported(const struct model *model, uint32_t region)
 {
-    uint32_t told = 0;
+    uint32_t reported = 0;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->region != region || row->state != SERVER_UP || !row->has_jetstream) {
@@ -44,9 +44,9 @@ bool judge_has_told(const struct model *model, uint32_t region)
         if (row->streams_mono_ns == NEVER && row->leads_mono_ns == NEVER) {
             return false;
         }
-        told++;
+        reported++;
     }
-    return told > 0 && judge_answers(model, region);
+    return reported > 0 && judge_answers(model, region);
 }
 
 /* The next of the texts joined by blanks; NULL after the last. */

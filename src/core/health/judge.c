@@ -36,7 +36,7 @@ int64_t judge_last_answer(const struct model *model, const struct server_row *ro
 static enum server_state state_of_server(const struct model *model, const struct server_row *row)
 {
     int64_t last_ns = judge_last_answer(model, row);
-    if (row->has_said_bye) {
+    if (row->has_shut_down) {
         return SERVER_GONE;
     }
     if (last_ns == NEVER) {

@@ -29,7 +29,7 @@ bool judge_is_loss_accepted(const struct model *model, const char *account, cons
 /* Where names of the configuration lead. */
 void judge_dns(struct model *model);
 /* Have all servers of a region that answer told their streams? */
-bool judge_has_told(const struct model *model, uint32_t region);
+bool judge_has_reported(const struct model *model, uint32_t region);
 /* Does the true leader list this server as a peer of the meta group? */
 enum tri judge_lists_peer(const struct model *model, uint32_t server);
 
@@ -56,14 +56,14 @@ bool judge_is_in_doubt(const struct model *model, const struct region_row *row);
 /* Silent: what its servers said last may be true no more. */
 bool judge_is_dying(const struct region_row *row);
 /* What the true meta leader hears of a region's peers; false without a leader or such peers. */
-struct peers_heard {
+struct peer_reports {
     uint32_t leader_region;
     uint32_t known, alive;
     bool is_young; /* the leader: may not have heard anyone yet */
     int64_t claim_mono_ns;
     int64_t newest_mono_ns; /* when it last heard one of them; NEVER */
 };
-bool judge_peers_of(const struct model *model, uint32_t region, struct peers_heard *out);
+bool judge_peers_of(const struct model *model, uint32_t region, struct peer_reports *out);
 bool judge_answers(const struct model *model, uint32_t region);
 bool judge_is_deaf(const struct model *model);
 /* Of a server; while its region is silent and we heard none, what another farshore heard. NEVER. */
@@ -79,7 +79,7 @@ void apply_past(struct model *model, const struct event *any);
 /* ---- judge_dns.c ---- */
 
 /* When a cache drops what was told then. */
-int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s);
+int64_t dns_end(int64_t reported_mono_ns, int64_t ttl_s);
 
 /* The region that all values are of; else ROW_NONE (of none), DNS_MANY or DNS_NOWHERE. */
 uint32_t dns_place(const struct dns_row *record, const char *values);

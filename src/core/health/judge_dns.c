@@ -80,7 +80,7 @@ static const struct dns_answer_row *find_api(const struct dns_row *record)
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_PROVIDER && row->values != NULL &&
-            (api == NULL || row->told_mono_ns > api->told_mono_ns)) {
+            (api == NULL || row->reported_mono_ns > api->reported_mono_ns)) {
             api = row;
         }
     }
@@ -131,16 +131,16 @@ bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *
 
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row)
 {
-    bool is_told = row->outcome == DNS_ANSWER_OK || row->outcome == DNS_ANSWER_NODATA ||
+    bool is_reported = row->outcome == DNS_ANSWER_OK || row->outcome == DNS_ANSWER_NODATA ||
                    row->outcome == DNS_ANSWER_NXDOMAIN;
     int64_t fresh_ns = MISSED * (row->role == DNS_ROLE_PROVIDER ? DNS_API_NS : DNS_CALM_NS);
     if (row->values == NULL) {
         return TRUST_UNKNOWN;
     }
-    if (model->mono_ns - row->told_mono_ns > fresh_ns) {
+    if (model->mono_ns - row->reported_mono_ns > fresh_ns) {
         return TRUST_LAST_KNOWN;
     }
-    return is_told ? TRUST_OK : TRUST_STALE;
+    return is_reported ? TRUST_OK : TRUST_STALE;
 }
 
 static bool is_asked(const struct dns_row *record, enum dns_role role)
@@ -177,7 +177,7 @@ static void add_role(const struct model *model, const struct dns_row *record, en
             continue;
         }
         if (role == DNS_ROLE_HTTP) {
-            if (row->region != ROW_NONE && row->told_mono_ns >= record->old_mono_ns) {
+            if (row->region != ROW_NONE && row->reported_mono_ns >= record->old_mono_ns) {
                 add_place(sum, row->region);
             }
             continue;
@@ -300,7 +300,7 @@ static void count_answer(const struct dns_row *record, const struct dns_answer_r
 static void note_age(const struct model *model, const struct dns_answer_row *row, enum trust trust,
                      struct dns_look *out)
 {
-    int64_t age_ns = trust != TRUST_UNKNOWN ? wide_count(model->mono_ns - row->told_mono_ns) : -1;
+    int64_t age_ns = trust != TRUST_UNKNOWN ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
     if (trust < out->trust) {
         out->trust = trust;
         out->age_ns = age_ns;
@@ -328,7 +328,7 @@ static int64_t end_of_old(const struct model *model, const struct dns_row *recor
             return NEVER; /* it still gives it away */
         }
         if (is_older(record, row)) {
-            end_ns = wide_later(end_ns, dns_end(row->told_mono_ns, row->ttl_s));
+            end_ns = wide_later(end_ns, dns_end(row->reported_mono_ns, row->ttl_s));
         }
         end_ns = wide_later(end_ns, row->old_mono_ns);
     }
@@ -409,7 +409,7 @@ uint32_t dns_home(const struct model *model)
                                                : ROW_NONE;
     }
     const struct region_row *primary = &model->regions[roles.primary];
-    bool is_moved = primary->heirs > 0 || model->regions[roles.standby].writers > 0;
+    bool is_moved = primary->successors > 0 || model->regions[roles.standby].writers > 0;
     if (is_moved && primary->writers > 0) {
         return ROW_NONE;
     }
@@ -472,11 +472,11 @@ void judge_dns(struct model *model)
     }
 }
 
-int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s)
+int64_t dns_end(int64_t reported_mono_ns, int64_t ttl_s)
 {
-    if (told_mono_ns == NEVER) {
+    if (reported_mono_ns == NEVER) {
         return NEVER;
     }
-    int64_t end_ns = wide_add(told_mono_ns, wide_clamp(ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S);
+    int64_t end_ns = wide_add(reported_mono_ns, wide_clamp(ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S);
     return end_ns < MONO_MAX_NS ? end_ns : MONO_MAX_NS; /* the latest time that a snapshot holds */
 }

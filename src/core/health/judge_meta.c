@@ -129,13 +129,13 @@ bool judge_is_peer_silent(const struct model *model, const char *name)
     return false;
 }
 
-bool judge_peers_of(const struct model *model, uint32_t region, struct peers_heard *out)
+bool judge_peers_of(const struct model *model, uint32_t region, struct peer_reports *out)
 {
     const struct claim *claim = best_claim(model, model_domain(model, region));
     if (claim == NULL || alive_of(claim) < claim->quorum) {
         return false; /* one without a quorum may be cut off itself */
     }
-    *out = (struct peers_heard){.leader_region = model->servers[claim->server].region,
+    *out = (struct peer_reports){.leader_region = model->servers[claim->server].region,
                                 .is_young = is_young(model, claim),
                                 .claim_mono_ns = claim->mono_ns,
                                 .newest_mono_ns = NEVER};
@@ -174,7 +174,7 @@ static struct peers_seen count_seen(const struct model *model, uint32_t domain)
             continue;
         }
         bool is_there = row->state == SERVER_UP && !judge_is_dying(&model->regions[row->region]);
-        bool may_be = !is_there && !row->has_said_bye && row->state != SERVER_GONE &&
+        bool may_be = !is_there && !row->has_shut_down && row->state != SERVER_GONE &&
                       is_out_of_sight(&model->regions[row->region]);
         seen.answering += is_there ? 1 : 0;
         seen.out_of_sight += may_be ? 1 : 0;

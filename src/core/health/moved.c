@@ -29,13 +29,13 @@
 #define START_NS (30 * NS_PER_S) /* in which the servers of a region come back */
 #define ROUND_NS (12 * NS_PER_S) /* of configs: what a run made is told for certain by then */
 
-uint32_t moved_heir_of(const struct model *model, const struct stream_row *origin)
+uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin)
 {
-    uint32_t heir =
-        origin->heir != NULL ? model_find_stream(model, origin->account, origin->heir) : ROW_NONE;
-    bool is_there = heir != ROW_NONE && model->streams[heir].gone_mono_ns == NEVER &&
-                    model->streams[heir].mirror == ROW_NONE;
-    return is_there ? heir : ROW_NONE;
+    uint32_t successor =
+        origin->successor != NULL ? model_find_stream(model, origin->account, origin->successor) : ROW_NONE;
+    bool is_there = successor != ROW_NONE && model->streams[successor].gone_mono_ns == NEVER &&
+                    model->streams[successor].mirror == ROW_NONE;
+    return is_there ? successor : ROW_NONE;
 }
 
 uint32_t moved_former_region(const struct model *model, const struct stream_row *row)
@@ -48,14 +48,14 @@ uint32_t moved_former_region(const struct model *model, const struct stream_row 
 
 bool moved_stays(const struct stream_row *row)
 {
-    return (stream_is_bucket(row->stream) || stream_cannot_move(row)) && row->heir == NULL;
+    return (stream_is_bucket(row->stream) || stream_cannot_move(row)) && row->successor == NULL;
 }
 
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row)
 {
     uint32_t home =
         row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
-    return moved_stays(row) && home != ROW_NONE && model->regions[home].heirs > 0;
+    return moved_stays(row) && home != ROW_NONE && model->regions[home].successors > 0;
 }
 
 /* ---- what comes in ---- */
@@ -70,7 +70,7 @@ static void note_first_stray(const struct model *model, struct stream_row *row,
 {
     bool has_leader_told = row->is_from_leader && row->region != ROW_NONE &&
                            row->sample_mono_ns >= model->regions[row->region].back_mono_ns;
-    uint64_t had = row->last_seq > row->heir_seq ? row->last_seq : row->heir_seq;
+    uint64_t had = row->last_seq > row->successor_seq ? row->last_seq : row->successor_seq;
     if (has_leader_told || row->end.seq == 0) {
         return;
     }
@@ -86,7 +86,7 @@ void moved_note_sample(const struct model *model, struct stream_row *row,
     int64_t age_ns = row->seen_mono_ns == NEVER ? 0 : model->mono_ns - row->seen_mono_ns;
     int64_t interval_ns = judge_streams_interval(model, row->region);
     bool is_back = age_ns > MISSES * interval_ns && (!row->is_past || age_ns > PAST_NS);
-    bool is_known = row->heir != NULL && row->end.away_at_ns != 0;
+    bool is_known = row->successor != NULL && row->end.away_at_ns != 0;
     if (is_back && !is_known) {
         row->end.away_at_ns = wide_add(model->at_ns, -age_ns / 2);
         row->end.seq = 0;
@@ -127,23 +127,23 @@ bool view_knows_end(const struct model *model, const struct evt_stream_end *even
            end->after_ns == event->after_ns;
 }
 
-void moved_note_heir(const struct model *model, struct stream_row *origin, const char *heir)
+void moved_note_successor(const struct model *model, struct stream_row *origin, const char *successor)
 {
     bool is_silent = model_age(model, origin->seen_mono_ns) >
                      MISSES * judge_streams_interval(model, origin->region);
-    if (is_silent && !text_equal(origin->heir, heir)) { /* an earlier return is not this one */
+    if (is_silent && !text_equal(origin->successor, successor)) { /* an earlier return is not this one */
         origin->end.away_at_ns = 0;
         origin->end.seq = 0;
         origin->end.is_unsure = false;
     }
-    origin->heir_at_ns = text_equal(origin->heir, heir) ? origin->heir_at_ns : model->at_ns;
+    origin->successor_at_ns = text_equal(origin->successor, successor) ? origin->successor_at_ns : model->at_ns;
 }
 
 void moved_note_mirror(struct model *model, const struct mirror_row *mirror)
 {
     struct stream_row *origin = &model->streams[mirror->origin];
-    if (text_equal(origin->heir, model->streams[mirror->stream].stream)) {
-        model_free_text(model, &origin->heir);
+    if (text_equal(origin->successor, model->streams[mirror->stream].stream)) {
+        model_free_text(model, &origin->successor);
     }
 }
 
@@ -161,8 +161,8 @@ void moved_note_config(struct model *model, struct stream_row *row,
     struct moved_words *words = &model->servers[server].moved_taken;
     bool is_parked = subject_is_parking(event->subjects, strlen(event->subjects));
     words->fenced += is_parked ? 1 : 0;
-    words->split += !is_parked && row->heir != NULL ? 1 : 0;
-    words->unserved += is_parked && row->heir == NULL && row->first_mirror != ROW_NONE ? 1 : 0;
+    words->split += !is_parked && row->successor != NULL ? 1 : 0;
+    words->unserved += is_parked && row->successor == NULL && row->first_mirror != ROW_NONE ? 1 : 0;
 }
 
 void moved_note_list(struct model *model, uint32_t server, const struct evt_streams *event)
@@ -187,7 +187,7 @@ static bool has_told(const struct model *model, const struct server_row *row)
 /* Words of all servers of a region that answer. */
 struct words {
     struct moved_words all;
-    uint32_t servers, known, told, fenced, split;
+    uint32_t servers, known, reported, fenced, split;
     uint32_t stale, current; /* that list a deleted stream; that follow the meta leader */
     const char *server;      /* a split one */
     const struct server_row *stale_server;
@@ -212,7 +212,7 @@ static struct words words_of(const struct model *model, uint32_t region)
         if (!has_told(model, row)) {
             continue;
         }
-        words.told++;
+        words.reported++;
         words.stale_server = row->stale > 0 && words.stale++ == 0 ? row : words.stale_server;
         words.all.fenced += row->moved.fenced;
         words.all.split += row->moved.split;
@@ -231,10 +231,10 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     bool is_alive =
         judge_answers(model, region) || (row->conn == CONN_UP && !witness_is_login_wrong(row));
     if (!is_alive) {
-        bool has_left = row->heirs > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
+        bool has_left = row->successors > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
         return has_left ? MOVED_AWAY : MOVED_NOTHING;
     }
-    bool has_fences = row->heirs > 0 || words.all.fenced > 0;
+    bool has_fences = row->successors > 0 || words.all.fenced > 0;
     if (has_fences && words.all.split > 0) {
         return MOVED_SPLIT;
     }
@@ -246,15 +246,15 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
         words.servers < words.known && model_age(model, row->back_mono_ns) < START_NS;
     if (!has_fences) { /* a deleted stream shows no fence: a server must have caught up instead */
         bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING;
-        bool is_clean = words.servers > 0 && words.told == words.servers &&
+        bool is_clean = words.servers > 0 && words.reported == words.servers &&
                         words.current == words.servers && !is_starting;
-        return is_returning && !is_clean ? MOVED_UNTOLD : MOVED_NOTHING;
+        return is_returning && !is_clean ? MOVED_UNREPORTED : MOVED_NOTHING;
     }
     bool is_led_only = row->is_slowed || !model_has_system_account(model);
-    uint32_t wanted = is_led_only ? row->heirs : row->heir_replicas;
-    if (words.told < words.servers || words.servers == 0 || is_starting ||
+    uint32_t wanted = is_led_only ? row->successors : row->successor_replicas;
+    if (words.reported < words.servers || words.servers == 0 || is_starting ||
         words.all.fenced < wanted) {
-        return MOVED_UNTOLD;
+        return MOVED_UNREPORTED;
     }
     return words.all.unserved > 0 ? MOVED_UNSERVED : MOVED_FENCED;
 }
@@ -262,7 +262,7 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
 /* Whose stream moved; ROW_NONE: none that did. One that was never seen is taken for the primary's. */
 static uint32_t home_of(const struct model *model, const struct stream_row *row)
 {
-    if (row->heir == NULL || row->gone_mono_ns != NEVER) {
+    if (row->successor == NULL || row->gone_mono_ns != NEVER) {
         return ROW_NONE;
     }
     return row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
@@ -272,15 +272,15 @@ static uint32_t home_of(const struct model *model, const struct stream_row *row)
 static bool is_writer(const struct stream_row *row)
 {
     return row->account != NULL && row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
-           row->mirror == ROW_NONE && row->heir == NULL && row->wants_probe;
+           row->mirror == ROW_NONE && row->successor == NULL && row->wants_probe;
 }
 
 /* Who was only told of a promotion never saw the mirror become a stream that takes writes. */
 static void want_heir(struct model *model, const struct stream_row *row)
 {
-    uint32_t heir = model_find_stream(model, row->account, row->heir);
-    if (heir != ROW_NONE) {
-        subject_want(model, &model->streams[heir]);
+    uint32_t successor = model_find_stream(model, row->account, row->successor);
+    if (successor != ROW_NONE) {
+        subject_want(model, &model->streams[successor]);
     }
 }
 
@@ -312,8 +312,8 @@ static void count_displaced(struct model *model, struct stream_row *row)
 void moved_count(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
-        model->regions[i].heirs = 0;
-        model->regions[i].heir_replicas = 0;
+        model->regions[i].successors = 0;
+        model->regions[i].successor_replicas = 0;
         model->regions[i].writers = 0;
         model->regions[i].displaced = 0;
     }
@@ -323,8 +323,8 @@ void moved_count(struct model *model)
         count_displaced(model, row);
         if (home != ROW_NONE) {
             struct region_row *region = &model->regions[home];
-            region->heirs++;
-            region->heir_replicas += row->replicas > 0 ? row->replicas : 1;
+            region->successors++;
+            region->successor_replicas += row->replicas > 0 ? row->replicas : 1;
             want_heir(model, row);
         }
     }
@@ -340,10 +340,10 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
 {
     bool is_news = before == MOVED_AWAY || before == MOVED_NOTHING;
     switch (row->moved) {
-    case MOVED_UNTOLD:
+    case MOVED_UNREPORTED:
         if (is_news) {
             CHANGE(model, SEV_CRIT, row->name, " is back after a failover: keep clients away",
-                   row->heirs > 0 || row->displaced == 0
+                   row->successors > 0 || row->displaced == 0
                        ? " until each server shows the fence"
                        : " until each server has erased the deleted streams");
         }
@@ -355,7 +355,7 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
     case MOVED_UNSERVED:
         CHANGE(
             model, SEV_CRIT, row->name,
-            row->heirs == 0
+            row->successors == 0
                 ? " is up but fenced, and no mirror was promoted: writes are failing"
                 : " is up, but some fenced streams were not failed over: their writes are failing");
         break;
@@ -370,7 +370,7 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
         break;
     case MOVED_NOTHING:
         if (model_has_system_account(model) &&
-            (before == MOVED_STALE || (before == MOVED_UNTOLD && row->displaced > 0))) {
+            (before == MOVED_STALE || (before == MOVED_UNREPORTED && row->displaced > 0))) {
             CHANGE(model, SEV_INFO, "each server of ", row->name,
                    " has erased the deleted streams");
         }
@@ -464,13 +464,13 @@ bool view_moved_stream(const struct model *model, size_t *at, struct moved_strea
         bool is_known = row->end.seq > 0;
         bool has_more = is_known && row->last_seq > row->end.seq &&
                         row->last_ts_ns >= row->end.away_at_ns; /* else nothing was written since */
-        uint64_t tail = row->end.seq > row->heir_seq ? row->end.seq - row->heir_seq : 0;
+        uint64_t tail = row->end.seq > row->successor_seq ? row->end.seq - row->successor_seq : 0;
         *out = (struct moved_stream_view){
             .region = model->regions[home].name,
             .account = row->account,
             .stream = row->stream,
-            .heir = row->heir,
-            .heir_seq = wide_signed(row->heir_seq),
+            .successor = row->successor,
+            .successor_seq = wide_signed(row->successor_seq),
             .end_seq = is_known ? wide_signed(row->end.seq) : -1,
             .last_seq = wide_signed(row->last_seq),
             .strays = !is_known  ? -1
@@ -496,7 +496,7 @@ void view_moved(const struct model *model, size_t region_index, struct moved_vie
     *out = (struct moved_view){.state = row->moved,
                                .for_ns = wide_count(model->mono_ns - row->moved_since.mono_ns),
                                .since_at_ns = row->moved_since.at_ns,
-                               .streams = row->heirs,
+                               .streams = row->successors,
                                .servers = words.servers,
                                .fenced = words.fenced,
                                .split = words.split,
@@ -510,12 +510,12 @@ void view_moved(const struct model *model, size_t region_index, struct moved_vie
         out->stale_server = words.stale_server->name;
         out->stale_stream = words.stale_server->stale_stream;
     }
-    for (size_t at = 0; row->heirs > 0 && view_moved_stream(model, &at, &stream);) {
+    for (size_t at = 0; row->successors > 0 && view_moved_stream(model, &at, &stream);) {
         if (strcmp(stream.region, row->name) != 0) {
             continue;
         }
         out->stream = out->stream == NULL ? stream.stream : out->stream;
-        out->heir = out->heir == NULL ? stream.heir : out->heir;
+        out->successor = out->successor == NULL ? stream.successor : out->successor;
         add_up(&out->strays, stream.strays);
         add_up(&out->tail, stream.tail);
     }
@@ -527,7 +527,7 @@ enum severity severity_of_moved(enum moved_state state)
     case MOVED_NOTHING:
     case MOVED_AWAY: /* its verdict tells */
         return SEV_OK;
-    case MOVED_UNTOLD:
+    case MOVED_UNREPORTED:
     case MOVED_SPLIT:
     case MOVED_UNSERVED:
     case MOVED_STALE:
@@ -541,7 +541,7 @@ enum severity severity_of_moved(enum moved_state state)
 void view_moved_trouble(const struct model *model, struct moved_trouble *out)
 {
     static const enum moved_state worst_first[] = {MOVED_SPLIT, MOVED_STALE, MOVED_UNSERVED,
-                                                   MOVED_UNTOLD, MOVED_FENCED};
+                                                   MOVED_UNREPORTED, MOVED_FENCED};
     *out = (struct moved_trouble){.severity = SEV_OK};
     for (size_t s = 0; s < sizeof(worst_first) / sizeof(worst_first[0]); s++) {
         for (uint32_t i = 0; i < model->region_count; i++) {
@@ -561,10 +561,10 @@ void view_moved_trouble(const struct model *model, struct moved_trouble *out)
 void view_moved_server(const struct model *model, size_t index, struct moved_server_view *out)
 {
     const struct server_row *row = &model->servers[model->server_order[index]];
-    bool is_told = has_told(model, row);
+    bool is_reported = has_told(model, row);
     *out =
-        (struct moved_server_view){.fenced = is_told ? row->moved.fenced : 0,
-                                   .split = is_told ? row->moved.split : 0,
-                                   .stale = is_told ? row->stale : 0,
-                                   .age_ns = is_told ? model_age(model, row->moved_mono_ns) : -1};
+        (struct moved_server_view){.fenced = is_reported ? row->moved.fenced : 0,
+                                   .split = is_reported ? row->moved.split : 0,
+                                   .stale = is_reported ? row->stale : 0,
+                                   .age_ns = is_reported ? model_age(model, row->moved_mono_ns) : -1};
 }

@@ -17,7 +17,7 @@ struct model;
 struct stream_row;
 
 /* The living stream that took this one's place; ROW_NONE: none did, or it is a mirror again. */
-uint32_t moved_heir_of(const struct model *model, const struct stream_row *origin);
+uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin);
 
 /* What a keeper told is about this silence: then it counts, also when that came first. */
 void moved_settle_end(struct stream_row *row);
@@ -35,7 +35,7 @@ void moved_note_list(struct model *model, uint32_t server, const struct evt_stre
 void moved_note_mirror(struct model *model, const struct mirror_row *mirror);
 
 /* Before a stream is named as another one's heir. */
-void moved_note_heir(const struct model *model, struct stream_row *origin, const char *heir);
+void moved_note_successor(const struct model *model, struct stream_row *origin, const char *successor);
 
 /* The region that a failover deleted this stream's predecessor from; ROW_NONE: none. */
 uint32_t moved_former_region(const struct model *model, const struct stream_row *row);

@@ -169,7 +169,7 @@ void origin_take_break(struct stream_row *row, const struct evt_past_stream *eve
     }
 }
 
-void origin_tell_break(const struct model *model, const struct stream_row *row,
+void origin_report_break(const struct model *model, const struct stream_row *row,
                        struct evt_past_stream *out)
 {
     bool is_thrown = row->origin_break == ORIGIN_THROWN_BACK;

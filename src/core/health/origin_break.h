@@ -44,7 +44,7 @@ void origin_note_recreated(struct model *model, struct stream_row *row);
 bool origin_looks_purged(const struct stream_row *origin, const struct stream_row *mirror);
 
 /* Hand a break on to another process, and take one over. */
-void origin_tell_break(const struct model *model, const struct stream_row *row,
+void origin_report_break(const struct model *model, const struct stream_row *row,
                        struct evt_past_stream *out);
 void origin_take_break(struct stream_row *row, const struct evt_past_stream *event);
 

@@ -141,7 +141,7 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
                            const struct stream_row *row)
 {
     if (row->first_mirror == ROW_NONE || row->mirror != ROW_NONE || row->region == ROW_NONE ||
-        row->gone_mono_ns != NEVER || row->heir != NULL) {
+        row->gone_mono_ns != NEVER || row->successor != NULL) {
         return false;
     }
     bool is_other_known = (row->region == pair->roles.primary && pair->is_standby_known) ||
@@ -158,8 +158,8 @@ static void judge_streams(struct model *model)
 {
     struct pair pair = {.roles = model_roles(model)};
     if (pair.roles.primary != ROW_NONE && pair.roles.standby != ROW_NONE) {
-        pair.is_primary_known = judge_has_told(model, pair.roles.primary);
-        pair.is_standby_known = judge_has_told(model, pair.roles.standby);
+        pair.is_primary_known = judge_has_reported(model, pair.roles.primary);
+        pair.is_standby_known = judge_has_reported(model, pair.roles.standby);
     }
     struct alarm_view first = {0};
     uint32_t raised = 0;
@@ -269,7 +269,7 @@ static bool is_still_home(const struct model *model, const struct move_row *move
     uint32_t from = model_find_region(model, move->from);
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
     return text_equal(move->verb, "failover") && row != NULL && from != ROW_NONE &&
-           row->region == from && row->gone_mono_ns == NEVER && row->heir == NULL &&
+           row->region == from && row->gone_mono_ns == NEVER && row->successor == NULL &&
            judge_answers(model, from) && !config_is_parked(row->raw_config);
 }
 
@@ -288,7 +288,7 @@ static bool read_unfinished(const struct model *model, const struct move_row *mo
         is_run_at_work(model) || is_still_home(model, move, out->account)) {
         return false;
     }
-    run_turn_way(out->verb, &out->from, &out->region);
+    run_switch_route(out->verb, &out->from, &out->region);
     return true;
 }
 

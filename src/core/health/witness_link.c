@@ -84,7 +84,7 @@ static struct outbounds hear_gateways(const struct model *model, uint32_t region
                 received.after_mono_ns = wide_later(
                     received.after_mono_ns, gateway->received_mono_ns == NEVER
                                              ? NEVER
-                                             : gateway->received_mono_ns - gateway->heard_span_ns);
+                                             : gateway->received_mono_ns - gateway->received_span_ns);
             }
         }
     }
@@ -178,7 +178,7 @@ static void set_mirrors(const struct model *model, uint32_t region, uint32_t oth
 
 /* ---- the meta leader ---- */
 
-static void set_peers(const struct model *model, const struct peers_heard *received,
+static void set_peers(const struct model *model, const struct peer_reports *received,
                       struct witness *out)
 {
     out->count = received->alive;
@@ -210,7 +210,7 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
 {
     size_t first = count;
     const struct link_row *link = model_find_link(model, other, region);
-    struct peers_heard received;
+    struct peer_reports received;
     bool can_say = judge_answers(model, other) &&
                    !judge_is_in_doubt(model, &model->regions[other]) &&
                    !witness_has_only_silent_streams(model, region) &&

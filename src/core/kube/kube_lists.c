@@ -13,7 +13,7 @@ const struct evt_kube_config *view_kube_config(const struct model *model)
 static bool has_failed_over(const struct region_row *region)
 {
     bool is_alive = region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
-    return (region->heirs > 0 || region->displaced > 0) && (!is_alive || region->writers == 0);
+    return (region->successors > 0 || region->displaced > 0) && (!is_alive || region->writers == 0);
 }
 
 struct kube_pair view_kube_roles(const struct model *model)

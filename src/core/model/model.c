@@ -213,7 +213,7 @@ struct run_row *run_at(const struct model *model, bool is_here)
     return NULL;
 }
 
-void run_turn_way(const char *verb, const char **from, const char **to)
+void run_switch_route(const char *verb, const char **from, const char **to)
 {
     if (text_equal(verb, "failback")) {
         const char *home = *from;

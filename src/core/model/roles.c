@@ -62,12 +62,12 @@ struct role_pair model_roles(const struct model *model)
     if (wiring_is_stretched(model)) {
         return (struct role_pair){ROW_NONE, ROW_NONE};
     }
-    const struct role_pair told = {model_region_of_role(model, ROLE_PRIMARY),
+    const struct role_pair reported = {model_region_of_role(model, ROLE_PRIMARY),
                                    model_region_of_role(model, ROLE_STANDBY)};
-    bool is_turned = told.primary != ROW_NONE && told.standby != ROW_NONE &&
-                     !has_mirrors(model, told.primary, told.standby) &&
-                     has_mirrors(model, told.standby, told.primary);
-    return is_turned ? (struct role_pair){told.standby, told.primary} : told;
+    bool is_turned = reported.primary != ROW_NONE && reported.standby != ROW_NONE &&
+                     !has_mirrors(model, reported.primary, reported.standby) &&
+                     has_mirrors(model, reported.standby, reported.primary);
+    return is_turned ? (struct role_pair){reported.standby, reported.primary} : reported;
 }
 
 enum region_role model_role_of(const struct model *model, struct role_pair roles, uint32_t region)

@@ -116,7 +116,7 @@ struct region_row {
     char reason[VIEW_REASON_BYTES];
     struct series clients;
     enum moved_state moved;        /* its streams were fenced or promoted elsewhere */
-    uint32_t heirs, heir_replicas; /* its streams that others took over; on how many servers */
+    uint32_t successors, successor_replicas; /* its streams that others took over; on how many servers */
     uint32_t writers;              /* streams with a copy elsewhere, now or once, that write here */
     struct since moved_since;
     uint32_t

@@ -31,7 +31,7 @@ struct gateway_row {
     int64_t in_msgs, in_taken; /* of all inbounds together; of the reply that is being taken in */
     int64_t in_mono_ns;        /* when in_msgs was counted; NEVER */
     int64_t received_mono_ns;     /* when messages were last seen to have come in; NEVER */
-    int64_t heard_span_ns;     /* they may have come so much earlier */
+    int64_t received_span_ns;     /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
     struct gateway_counters counted;
@@ -58,7 +58,7 @@ struct server_row {
     uint32_t next_free;
     char *name, *id, *version, *host, *bye_id, *raw_stats;
     uint32_t region;
-    bool has_jetstream, is_lameduck, has_said_bye;
+    bool has_jetstream, is_lameduck, has_shut_down;
     bool is_disabled;      /* it had JetStream and has shut it off */
     int64_t last_mono_ns;  /* last answer by any way */
     int64_t past_mono_ns;  /* last one that another farshore heard before us; NEVER */

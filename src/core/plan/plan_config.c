@@ -51,11 +51,11 @@ static enum fs_status edit_metadata(const char *config, size_t config_bytes,
     return status;
 }
 
-enum fs_status plan_read_config(const char *told, size_t told_bytes, struct strbuf *out,
+enum fs_status plan_read_config(const char *reported, size_t reported_bytes, struct strbuf *out,
                                 struct err *err)
 {
     const struct edit added[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}};
-    return edit_metadata(told, told_bytes, added, COUNT(added), out, err);
+    return edit_metadata(reported, reported_bytes, added, COUNT(added), out, err);
 }
 
 struct json_span plan_find_mark(struct json_span config)
@@ -82,7 +82,7 @@ const char *plan_edit_metadata(struct plan *plan, const char *config, const char
 }
 
 /* What a server told, without what it adds, and with the mark that the plan's config has. */
-static enum fs_status read_told(const char *told, size_t told_bytes, const char *config,
+static enum fs_status read_told(const char *reported, size_t reported_bytes, const char *config,
                                 size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_READERS, NULL}};
@@ -95,13 +95,13 @@ static enum fs_status read_told(const char *told, size_t told_bytes, const char 
     }
     enum fs_status status = mark.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(told, told_bytes, edits, COUNT(edits), out, err);
+                                : edit_metadata(reported, reported_bytes, edits, COUNT(edits), out, err);
     strbuf_destroy(&mark);
     return status;
 }
 
 /* What was told, with these members as the plan's config has them. */
-static enum fs_status renew(const char *told, size_t told_bytes, const char *config,
+static enum fs_status renew(const char *reported, size_t reported_bytes, const char *config,
                             size_t config_bytes, struct edit *edits, size_t edit_count,
                             struct strbuf *out, struct err *err)
 {
@@ -121,7 +121,7 @@ static enum fs_status renew(const char *told, size_t told_bytes, const char *con
     strbuf_init(&fresh, out->alloc);
     enum fs_status status = has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : read_told(told, told_bytes, config, config_bytes, &fresh, err);
+                                : read_told(reported, reported_bytes, config, config_bytes, &fresh, err);
     if (status == ST_OK) {
         status = edit_object(fresh.text, fresh.length, edits, edit_count, out, err);
     }
@@ -132,7 +132,7 @@ static enum fs_status renew(const char *told, size_t told_bytes, const char *con
     return status;
 }
 
-enum fs_status plan_renew(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {
@@ -140,12 +140,12 @@ enum fs_status plan_renew(const char *told, size_t told_bytes, const char *confi
     size_t count = 4;
     for (size_t i = 0; i < PLAN_PRIMARY_MEMBERS; i++) {
         const char *name = plan_primary_members[i];
-        if (plan_is_set(config, config_bytes, name) ? !plan_is_set(told, told_bytes, name)
-                                                    : plan_drops_member(told, told_bytes, name)) {
+        if (plan_is_set(config, config_bytes, name) ? !plan_is_set(reported, reported_bytes, name)
+                                                    : plan_drops_member(reported, reported_bytes, name)) {
             edits[count++] = (struct edit){name, NULL};
         }
     }
-    return renew(told, told_bytes, config, config_bytes, edits, count, out, err);
+    return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
 }
 
 size_t plan_mirror_edits(struct edit edits[PLAN_MIRROR_EDITS])
@@ -161,22 +161,22 @@ size_t plan_mirror_edits(struct edit edits[PLAN_MIRROR_EDITS])
     return PLAN_MIRROR_EDITS - PLAN_SHARED_MEMBERS; /* those stand at the end */
 }
 
-enum fs_status plan_renew_mirror(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, const char *config,
                                  size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edits[PLAN_MIRROR_EDITS];
     size_t count = plan_mirror_edits(edits);
-    return renew(told, told_bytes, config, config_bytes, edits, count, out, err);
+    return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
 }
 
-enum fs_status plan_renew_subjects(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edit = {"subjects", NULL};
-    return renew(told, told_bytes, config, config_bytes, &edit, 1, out, err);
+    return renew(reported, reported_bytes, config, config_bytes, &edit, 1, out, err);
 }
 
-static enum fs_status renew_member(const char *told, size_t told_bytes, struct json_span config,
+static enum fs_status renew_member(const char *reported, size_t reported_bytes, struct json_span config,
                                    const char *name, struct strbuf *out, struct err *err)
 {
     struct edit edit = {name, NULL};
@@ -189,17 +189,17 @@ static enum fs_status renew_member(const char *told, size_t told_bytes, struct j
         edit.value = value.text;
     }
     enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : plan_read_config(told, told_bytes, &fresh, err);
+                                             : plan_read_config(reported, reported_bytes, &fresh, err);
     status = status == ST_OK ? edit_object(fresh.text, fresh.length, &edit, 1, out, err) : status;
     strbuf_destroy(&fresh);
     strbuf_destroy(&value);
     return status;
 }
 
-enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,
                                 size_t config_bytes, struct strbuf *out, struct err *err)
 {
-    return renew_member(told, told_bytes, json_span(config, config_bytes), "placement", out, err);
+    return renew_member(reported, reported_bytes, json_span(config, config_bytes), "placement", out, err);
 }
 
 enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
@@ -214,7 +214,7 @@ struct json_span plan_find_home(struct json_span config)
     return json_member(json_get(config, "metadata"), PLAN_HOME);
 }
 
-enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *config,
+enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_HOME, NULL}};
@@ -227,7 +227,7 @@ enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *
     }
     enum fs_status status = home.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(told, told_bytes, edits, COUNT(edits), out, err);
+                                : edit_metadata(reported, reported_bytes, edits, COUNT(edits), out, err);
     strbuf_destroy(&home);
     return status;
 }

@@ -111,10 +111,10 @@ static bool has_policy(const char *config, const char *policy)
 static const char *redelivering_body(struct plan *plan, const struct plan_stream *stream,
                                      const char *config)
 {
-    bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0;
+    bool is_renumbered = strcmp(stream->successor, stream->mirror) != 0;
     bool is_kept = has_policy(config, "all") || has_policy(config, "by_start_time") ||
                    (has_policy(config, "by_start_sequence") && !is_renumbered);
-    return (is_kept ? create_body : deliver_all_body)(plan, stream->heir, config);
+    return (is_kept ? create_body : deliver_all_body)(plan, stream->successor, config);
 }
 
 /*
@@ -126,7 +126,7 @@ static void add_position(struct plan_ctx *ctx, const struct plan_stream *stream,
                          struct plan_step *step)
 {
     uint64_t after_seq = done_seq < target->last_seq ? done_seq : target->last_seq;
-    bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0 ||
+    bool is_renumbered = strcmp(stream->successor, stream->mirror) != 0 ||
                          json_has(json_span_text(target->mirror_config), "sources");
     plan_add_number(ctx->plan, step, "ack_seq", done_seq == UINT64_MAX ? after_seq : done_seq);
     if (!is_renumbered) {
@@ -145,17 +145,17 @@ static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *st
     struct plan *plan = ctx->plan;
     const char *config = plan_adapt_consumer(plan, set, row);
     bool is_skipping = plan->floors == FLOORS_SKIP;
-    struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name, config);
+    struct plan_step *step = plan_add_consumer(ctx, stream, stream->successor, row->name, config);
     bool starts_over = consumer_has(row, CONSUMER_STARTS_OVER);
     add_position(ctx, stream, &set->target, done_seq_of(plan, row), step);
     if (starts_over || !row->has_position) {
         step->title =
-            JOIN(plan, "create consumer ", row->name, " on ", stream->heir,
+            JOIN(plan, "create consumer ", row->name, " on ", stream->successor,
                  is_skipping && !starts_over ? "; it skips every message from before the failover"
                                              : "; it gets every retained message again");
     }
     if (starts_over) {
-        step->body = deliver_all_body(plan, stream->heir, config);
+        step->body = deliver_all_body(plan, stream->successor, config);
     } else if (!row->has_position) {
         step->values[step->value_count++] = (struct plan_value){
             PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};

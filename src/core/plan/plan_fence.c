@@ -121,9 +121,9 @@ static bool is_one_enough(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         uint64_t replicas = 0;
-        bool is_told = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
+        bool is_reported = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
         bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING; /* one replica */
-        is_enough = is_enough && (!is_told || replicas >= servers) && !has_tail;
+        is_enough = is_enough && (!is_reported || replicas >= servers) && !has_tail;
     }
     return is_enough;
 }
@@ -284,7 +284,7 @@ static uint64_t away_of(const struct model *model, const struct plan_stream *str
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     const struct stream_row *row = origin != ROW_NONE ? &model->streams[origin] : NULL;
-    return row != NULL && row->heir != NULL ? (uint64_t)wide_count(row->end.away_at_ns) : 0;
+    return row != NULL && row->successor != NULL ? (uint64_t)wide_count(row->end.away_at_ns) : 0;
 }
 
 /* STREAM.UPDATE of the origin: only a parking subject. */

@@ -22,7 +22,7 @@
 
 /* ---- records ---- */
 
-const char *plan_led_to(const struct plan *plan)
+const char *plan_dns_points_to(const struct plan *plan)
 {
     return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from
                                                    : plan->to; /* home is where it comes from */
@@ -124,7 +124,7 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
         return JOIN(plan, "cannot read the record: ", record->why);
     }
     if (lead->after == NULL) {
-        return JOIN(plan, "no target in ", plan_led_to(plan), " is configured");
+        return JOIN(plan, "no target in ", plan_dns_points_to(plan), " is configured");
     }
     if (lead->before == NULL) {
         return JOIN(plan, record->provider, " has no such record: create it by hand first");
@@ -143,7 +143,7 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
 static const struct plan_restore *find_restore(const struct plan *plan,
                                                const struct plan_record *record)
 {
-    const struct plan_target *target = find_target(record, plan_led_to(plan));
+    const struct plan_target *target = find_target(record, plan_dns_points_to(plan));
     return target != NULL && record->restores != NULL ? &record->restores[target - record->targets]
                                                       : NULL;
 }
@@ -151,7 +151,7 @@ static const struct plan_restore *find_restore(const struct plan *plan,
 static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_target *target = find_target(record, plan_led_to(plan));
+    const struct plan_target *target = find_target(record, plan_dns_points_to(plan));
     struct plan_lead *lead = table_add(plan->alloc, (void **)&plan->leads, &plan->lead_count,
                                        &plan->capacities[2], sizeof(*plan->leads));
     if (lead == NULL) {
@@ -207,7 +207,7 @@ static void judge_switch(struct plan_ctx *ctx, struct plan_lead *lead)
         if (along == NULL || !is_moving(along)) {
             lead->lack =
                 JOIN(plan, "its health check ", id, " also switches ", other->name, " ",
-                     other->type, ", which this plan does not point to ", plan_led_to(plan));
+                     other->type, ", which this plan does not point to ", plan_dns_points_to(plan));
         }
     }
 }
@@ -284,7 +284,7 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
                                          : plan_lack_of_login(ctx, row->account),
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
-    stream->mirror = stream->heir = stream->origin;
+    stream->mirror = stream->successor = stream->origin;
     stream->subjects = row->subject != NULL ? JOIN(plan, "[", plan_quote(plan, row->subject), "]")
                                             : "[]"; /* none can be asked: a guard says so */
 }
@@ -458,7 +458,7 @@ static void add_flip(struct plan_ctx *ctx, size_t first)
     const struct plan_lead *lead = &plan->leads[first];
     const struct plan_record *record = plan_find_record(ctx->facts, lead);
     const char *switch_id = record->switch_id;
-    const char *target = plan_led_to(plan);
+    const char *target = plan_dns_points_to(plan);
     const char *id = record->is_atomic
                          ? JOIN(plan, "flip.", lead->provider)
                          : JOIN(plan, "flip.", lead->provider, ".", lead->name, lead->type);

@@ -78,7 +78,7 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
         .note = note_of(ctx->model, mirror),
         .config_age_ns = -1};
-    stream->heir = stream->mirror;
+    stream->successor = stream->mirror;
     stream->note = stream->note != NULL ? stream->note : plan_lack_of_login(ctx, row->account);
 }
 

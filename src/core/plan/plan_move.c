@@ -95,7 +95,7 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
     const struct model *model = ctx->model;
     const struct stream_row *origin =
         &model->streams[model_find_stream(model, stream->account, stream->origin)];
-    uint32_t heir = model_find_stream(model, stream->account, stream->mirror);
+    uint32_t successor = model_find_stream(model, stream->account, stream->mirror);
     if (verb_has(ctx->request->verb, VERB_RETURNS_HOME) && stream->recipe == RECIPE_RESTORE &&
         json_is_text(json_span_text(raws->now), "storage", "memory")) {
         return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
@@ -106,17 +106,17 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
         return "it allows message schedules, at which its new mirror would stall before "
                "nats-server 2.15: upgrade the servers, or leave it out with --streams";
     }
-    if (keeps_less(raws->copy, raws->now) && model->streams[heir].first_seq > origin->first_seq) {
+    if (keeps_less(raws->copy, raws->now) && model->streams[successor].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";
     }
-    if (exceeds_limits(&model->streams[heir], origin, raws)) {
+    if (exceeds_limits(&model->streams[successor], origin, raws)) {
         return "its promoted stream holds more than its own limits allow: first raise its limits, "
                "or lower those of the promoted stream";
     }
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *other = &model->streams[model->mirrors[m].stream];
-        if (!model->mirrors[m].is_gone && other->last_seq > origin->heir_seq) {
+        if (!model->mirrors[m].is_gone && other->last_seq > origin->successor_seq) {
             return JOIN(ctx->plan, "its mirror ", other->stream,
                         " is ahead of the promoted stream, and would get different messages under "
                         "the same sequences: delete that mirror first");
@@ -177,7 +177,7 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
 {
     struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
     step->stream = stream->origin;
-    step->expect = stream->heir;
+    step->expect = stream->successor;
     return step;
 }
 
@@ -189,7 +189,7 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "compare",
-                                      JOIN(plan, "check that ", stream->heir, " matches ",
+                                      JOIN(plan, "check that ", stream->successor, " matches ",
                                            stream->origin, " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
@@ -207,7 +207,7 @@ static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream
         struct plan_step *step =
             add_step(ctx, stream, DO_ALIGN, "align",
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,
-                          " have expired, advance ", stream->heir, " past their sequences"));
+                          " have expired, advance ", stream->successor, " past their sequences"));
         step->undo = "not needed: no message remains";
     }
 }
@@ -219,7 +219,7 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
     add_alignment(ctx, stream);
     struct plan_step *step =
         add_step(ctx, stream, DO_DRAIN, "drain",
-                 JOIN(plan, "wait until ", stream->heir, " has all messages of ", stream->origin));
+                 JOIN(plan, "wait until ", stream->successor, " has all messages of ", stream->origin));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
@@ -254,7 +254,7 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
     struct plan_step *step = add_step(
         ctx, stream, DO_REMOVE, "remove",
-        JOIN(plan, "delete ", stream->origin, ", whose messages are all in ", stream->heir));
+        JOIN(plan, "delete ", stream->origin, ", whose messages are all in ", stream->successor));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     if (had != NULL) {
         step->values[step->value_count++] = *had;
@@ -269,9 +269,9 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, c
     struct plan *plan = ctx->plan;
     struct plan_step *step =
         add_step(ctx, stream, DO_MIRROR, "mirror",
-                 JOIN(plan, "recreate ", stream->origin, " as a mirror of ", stream->heir));
+                 JOIN(plan, "recreate ", stream->origin, " as a mirror of ", stream->successor));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
-    step->body = plan_mirror_config(plan, raw, stream->heir);
+    step->body = plan_mirror_config(plan, raw, stream->successor);
     step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
 }
@@ -293,8 +293,8 @@ static struct plan_value plan_heir_seq(const struct plan_ctx *ctx, const struct 
 {
     uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
     char seq[NUMBER_TEXT_BYTES];
-    number_print_u64(seq, origin != ROW_NONE ? ctx->model->streams[origin].heir_seq : 0);
-    return (struct plan_value){PLAN_HEIR_SEQ, plan_keep(ctx->plan, seq)};
+    number_print_u64(seq, origin != ROW_NONE ? ctx->model->streams[origin].successor_seq : 0);
+    return (struct plan_value){PLAN_SUCCESSOR_SEQ, plan_keep(ctx->plan, seq)};
 }
 
 /* Publish the messages that only a fenced origin has to its successor. */
@@ -386,11 +386,11 @@ static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_str
     const struct plan_raws then = plan_raws_of(ctx, stream);
     *raws = (struct plan_raws){.now = then.copy,
                                .own = then.copy,
-                               .copy = plan_mirror_config(plan, then.now, stream->heir),
+                               .copy = plan_mirror_config(plan, then.now, stream->successor),
                                .age_ns = then.age_ns};
-    back.origin = stream->heir;
-    back.mirror = back.heir = stream->origin;
-    back.name = has_account ? JOIN(plan, stream->account, "/", stream->heir) : stream->heir;
+    back.origin = stream->successor;
+    back.mirror = back.successor = stream->origin;
+    back.name = has_account ? JOIN(plan, stream->account, "/", stream->successor) : stream->successor;
     back.is_promoted = false;
     return back;
 }

@@ -35,7 +35,7 @@ uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_strea
     }
     const struct stream_row *row =
         row_of(ctx, stream->account, stream->is_promoted ? stream->origin : stream->mirror);
-    return row == NULL ? 0 : stream->is_promoted ? row->heir_seq : row->last_seq;
+    return row == NULL ? 0 : stream->is_promoted ? row->successor_seq : row->last_seq;
 }
 
 bool plan_takes_over(const struct plan_stream *stream)

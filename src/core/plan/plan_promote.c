@@ -202,7 +202,7 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    const char *name = stream->heir;
+    const char *name = stream->successor;
     const char *window = window_of(plan, raws);
     struct edit edits[] = {
         {"name", plan_quote(plan, name)},
@@ -253,7 +253,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     const struct stream_row *row = &ctx->model->streams[copy];
     struct plan_step *step = &plan->steps[plan->step_count - 1];
     if (stream->unseen.is_unseen) {
-        plan_add_number(plan, step, PLAN_HEIR_SEQ, row->last_seq);
+        plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, row->last_seq);
     } else if (row->mirror != ROW_NONE && !judge_answers(ctx->model, ctx->from)) {
         plan_add_number(plan, step, PLAN_MIRROR_SEQ, row->last_seq);
     }
@@ -304,7 +304,7 @@ DEFINE_STEP_KIND(verify, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    const char *target = stream->heir;
+    const char *target = stream->successor;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_VERIFY, "verify",
         target == stream->origin

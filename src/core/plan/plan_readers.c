@@ -184,7 +184,7 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
     fit_followers(ctx, stream, &set);
     for (uint32_t i = 0; i < set.count; i++) {
         const struct consumer_fit *row = &set.rows[i];
-        struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name,
+        struct plan_step *step = plan_add_consumer(ctx, stream, stream->successor, row->name,
                                                    plan_adapt_consumer(plan, &set, row));
         plan_title_adapted(plan, &set, row, step);
         step->title = JOIN(plan, step->title,

@@ -189,7 +189,7 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->stream = stream->origin;
     step->expect = stream->mirror;
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
-    plan_add_number(plan, step, PLAN_HEIR_SEQ, plan_replicated_seq(ctx, stream));
+    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
     add_value(step, "home", plan_quote(plan, plan->from));
     if (tail != NULL) {
         add_value(step, PLAN_TAIL, plan_quote(plan, tail));
@@ -397,7 +397,7 @@ static void add_prune(struct plan_ctx *ctx, const struct plan_stream *stream)
         JOIN(plan, "purge the chunks of replaced and deleted objects from ", stream->origin));
     step->stream = stream->origin;
     step->expect = stream->mirror;
-    plan_add_number(plan, step, PLAN_HEIR_SEQ, recorded(stream, "replicated_seq"));
+    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, recorded(stream, "replicated_seq"));
     if (json_is_true(json_span_text(stream->record), "was_caught_up")) {
         add_value(step, "was_caught_up", "true");
     }
@@ -409,7 +409,7 @@ static struct plan_stream reversed(struct plan *plan, const struct plan_stream *
     struct plan_stream pair = *stream;
     bool has_account = strcmp(stream->name, stream->origin) != 0;
     pair.origin = stream->mirror;
-    pair.mirror = pair.heir = stream->origin;
+    pair.mirror = pair.successor = stream->origin;
     pair.name = has_account ? JOIN(plan, stream->account, "/", stream->mirror) : stream->mirror;
     pair.is_promoted = false;
     pair.unseen = (struct plan_unseen){0};
@@ -632,7 +632,7 @@ void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream)
              " the messages that only its tail mirror has, then purge the tail mirror"));
     step->stream = tail;
     step->expect = stream->origin;
-    plan_add_number(plan, step, PLAN_HEIR_SEQ, after_seq);
+    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, after_seq);
     add_value(step, "home", plan_quote(plan, plan->from));
     add_value(step, PLAN_TAIL, plan_quote(plan, tail));
 }

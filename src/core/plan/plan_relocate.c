@@ -57,7 +57,7 @@ static bool is_successor(const struct model *model, const struct stream_row *row
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *other = &model->streams[i];
-        if (text_equal(other->heir, row->stream) && text_equal(other->account, row->account) &&
+        if (text_equal(other->successor, row->stream) && text_equal(other->account, row->account) &&
             other->gone_mono_ns == NEVER) {
             return true;
         }
@@ -340,7 +340,7 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
-        stream->heir = stream->mirror;
+        stream->successor = stream->mirror;
         stream->lack = JOIN(plan, "an unfinished move left it without a leader. ",
                             "As a system user, send `nats request '", PLAN_CANCEL_MOVE,
                             stream->account_key, ".", stream->origin, "' ''`");
@@ -352,7 +352,7 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
     stream->is_relocated = true;
-    stream->heir = stream->origin;
+    stream->successor = stream->origin;
     stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
     stream->subjects = plan_read_subjects(plan, raws.now);
     stream->config_age_ns = raws.age_ns;

@@ -203,7 +203,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->is_left_out = stream->lack != NULL;
     stream->lack = stream->is_left_out ? stream->lack : plan_lack_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
-    stream->heir = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
+    stream->successor = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
     plan_take_naming(ctx, stream, &raws);
     plan_record_swap(ctx, stream);
 }
@@ -215,17 +215,17 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 {
     const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[mirror];
-    uint32_t heir = model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
-    return heir != ROW_NONE && model->streams[heir].sources != NULL ? heir : mirror;
+    uint32_t successor = model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
+    return successor != ROW_NONE && model->streams[successor].sources != NULL ? successor : mirror;
 }
 
 /* Who took over goes before mirrors that are left. */
 static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *origin)
 {
     const struct model *model = ctx->model;
-    uint32_t heir = moved_heir_of(model, origin);
-    if (heir != ROW_NONE && model->streams[heir].region == ctx->to) {
-        return heir;
+    uint32_t successor = moved_successor_of(model, origin);
+    if (successor != ROW_NONE && model->streams[successor].region == ctx->to) {
+        return successor;
     }
     const struct fate_options options = plan_fate_options(ctx, origin->stream);
     uint32_t copy = fate_choose_mirror(model, origin, ctx->to, &options).best;
@@ -276,7 +276,7 @@ static bool is_untold(const struct model *model, uint32_t region)
             return false;
         }
     }
-    return !judge_has_told(model, region);
+    return !judge_has_reported(model, region);
 }
 
 const char *plan_lack_of_news(struct plan_ctx *ctx)
@@ -284,12 +284,12 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     bool is_from_needed =
         verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES);
-    const char *untold = is_untold(ctx->model, ctx->to)                       ? plan->to
+    const char *unreported = is_untold(ctx->model, ctx->to)                       ? plan->to
                          : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
                                                                               : NULL;
-    return untold == NULL
+    return unreported == NULL
                ? NULL
-               : JOIN(plan, "no stream list from ", untold, ": check the connection and retry");
+               : JOIN(plan, "no stream list from ", unreported, ": check the connection and retry");
 }
 
 static void say_missing(struct plan_ctx *ctx, const char *name)

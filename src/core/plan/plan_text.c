@@ -106,7 +106,7 @@ static bool deletes_origins(const struct plan *plan)
     return false;
 }
 
-void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
+void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                    struct strbuf *out)
 {
     bool is_lossy = verb_has(plan->verb, VERB_LOSES_MESSAGES);

@@ -271,7 +271,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     stream->recipe = plan_recipe_of(ctx);
     stream->is_relocated = move->head.kind == MOVE_RELOCATE;
     stream->is_promoted = !stream->is_relocated && stream->earlier.stage != MOVE_NOT_BEGUN;
-    stream->heir = stream->is_relocated ? stream->origin : stream->mirror;
+    stream->successor = stream->is_relocated ? stream->origin : stream->mirror;
     stream->holes = -1;
     stream->loss = move->head.kind == MOVE_RECLAIM
                        ? (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1}

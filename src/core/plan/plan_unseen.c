@@ -46,7 +46,7 @@ static const char *check_file(struct plan_ctx *ctx, const struct plan_config_fil
     const struct stream_row *origin = NULL;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->stream == NULL || (row->first_mirror == ROW_NONE && row->heir == NULL) ||
+        if (row->stream == NULL || (row->first_mirror == ROW_NONE && row->successor == NULL) ||
             !is_file_of(model, file, row->account, row->stream)) {
             continue;
         }

@@ -52,7 +52,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
         return;
     }
-    out->needs_streams = !judge_has_told(model, model_find_region(model, plan->to));
+    out->needs_streams = !judge_has_reported(model, model_find_region(model, plan->to));
     if (plan->lack != NULL || plan_is_past_origins(plan) ||
         !is_silent(model->regions[region].verdict)) {
         return;
@@ -79,12 +79,12 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     }
 }
 
-bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
-                     const char *heir, int64_t ended_ns)
+bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
+                     const char *successor, int64_t ended_ns)
 {
     uint32_t old = model_find_stream(model, account, origin);
-    uint32_t new = model_find_stream(model, account, heir);
-    if (new == ROW_NONE || (old != ROW_NONE && (model->streams[old].heir != NULL ||
+    uint32_t new = model_find_stream(model, account, successor);
+    if (new == ROW_NONE || (old != ROW_NONE && (model->streams[old].successor != NULL ||
                                                 model->streams[old].mirror != ROW_NONE))) {
         return false;
     }

@@ -37,10 +37,10 @@ static const char *find_origin(const struct plan_step *step)
 static struct plan_stream *find_stream(struct plan *plan, const struct plan_step *step,
                                        const char *origin)
 {
-    const char *account = step->account, *heir = step->stream;
+    const char *account = step->account, *successor = step->stream;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
-        bool is_turned = text_equal(stream->mirror, origin) && text_equal(stream->origin, heir);
+        bool is_turned = text_equal(stream->mirror, origin) && text_equal(stream->origin, successor);
         if ((is_turned || strcmp(stream->origin, origin) == 0) &&
             strcmp(stream->account, account) == 0) {
             return stream;
@@ -109,8 +109,8 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         }
         if (strcmp(stream->origin, origin) == 0) {
             stream->name = plan_keep(plan, strchr(step->id, '.') + 1); /* as it was waived */
-            stream->heir = plan_keep(plan, step->stream);
-            stream->mirror = stream->mirror != NULL ? stream->mirror : stream->heir;
+            stream->successor = plan_keep(plan, step->stream);
+            stream->mirror = stream->mirror != NULL ? stream->mirror : stream->successor;
         }
         stream->recipe = step_kind_of(step->kind)->recipe;
         stream->subjects = find_subjects(plan, step);

@@ -219,7 +219,7 @@ static bool confirms_mirror(const struct agreement *agreement, const struct mode
 /* The observer saves a history only of origins. If the mirror is gone, it may just have been promoted. */
 static bool has_lost_mirror(const struct stream_row *row)
 {
-    return row->history.count > 0 && row->first_mirror == ROW_NONE && row->heir == NULL &&
+    return row->history.count > 0 && row->first_mirror == ROW_NONE && row->successor == NULL &&
            row->sourcer == 0 && tail_mirror_origin(row->stream) == NULL;
 }
 
@@ -233,7 +233,7 @@ static bool confirms_stream(const struct agreement *agreement, const struct mode
         return true;
     }
     /* After a failover, the state of the old region and of its clients shows only over time. */
-    if (has_lost_mirror(row) || row->heir != NULL || row->replaced_from != NULL ||
+    if (has_lost_mirror(row) || row->successor != NULL || row->replaced_from != NULL ||
         row->moved_from != NULL) {
         return false;
     }
@@ -245,7 +245,7 @@ static bool confirms_stream(const struct agreement *agreement, const struct mode
 static bool is_plain_in(const struct stream_row *row, uint32_t region)
 {
     return row->account != NULL && row->region == region && row->mirror == ROW_NONE &&
-           row->heir == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
+           row->successor == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
 }
 
 /* Copies other than plain mirrors are looked for once an interval (fate_link_copies()). */

@@ -27,7 +27,7 @@ bool view_region_responds(const struct model *model, size_t region_index)
 bool view_has_read_streams(const struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
-        if (judge_answers(model, i) && !judge_has_told(model, i)) {
+        if (judge_answers(model, i) && !judge_has_reported(model, i)) {
             return false;
         }
     }

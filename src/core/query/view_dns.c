@@ -227,10 +227,10 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
     const struct dns_row *record = &model->dns[index];
     const struct dns_answer_row *row = in_order(record, answer);
     bool is_cache = row->role == DNS_ROLE_RESOLVER;
-    bool is_told = row->values != NULL;
-    int64_t age_ns = is_told ? wide_count(model->mono_ns - row->told_mono_ns) : -1;
+    bool is_reported = row->values != NULL;
+    int64_t age_ns = is_reported ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
     uint32_t place = row->role == DNS_ROLE_HTTP ? row->region
-                     : is_told                  ? dns_place(record, row->values)
+                     : is_reported                  ? dns_place(record, row->values)
                                                 : ROW_NONE;
     *out = (struct dns_answer_view){
         .role = row->role,
@@ -239,7 +239,7 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
         .detail = row->detail,
         .values = or_empty(row->values),
         .region = name_of_region(model, place),
-        .ttl_s = is_told ? row->ttl_s : -1,
+        .ttl_s = is_reported ? row->ttl_s : -1,
         .serial = row->serial,
         .rtt_ns = row->rtt_ns,
         .age_ns = age_ns,

@@ -64,7 +64,7 @@ static bool is_right(const struct dns_row *record, const struct dns_answer_row *
 static void count_server(const struct model *model, const struct dns_wanted *wanted, size_t count,
                          uint32_t first, const char *server, struct dns_servers_view *out)
 {
-    bool is_told = false;
+    bool is_reported = false;
     bool is_lacking = false;
     for (uint32_t i = first; i < model->dns_count; i++) {
         const struct dns_row *record = &model->dns[i];
@@ -77,13 +77,13 @@ static void count_server(const struct model *model, const struct dns_wanted *wan
         if (one != NULL && text_equal(row->values, DNS_FLATTENED)) {
             out->has_flattened = true;
         } else if (!is_riddle(record, row, one != NULL ? one->values : record->values)) {
-            is_told = true;
+            is_reported = true;
             is_lacking = is_lacking || !is_right(record, row, one);
         }
     }
     out->all++;
-    out->told += is_told ? 1 : 0;
-    out->agree += is_told && !is_lacking ? 1 : 0;
+    out->reported += is_reported ? 1 : 0;
+    out->agree += is_reported && !is_lacking ? 1 : 0;
 }
 
 void view_dns_servers(const struct model *model, const struct dns_wanted *wanted, size_t count,

@@ -21,8 +21,8 @@ bool view_kept_config(const struct model *model, const char *account, const char
         .raw = model->streams[row].raw_config,
         .age_ns = wide_count(wide_add(model->mono_ns, -model->streams[row].config_mono_ns)),
         .before = model->streams[row].raw_before,
-        .heir = model->streams[row].heir,
-        .heir_seq = model->streams[row].heir_seq};
+        .successor = model->streams[row].successor,
+        .successor_seq = model->streams[row].successor_seq};
     return true;
 }
 
@@ -64,11 +64,11 @@ void view_kept_consumer(const struct model *model, size_t index, struct kept_con
 void view_recorder(const struct model *model, struct recorder_view *out)
 {
     const struct recorder_notes *notes = &model->recorder;
-    bool is_told = notes->since.mono_ns != NEVER;
+    bool is_reported = notes->since.mono_ns != NEVER;
     bool is_marked = notes->marked.mono_ns != NEVER;
     *out = (struct recorder_view){
         .health = notes->health,
-        .for_ns = is_told ? model->mono_ns - notes->since.mono_ns : 0,
+        .for_ns = is_reported ? model->mono_ns - notes->since.mono_ns : 0,
         .since_at_ns = notes->since.at_ns,
         .file = notes->file,
         .reason = notes->reason,

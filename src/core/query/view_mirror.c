@@ -166,10 +166,10 @@ enum mirror_limit view_mirror_limit(const struct mirror_view *mirror, int64_t la
         return LIMIT_TIME;
     }
     if (mirror->state == MIRROR_BEHIND && mirror->is_lag_at_least && mirror->lag_limit_msgs <= 0) {
-        return LIMIT_UNTOLD;
+        return LIMIT_UNDETERMINED;
     }
     /* A lag that cannot be told any more counts by how long it has not heard of its origin. */
-    bool is_told = mirror->state == MIRROR_CAUGHT_UP || mirror->state == MIRROR_BEHIND;
-    bool is_silent = !is_told && is_beyond(&mirror->contact_ns, lag_warn_ns, false);
+    bool is_reported = mirror->state == MIRROR_CAUGHT_UP || mirror->state == MIRROR_BEHIND;
+    bool is_silent = !is_reported && is_beyond(&mirror->contact_ns, lag_warn_ns, false);
     return is_silent && mirror->seen_limit_ns <= 0 ? LIMIT_TIME : LIMIT_KEPT;
 }

@@ -53,7 +53,7 @@ static enum observer_state state_of(const struct model *model, const struct stre
         return OBSERVER_OLD;
     }
     uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
-    bool is_missing = standby != ROW_NONE && judge_has_told(model, standby);
+    bool is_missing = standby != ROW_NONE && judge_has_reported(model, standby);
     return is_listed || is_missing || model->observer.is_asked ? OBSERVER_NONE : OBSERVER_UNKNOWN;
 }
 

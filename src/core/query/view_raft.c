@@ -29,7 +29,7 @@ static enum raft_member_state polled_state(const struct model *model, uint32_t s
     }
     bool is_seen = region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
     bool is_lost = region->verdict == VERDICT_DOWN || region->said.is_downable;
-    return is_seen || is_lost || row->has_said_bye ? MEMBER_OFFLINE : MEMBER_UNKNOWN;
+    return is_seen || is_lost || row->has_shut_down ? MEMBER_OFFLINE : MEMBER_UNKNOWN;
 }
 
 static const char *region_of(const struct model *model, uint32_t server)

@@ -47,7 +47,7 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
         }
         view_moved_server(model, *at, &moved);
         bool is_alive = row->state == SERVER_UP;
-        bool is_told = is_alive && moved.age_ns >= 0;
+        bool is_reported = is_alive && moved.age_ns >= 0;
         enum tri is_current = is_alive ? judge_is_current(model, server) : TRI_UNKNOWN;
         uint32_t open = moved.split + moved.stale;
         bool is_old = model_age(model, row->since.mono_ns) > STUCK_NS;
@@ -56,10 +56,10 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
                                            .is_alive = is_alive,
                                            .has_gateway = is_alive ? has_gateway(row) : TRI_UNKNOWN,
                                            .is_current = is_current,
-                                           .is_told = is_told,
-                                           .fenced = is_told ? moved.fenced : 0,
-                                           .open = is_told ? open : 0,
-                                           .is_stuck = is_told && open > 0 &&
+                                           .is_reported = is_reported,
+                                           .fenced = is_reported ? moved.fenced : 0,
+                                           .open = is_reported ? open : 0,
+                                           .is_stuck = is_reported && open > 0 &&
                                                        is_current == TRI_YES && is_old};
         (*at)++;
         return true;
@@ -84,8 +84,8 @@ static uint32_t replicas_of(const struct stream_row *row)
  */
 static uint32_t heir_of(const struct model *model, const struct stream_row *row)
 {
-    if (row->heir != NULL) {
-        return model_find_stream(model, row->account, row->heir);
+    if (row->successor != NULL) {
+        return model_find_stream(model, row->account, row->successor);
     }
     for (uint32_t i = 0; row->subject != NULL && i < model->stream_count; i++) {
         const struct stream_row *other = &model->streams[i];
@@ -112,7 +112,7 @@ static bool has_moved(const struct model *model, const struct stream_row *row, u
 {
     bool may_have =
         row->mirror == ROW_NONE && !is_mirrored(model, row) && !judge_answers(model, home);
-    return row->heir != NULL || (may_have && heir_of(model, row) != ROW_NONE);
+    return row->successor != NULL || (may_have && heir_of(model, row) != ROW_NONE);
 }
 
 bool view_return_stream(const struct model *model, size_t region, size_t *at,
@@ -155,8 +155,8 @@ static enum return_moment moment_of(const struct return_view *view)
 static const char *heir_region_of(const struct model *model, const struct return_stream *stream)
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->stream);
-    uint32_t heir = stream->is_deleted ? origin : heir_of(model, &model->streams[origin]);
-    uint32_t region = heir != ROW_NONE ? model->streams[heir].region : ROW_NONE;
+    uint32_t successor = stream->is_deleted ? origin : heir_of(model, &model->streams[origin]);
+    uint32_t region = successor != ROW_NONE ? model->streams[successor].region : ROW_NONE;
     return region != ROW_NONE ? model->regions[region].name : NULL;
 }
 
@@ -168,8 +168,8 @@ static void count_streams(const struct model *model, size_t region, struct retur
         bool is_everywhere = stream.replicas == 0 || stream.replicas >= out->servers;
         out->everywhere += is_everywhere && !stream.is_deleted ? 1 : 0;
         out->deleted += stream.is_deleted ? 1 : 0;
-        out->heir_region =
-            out->heir_region != NULL ? out->heir_region : heir_region_of(model, &stream);
+        out->successor_region =
+            out->successor_region != NULL ? out->successor_region : heir_region_of(model, &stream);
         if (stream.replicas == 1) {
             out->single = out->singles++ == 0 ? stream.stream : out->single;
         }
@@ -192,14 +192,14 @@ void view_return(const struct model *model, size_t region, struct return_view *o
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         out->servers++;
         out->alive += server.is_alive ? 1 : 0;
-        out->told += server.is_told ? 1 : 0;
+        out->reported += server.is_reported ? 1 : 0;
     }
     count_streams(model, region, out);
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         /* One that holds none of them is done once it hears the meta group. */
         bool has_learnt =
             server.fenced > 0 || (out->everywhere == 0 && server.is_current == TRI_YES);
-        out->shown += server.is_told && server.open == 0 && has_learnt ? 1 : 0;
+        out->shown += server.is_reported && server.open == 0 && has_learnt ? 1 : 0;
     }
     out->moment = moment_of(out);
     struct run_view last;

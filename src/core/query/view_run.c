@@ -73,7 +73,7 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->verb = row->verb;
     out->from = row->from;
     out->to = row->to;
-    run_turn_way(row->verb, &out->from, &out->to);
+    run_switch_route(row->verb, &out->from, &out->to);
     out->operator_name = row->operator_name;
     out->host = row->host;
     out->state = row->state;
@@ -81,10 +81,10 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->begun_ns = begun_at_ns != 0 ? wide_count(wide_add(model->at_ns, -begun_at_ns)) : -1;
     out->for_ns = age_of(model, row->since.mono_ns);
     out->since_at_ns = row->since.at_ns;
-    out->heard_ns = row->is_here ? 0 : age_of(model, row->received_mono_ns);
-    out->told_ns = row->is_here ? age_of(model, row->received_mono_ns) : 0;
+    out->contact_ns = row->is_here ? 0 : age_of(model, row->received_mono_ns);
+    out->reported_ns = row->is_here ? age_of(model, row->received_mono_ns) : 0;
     out->is_lost = row->state == ACT_RUNNING &&
-                   out->heard_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
+                   out->contact_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
     out->is_overdue = run_is_overdue(model, row);
     out->text = row->text;
     out->reason = row->reason;
@@ -211,7 +211,7 @@ static void say_run(struct acting_view *out, const struct run_view *run)
         add(out, " steps done");
     }
     if (run->is_lost || run->is_overdue) {
-        add_age(out, ", stopped reporting ", run->heard_ns);
+        add_age(out, ", stopped reporting ", run->contact_ns);
     }
 }
 
@@ -238,7 +238,7 @@ static void say_brief(struct acting_view *out, const struct run_view *run)
 static bool is_open(const struct run_view *run)
 {
     return run->run != NULL && (run->state == ACT_RUNNING || run->state == ACT_STOPPED) &&
-           run->heard_ns < RUN_OPEN_NS;
+           run->contact_ns < RUN_OPEN_NS;
 }
 
 /* Who began later took the lock, which a run without a word has lost: it never goes on as it was. */
@@ -261,7 +261,7 @@ void view_runs(const struct model *model, struct run_view runs[RUN_PLACES])
     bool has_ended = there->state == ACT_DONE || there->state == ACT_GIVEN_UP;
     bool is_outdated = is_same && has_ended && here->state == ACT_STOPPED;
     if (is_same && !is_outdated &&
-        (here->state == ACT_RUNNING || there->heard_ns >= here->told_ns)) {
+        (here->state == ACT_RUNNING || there->contact_ns >= here->reported_ns)) {
         there->run = NULL;
     } else if (is_same) {
         here->run = NULL;
@@ -352,9 +352,9 @@ void view_acting(const struct model *model, struct acting_view *out)
         }
     }
     view_holder(model, &holder);
-    bool is_told = holder.state == LOCK_OTHERS || holder.state == LOCK_OURS;
+    bool is_reported = holder.state == LOCK_OTHERS || holder.state == LOCK_OURS;
     bool is_held =
-        (is_told && holder.beat_ns <= RUN_LOST_NS) || /* a silent one has lost it */
+        (is_reported && holder.beat_ns <= RUN_LOST_NS) || /* a silent one has lost it */
         (holder.state == LOCK_SILENT && holder.run != NULL && holder.beat_ns < RUN_OPEN_NS);
     if (is_held && (said == NULL || ((said->state == ACT_STOPPED || said->is_lost) &&
                                      !text_equal(said->run, holder.run)))) {

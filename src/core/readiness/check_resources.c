@@ -96,10 +96,10 @@ static void check_clock(struct ready_ctx *ctx)
             most_ns = distance(server->offset_ns) > most_ns ? distance(server->offset_ns) : most_ns;
         }
     }
-    uint32_t told = ctx->check->item_count;
+    uint32_t reported = ctx->check->item_count;
     judge_silent_clocks(ctx);
     int64_t unnamed = count_unnamed(ctx);
-    if (told == 0) {
+    if (reported == 0) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "no server reported its time");
         return;
@@ -107,7 +107,7 @@ static void check_clock(struct ready_ctx *ctx)
     struct ready_number servers;
     ready_rests_on(ctx, ctx->facts_age_ns);
     EVIDENCE(ctx, "at most ", ready_print_time(&most, most_ns), " of skew across ",
-             ready_print(&servers, told), told == 1 ? " server" : " servers");
+             ready_print(&servers, reported), reported == 1 ? " server" : " servers");
     ready_say_unknown(ctx, ", ");
     if (unnamed > 0) {
         struct ready_number more;

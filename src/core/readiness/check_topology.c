@@ -58,7 +58,7 @@ static void check_stream_quorums(struct ready_ctx *ctx)
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         view_server(ctx->model, i, &server);
-        if (server.has_jetstream && !server.has_told_streams) {
+        if (server.has_jetstream && !server.has_listed_streams) {
             ITEM(ctx, READY_UNKNOWN, server.name, "has not listed its streams");
         }
     }

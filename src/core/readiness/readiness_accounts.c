@@ -146,9 +146,9 @@ bool ready_is_in_wrong_account(const struct ready_ctx *ctx, const struct ready_l
 
 const char *ready_lock_region(const struct ready_ctx *ctx)
 {
-    const char *told = ctx->facts->lock_region;
-    bool is_in_danger = text_equal(told, ctx->primary) && ctx->standby != NULL;
-    return told != NULL && !is_in_danger ? told : ctx->standby;
+    const char *reported = ctx->facts->lock_region;
+    bool is_in_danger = text_equal(reported, ctx->primary) && ctx->standby != NULL;
+    return reported != NULL && !is_in_danger ? reported : ctx->standby;
 }
 
 const struct ready_account *ready_find_account(const struct ready_ctx *ctx, const char *region,

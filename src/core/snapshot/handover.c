@@ -88,7 +88,7 @@ static bool is_origin(const struct model *model, const struct stream_row *row)
     bool is_kept = row->raw_config != NULL || row->history.count > 0;
     bool is_bare = row->bare_mono_ns != NEVER && model_age(model, row->bare_mono_ns) > BARE_NS;
     bool may_be = row->account != NULL && row->mirror == ROW_NONE && is_kept && !is_bare;
-    return row->first_mirror != ROW_NONE || row->heir != NULL || may_be;
+    return row->first_mirror != ROW_NONE || row->successor != NULL || may_be;
 }
 
 /* A stream without a mirror too: once its region is dead, nothing else would show that it is lost. */
@@ -99,7 +99,7 @@ static bool is_handed_on(const struct model *model, const struct stream_row *row
         return true;
     }
     return is_plain ? is_origin(model, row) || !coverage_is_own(row->stream)
-                    : row->first_mirror != ROW_NONE || row->heir != NULL;
+                    : row->first_mirror != ROW_NONE || row->successor != NULL;
 }
 
 static void tell_streams(const struct model *model, const struct event_sink *out)
@@ -136,12 +136,12 @@ static void tell_streams(const struct model *model, const struct event_sink *out
                               .config_age_ns = age_of(model, row->config_mono_ns),
                               .raw = row->raw_config,
                               .before = row->raw_before,
-                              .heir = row->heir,
-                              .heir_seq = row->heir_seq,
+                              .successor = row->successor,
+                              .successor_seq = row->successor_seq,
                               .end_seq = row->end.seq,
                               .away_at_ns = row->end.away_at_ns,
                               .is_end_unsure = row->end.is_unsure}};
-        origin_tell_break(model, row, &event.u.past_stream);
+        origin_report_break(model, row, &event.u.past_stream);
         if (row->is_move_raised) {
             event.u.past_stream.moved_from = row->moved_from;
             event.u.past_stream.moved_at_ns = row->moved_at_ns;
@@ -188,7 +188,7 @@ static void tell_servers(const struct model *model, const struct event_sink *out
             continue; /* named by others, never heard */
         }
         bool has_responded = row->last_mono_ns != NEVER;
-        int64_t heard_ns = has_responded ? row->last_mono_ns : row->past_mono_ns;
+        int64_t contact_ns = has_responded ? row->last_mono_ns : row->past_mono_ns;
         struct event event = {.type = EVT_PAST_SERVER,
                               .u.past_server = {.server = row->name,
                                                 .cluster = model->regions[row->region].name,
@@ -196,8 +196,8 @@ static void tell_servers(const struct model *model, const struct event_sink *out
                                                 .version = row->version,
                                                 .host = row->host,
                                                 .has_jetstream = row->has_jetstream,
-                                                .has_said_bye = row->has_said_bye,
-                                                .age_ns = age_of(model, heard_ns),
+                                                .has_shut_down = row->has_shut_down,
+                                                .age_ns = age_of(model, contact_ns),
                                                 .push_age_ns = age_of(model, row->push_mono_ns),
                                                 .raw = row->raw_stats,
                                                 .lacks_consumers = row->consumers_mono_ns == 0}};
@@ -205,7 +205,7 @@ static void tell_servers(const struct model *model, const struct event_sink *out
     }
 }
 
-void hand_over_tell(const struct model *model, enum hand_over_part part,
+void hand_over_emit(const struct model *model, enum hand_over_part part,
                     const struct event_sink *out)
 {
     switch (part) {

@@ -69,7 +69,7 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
     if (!view_run(model, RUN_HERE, &run)) {
         return;
     }
-    run_turn_way(run.verb, &run.from, &run.to); /* others take the plan's own words */
+    run_switch_route(run.verb, &run.from, &run.to); /* others take the plan's own words */
     struct event event = {.type = EVT_RUN,
                           .u.run = {.run = run.run,
                                     .verb = run.verb,

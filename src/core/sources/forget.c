@@ -80,7 +80,7 @@ static void free_stream(struct model *model, uint32_t stream)
     alloc_release(model->alloc, row->account, row->key_bytes);
     history_destroy(&row->history, model->alloc);
     config_forget(model, row);
-    model_free_text(model, &row->heir);
+    model_free_text(model, &row->successor);
     model_free_text(model, &row->former_region);
     model_free_text(model, &row->replaced_from);
     model_free_text(model, &row->moved_from);
@@ -100,7 +100,7 @@ static void free_stream(struct model *model, uint32_t stream)
 void forget_unmirrored(struct model *model, uint32_t origin)
 {
     struct stream_row *row = &model->streams[origin];
-    if (row->first_mirror != ROW_NONE || row->heir != NULL) {
+    if (row->first_mirror != ROW_NONE || row->successor != NULL) {
         return; /* its heir needs what is known of it */
     }
     history_destroy(&row->history, model->alloc);

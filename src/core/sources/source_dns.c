@@ -80,7 +80,7 @@ static struct dns_answer_row *dns_add_answer(struct model *model, struct dns_row
         .ttl_s = -1,
         .rtt_ns = -1,
         .mono_ns = NEVER,
-        .told_mono_ns = NEVER,
+        .reported_mono_ns = NEVER,
         .old_mono_ns = NEVER,
     };
     return &record->answers[record->answer_count++];
@@ -176,7 +176,7 @@ static void hold_against(const struct dns_row *record, struct dns_answer_row *ro
     if (!dns_is_same(record, record->values, row->values)) {
         row->news = 0;
         row->old_mono_ns =
-            wide_later(row->old_mono_ns, dns_end(row->told_mono_ns, row->ttl_s)); /* of a pool */
+            wide_later(row->old_mono_ns, dns_end(row->reported_mono_ns, row->ttl_s)); /* of a pool */
         return;
     }
     row->news += row->news < DNS_NEWS ? 1 : 0;
@@ -239,7 +239,7 @@ static void take_of_zone(struct model *model, struct dns_row *record,
     }
 }
 
-static bool is_told(enum dns_outcome outcome)
+static bool is_reported(enum dns_outcome outcome)
 {
     return outcome == DNS_ANSWER_OK || outcome == DNS_ANSWER_NODATA ||
            outcome == DNS_ANSWER_NXDOMAIN;
@@ -256,7 +256,7 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
     if (!text_equal(row->values, values)) {
         return; /* no room: what it told before grows old */
     }
-    row->told_mono_ns = row->mono_ns;
+    row->reported_mono_ns = row->mono_ns;
     row->ttl_s = wide_clamp(event->ttl_s, -1, DNS_TTL_MOST_S);
     row->serial = event->serial <= UINT32_MAX ? (uint32_t)event->serial : 0;
     row->region = event->region != NULL ? model_region(model, event->region) : ROW_NONE;
@@ -290,7 +290,7 @@ static void apply_dns_answer(struct model *model, const struct event *any)
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
     row->mono_ns = wide_later(model_time_of_reply(model, row->rtt_ns, LATE_NS), row->mono_ns);
     model_set_text(model, &row->detail, event->detail);
-    if (is_told(event->outcome)) {
+    if (is_reported(event->outcome)) {
         take_answer(model, record, row, event);
     }
     dns_judge(model, record);
@@ -447,7 +447,7 @@ static const struct state_field dns_answer_columns[] = {
     COLUMN("ttl_s", ttl_s, STATE_I64),
     COLUMN("rtt_ns", rtt_ns, STATE_I64),
     COLUMN("said_mono_ns", mono_ns, STATE_TIME),
-    COLUMN("told_mono_ns", told_mono_ns, STATE_TIME),
+    COLUMN("told_mono_ns", reported_mono_ns, STATE_TIME),
     COLUMN("old_mono_ns", old_mono_ns, STATE_TIME),
     COLUMN_ADDED("is_proxied", is_proxied, STATE_BOOL),
     COLUMN_ADDED("is_private", is_private, STATE_BOOL),

@@ -37,23 +37,23 @@ static void apply_past_server(struct model *model, const struct event *any)
         return;
     }
     struct server_row *row = &model->servers[server];
-    int64_t heard_ns = time_of(model, event->age_ns);
+    int64_t contact_ns = time_of(model, event->age_ns);
     int64_t pushed_ns = time_of(model, event->push_age_ns);
     if (row->last_mono_ns == NEVER) {
         model_set_text(model, &row->id, event->id);
         model_set_text(model, &row->version, event->version);
         model_set_text(model, &row->host, event->host);
         row->has_jetstream = event->has_jetstream;
-        row->past_mono_ns = heard_ns;
-        if (event->has_said_bye && !row->has_said_bye) {
-            row->has_said_bye = true;
-            row->bye_mono_ns = heard_ns;
+        row->past_mono_ns = contact_ns;
+        if (event->has_shut_down && !row->has_shut_down) {
+            row->has_shut_down = true;
+            row->bye_mono_ns = contact_ns;
             model_set_text(model, &row->bye_id, event->id);
         }
         judge_server(model, server);
     }
-    if (!event->lacks_consumers && row->consumers_mono_ns == 0 && heard_ns != NEVER) {
-        row->consumers_mono_ns = heard_ns;
+    if (!event->lacks_consumers && row->consumers_mono_ns == 0 && contact_ns != NEVER) {
+        row->consumers_mono_ns = contact_ns;
     }
     if (event->raw != NULL && pushed_ns > row->push_mono_ns) {
         row->push_mono_ns = pushed_ns;
@@ -135,8 +135,8 @@ static void take_config(struct model *model, struct stream_row *row, const char 
     model_set_raw(model, &row->sources, sourced[0] != '\0' ? sourced : NULL);
     stream_traits_read(raw, &row->traits);
     (void)json_get_text(json_span_text(raw), "retention", retention, sizeof(retention));
-    struct evt_stream_config told = {.retention = retention, .raw = raw};
-    origin_note_config(row, &told);
+    struct evt_stream_config reported = {.retention = retention, .raw = raw};
+    origin_note_config(row, &reported);
     if (row->subject == NULL && subjects[0] != '\0') {
         subject_apply(model, row, NULL, subjects);
     }
@@ -192,9 +192,9 @@ static void apply_past_stream(struct model *model, const struct event *any)
     if (row->raw_before == NULL && config_is_parked(row->raw_config)) {
         model_set_raw(model, &row->raw_before, event->before);
     }
-    if (row->heir == NULL && row->mirror == ROW_NONE) {
-        model_set_text(model, &row->heir, event->heir);
-        row->heir_seq = event->heir_seq;
+    if (row->successor == NULL && row->mirror == ROW_NONE) {
+        model_set_text(model, &row->successor, event->successor);
+        row->successor_seq = event->successor_seq;
     }
     if (row->end.away_at_ns == 0) {
         row->end.seq = event->end_seq;
@@ -232,7 +232,7 @@ static const struct event_field past_server_fields[] = {
     TEXT("version", past_server.version),
     TEXT("host", past_server.host),
     BOOL("has_jetstream", past_server.has_jetstream),
-    BOOL("has_said_bye", past_server.has_said_bye),
+    BOOL("has_said_bye", past_server.has_shut_down),
     I64("age_ns", past_server.age_ns, UNIT_NS),
     I64("push_age_ns", past_server.push_age_ns, UNIT_NS),
     TEXT("raw", past_server.raw),
@@ -256,8 +256,8 @@ static const struct event_field past_stream_fields[] = {
     I64("config_age_ns", past_stream.config_age_ns, UNIT_NS),
     TEXT("raw", past_stream.raw),
     TEXT("before", past_stream.before),
-    TEXT("heir", past_stream.heir),
-    U64("heir_seq", past_stream.heir_seq),
+    TEXT("heir", past_stream.successor),
+    U64("heir_seq", past_stream.successor_seq),
     U64("end_seq", past_stream.end_seq),
     I64("away_at_ns", past_stream.away_at_ns, UNIT_UTC_NS),
     BOOL("is_end_unsure", past_stream.is_end_unsure),

@@ -122,7 +122,7 @@ static void say_run(struct model *model, const struct run_row *row, int64_t age_
     const char *verb = or_else(row->verb, "a run");
     const char *from = or_else(row->from, "");
     const char *to = or_else(row->to, "");
-    run_turn_way(row->verb, &from, &to);
+    run_switch_route(row->verb, &from, &to);
     const char *who = or_else(row->operator_name, "?");
     const char *host = or_else(row->host, "?");
     const char *text = or_else(row->text, "");
@@ -171,11 +171,11 @@ static void apply_run(struct model *model, const struct event *any)
     model_set_text(model, &row->sentence, event->sentence);
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
-    int64_t heard_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
-    row->received_mono_ns = is_new ? heard_ns : wide_later(row->received_mono_ns, heard_ns);
+    int64_t contact_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
+    row->received_mono_ns = is_new ? contact_ns : wide_later(row->received_mono_ns, contact_ns);
     if (is_new && !event->is_here && model->holder_count > 0 &&
         text_equal(model->holders[0].run, row->run)) {
-        row->received_mono_ns = wide_later(heard_ns, model->holders[0].beat_mono_ns);
+        row->received_mono_ns = wide_later(contact_ns, model->holders[0].beat_mono_ns);
     }
     if (is_other_state) {
         row->since = since_of(model, age_of(event->age_ns));

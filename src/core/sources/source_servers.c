@@ -60,12 +60,12 @@ static void apply_server(struct model *model, const struct event *any)
         server_move(model, server, cluster);
     }
     struct server_row *row = &model->servers[server];
-    if (row->has_said_bye) {
+    if (row->has_shut_down) {
         bool is_new_run = event->id != NULL && !text_equal(event->id, row->bye_id);
         if (!is_new_run && model_age(model, row->bye_mono_ns) < LATE_REPLY_NS) {
             return;
         }
-        row->has_said_bye = false;
+        row->has_shut_down = false;
         row->is_lameduck = false;
     }
     if (!text_equal(row->id, event->id)) {
@@ -153,7 +153,7 @@ static void apply_bye(struct model *model, const struct event *any)
         row->is_lameduck = true;
         return;
     }
-    row->has_said_bye = true;
+    row->has_shut_down = true;
     row->bye_mono_ns = model->mono_ns;
     model_set_text(model, &row->bye_id, event->id);
     judge_server(model, server);
@@ -245,7 +245,7 @@ static void apply_gateways(struct model *model, const struct event *any)
         if (row->inbounds_taken == event->inbound) {
             if (gateway->in_msgs >= 0 && gateway->in_taken > gateway->in_msgs) {
                 gateway->received_mono_ns = model->mono_ns;
-                gateway->heard_span_ns = model->mono_ns - gateway->in_mono_ns;
+                gateway->received_span_ns = model->mono_ns - gateway->in_mono_ns;
             }
             gateway->in_msgs = gateway->in_taken;
             gateway->in_mono_ns = model->mono_ns;
@@ -409,7 +409,7 @@ static const struct state_field server_columns[] = {
     COLUMN_REF("region", region, region_table),
     COLUMN("has_jetstream", has_jetstream, STATE_BOOL),
     COLUMN("is_lameduck", is_lameduck, STATE_BOOL),
-    COLUMN("has_said_bye", has_said_bye, STATE_BOOL),
+    COLUMN("has_said_bye", has_shut_down, STATE_BOOL),
     COLUMN("is_disabled", is_disabled, STATE_BOOL),
     COLUMN("last_mono_ns", last_mono_ns, STATE_TIME),
     COLUMN("past_mono_ns", past_mono_ns, STATE_TIME),
@@ -490,7 +490,7 @@ static const struct state_field gateway_columns[] = {
     COLUMN("in_taken", in_taken, STATE_I64),
     COLUMN("in_mono_ns", in_mono_ns, STATE_TIME),
     COLUMN("heard_mono_ns", received_mono_ns, STATE_TIME),
-    COLUMN("heard_span_ns", heard_span_ns, STATE_TIME),
+    COLUMN("heard_span_ns", received_span_ns, STATE_TIME),
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
     COLUMN_ADDED("is_spoke", is_spoke, STATE_BOOL),

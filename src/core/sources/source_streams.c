@@ -183,7 +183,7 @@ static void link_mirror(struct model *model, uint32_t mirror, uint32_t origin)
     struct stream_row *row = &model->streams[origin];
     model->mirrors[mirror].origin = origin;
     struct stream_row *copy = &model->streams[model->mirrors[mirror].stream];
-    model_free_text(model, &copy->heir);
+    model_free_text(model, &copy->successor);
     copy->is_interim = false;
     row->is_interim =
         row->is_interim || (copy->former_region != NULL && copy->region == row->region);
@@ -354,15 +354,15 @@ static void note_contact(struct model *model, const struct mirror_row *row)
 static void inherit(struct model *model, const struct mirror_row *mirror)
 {
     struct stream_row *origin = &model->streams[mirror->origin];
-    const char *heir = model->streams[mirror->stream].stream;
+    const char *successor = model->streams[mirror->stream].stream;
     if (origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin == mirror->stream) {
         return; /* it follows its successor by now: they have changed places */
     }
-    if (mirror->report_mono_ns != NEVER || !text_equal(origin->heir, heir)) {
-        origin->heir_seq = mirror->held_seq;
+    if (mirror->report_mono_ns != NEVER || !text_equal(origin->successor, successor)) {
+        origin->successor_seq = mirror->held_seq;
     }
-    moved_note_heir(model, origin, heir);
-    model_set_text(model, &origin->heir, heir);
+    moved_note_successor(model, origin, successor);
+    model_set_text(model, &origin->successor, successor);
 }
 
 /* A mirror that is promoted beside its origin takes over a name, and no region's writes. */
@@ -379,7 +379,7 @@ static void end_mirror(struct model *model, uint32_t stream)
         inherit(model, mirror);
     }
     forget_mirror(model, row->mirror);
-    model_free_text(model, &row->heir); /* one of an earlier move: it has the writes itself */
+    model_free_text(model, &row->successor); /* one of an earlier move: it has the writes itself */
     history_clear(&row->history);       /* of how fast it was copied */
     config_forget(model, row);          /* of the mirror that it was */
     subject_want(model, row);
@@ -464,7 +464,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* also before a mirror of it is known: another region has it */
-    if (row->first_mirror != ROW_NONE || row->heir != NULL || row->sources != NULL ||
+    if (row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
         sourcing_find(model, row, &(uint32_t){0}) > 0 || tail_mirror_origin(row->stream) != NULL) {
         config_keep(model, row, event->raw, model->mono_ns);
     }
@@ -680,9 +680,9 @@ static const struct state_field stream_columns[] = {
     COLUMN("drops_on_age", drops_on_age, STATE_BOOL),
     COLUMN("raw_config", raw_config, STATE_RAW),
     COLUMN("raw_before", raw_before, STATE_RAW),
-    COLUMN("heir", heir, STATE_TEXT),
-    COLUMN("heir_seq", heir_seq, STATE_U64),
-    COLUMN("heir_at_ns", heir_at_ns, STATE_I64),
+    COLUMN("heir", successor, STATE_TEXT),
+    COLUMN("heir_seq", successor_seq, STATE_U64),
+    COLUMN("heir_at_ns", successor_at_ns, STATE_I64),
     COLUMN("end_seq", end.seq, STATE_U64),
     COLUMN("away_at_ns", end.away_at_ns, STATE_I64),
     COLUMN("is_end_unsure", end.is_unsure, STATE_BOOL),

@@ -149,7 +149,7 @@ static void close_sum(const struct model *model, const struct server_row *row,
     int64_t in_msgs = sum->is_listed ? sum->in_taken : 0;
     if (sum->in_msgs >= 0 && sum->in_mono_ns != NEVER && in_msgs > sum->in_msgs) {
         sum->received_mono_ns = model->mono_ns;
-        sum->heard_span_ns = model->mono_ns - sum->in_mono_ns;
+        sum->received_span_ns = model->mono_ns - sum->in_mono_ns;
     }
     if (sum->msgs < sum->prev_msgs) {
         sum->prev_mono_ns = NEVER; /* a connection closed, and took its count with it */

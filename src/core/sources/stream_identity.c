@@ -79,10 +79,10 @@ static void replace(struct model *model, uint32_t stream, uint32_t region, int64
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
-    bool is_reclaimed = row->heir != NULL || moved_is_reclaiming(model, region);
-    uint32_t heir = model_find_stream(model, row->account, row->heir);
-    if (heir != ROW_NONE && model->streams[heir].mirror == ROW_NONE) {
-        model->streams[heir].is_interim = true;
+    bool is_reclaimed = row->successor != NULL || moved_is_reclaiming(model, region);
+    uint32_t successor = model_find_stream(model, row->account, row->successor);
+    if (successor != ROW_NONE && model->streams[successor].mirror == ROW_NONE) {
+        model->streams[successor].is_interim = true;
     }
     forget_samples(row);
     consumers_forget_stream(model, stream);
@@ -90,9 +90,9 @@ static void replace(struct model *model, uint32_t stream, uint32_t region, int64
     subjects_forget_stream(model, stream);
     row->subjects_hash = 0;
     row->subjects_reports = 0;
-    model_free_text(model, &row->heir);
-    row->heir_seq = 0;
-    row->heir_at_ns = 0;
+    model_free_text(model, &row->successor);
+    row->successor_seq = 0;
+    row->successor_at_ns = 0;
     alarms_forget_move(model, row);
     row->deleted_created_ns = row->created_ns;
     row->created_ns = created_ns;
@@ -278,7 +278,7 @@ bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t re
         replace(model, stream, region, event->created_ns);
         return true;
     }
-    if (event->heir != NULL && row->former_region == NULL) {
+    if (event->successor != NULL && row->former_region == NULL) {
         model_set_text(model, &row->former_region, model->regions[region].name);
     }
     return false;

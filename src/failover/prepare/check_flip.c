@@ -35,7 +35,7 @@ struct record_test {
 struct check_flip {
     const struct config *config;
     struct dns_records *records;
-    struct dns_readings told;
+    struct dns_readings reported;
     const char *to; /* NULL: the configuration has no such region */
     /* One for each record. */
     struct record_test *outcomes;
@@ -80,9 +80,9 @@ static const char *choose_region(const struct check_flip *flip)
 {
     const char *standby = region_with_role(flip->config, ROLE_STANDBY);
     bool is_there = false;
-    for (size_t i = 0; standby != NULL && i < flip->told.count; i++) {
-        if (flip->told.rows[i].why == NULL) {
-            is_there = text_equal(region_of(&flip->told.rows[i]), standby);
+    for (size_t i = 0; standby != NULL && i < flip->reported.count; i++) {
+        if (flip->reported.rows[i].why == NULL) {
+            is_there = text_equal(region_of(&flip->reported.rows[i]), standby);
             if (!is_there) {
                 break;
             }
@@ -105,14 +105,14 @@ static enum ready_flip flip_of_failed_read(const struct dns_read_result *result)
 
 static void plan_records(struct check_flip *flip)
 {
-    const struct dns_readings *told = &flip->told;
+    const struct dns_readings *reported = &flip->reported;
     struct plan *plan =
-        flip->to != NULL ? plan_make_leads(told->rows, told->count, flip->to, alloc_heap()) : NULL;
-    for (size_t i = 0; i < told->count; i++) {
+        flip->to != NULL ? plan_make_leads(reported->rows, reported->count, flip->to, alloc_heap()) : NULL;
+    for (size_t i = 0; i < reported->count; i++) {
         struct record_test *outcome = &flip->outcomes[i];
-        const char *why = told->rows[i].why;
+        const char *why = reported->rows[i].why;
         if (why != NULL) {
-            outcome->flip = flip_of_failed_read(&told->results[i]);
+            outcome->flip = flip_of_failed_read(&reported->results[i]);
         } else if (plan == NULL) {
             why = flip->to == NULL ? "the configuration has no region to flip to" : "out of memory";
         } else if (plan->leads[i].lack != NULL) {
@@ -132,8 +132,8 @@ static void plan_records(struct check_flip *flip)
 
 static struct record_change change_of(const struct check_flip *flip, size_t row)
 {
-    const struct plan_record *record = &flip->told.rows[row];
-    const struct record_set *set = flip->told.results[row].set;
+    const struct plan_record *record = &flip->reported.rows[row];
+    const struct record_set *set = flip->reported.results[row].set;
     struct record_change change = {
         .before = *set, .after = {.name = set->name, .type = set->type, .ttl_s = set->ttl_s}};
     for (size_t i = 0; i < record->target_count; i++) {
@@ -148,10 +148,10 @@ static struct record_change change_of(const struct check_flip *flip, size_t row)
 /* Test the record together with those that a flip would send in the same request. */
 static void test_request(struct check_flip *flip, const struct run_provider *provider, size_t first)
 {
-    const struct plan_record *records = flip->told.rows;
+    const struct plan_record *records = flip->reported.rows;
     char why[ERR_TEXT_BYTES] = "";
     size_t count = 0;
-    for (size_t i = first; i < flip->told.count; i++) {
+    for (size_t i = first; i < flip->reported.count; i++) {
         bool is_along = records[first].is_atomic && records[i].is_atomic &&
                         strcmp(records[i].provider, provider->name) == 0;
         if (flip->outcomes[i].is_to_test && (i == first || is_along)) {
@@ -179,13 +179,13 @@ static void *ask_providers(void *context)
     struct check_flip *flip = context;
     size_t count = 0;
     const struct run_provider *providers = dns_records_providers(flip->records, &count);
-    dns_records_read(flip->records, READ_NS, &flip->told);
+    dns_records_read(flip->records, READ_NS, &flip->reported);
     flip->to = choose_region(flip);
     plan_records(flip);
-    for (size_t i = 0; i < flip->told.count; i++) {
+    for (size_t i = 0; i < flip->reported.count; i++) {
         for (size_t k = 0; k < count && !atomic_load(&flip->is_over); k++) {
             if (flip->outcomes[i].is_to_test &&
-                strcmp(providers[k].name, flip->told.rows[i].provider) == 0) {
+                strcmp(providers[k].name, flip->reported.rows[i].provider) == 0) {
                 test_request(flip, &providers[k], i);
             }
         }
@@ -211,8 +211,8 @@ static const char *keep_values(const struct plan_record *record, struct ready_fa
 
 static void add_record(const struct check_flip *flip, size_t index, struct ready_facts *facts)
 {
-    const struct plan_record *record = &flip->told.rows[index];
-    const struct record_set *set = flip->told.results[index].set;
+    const struct plan_record *record = &flip->reported.rows[index];
+    const struct record_set *set = flip->reported.results[index].set;
     struct ready_record row = {.name = ready_text(facts, record->name),
                                .type = record->type,
                                .provider = record->provider,
@@ -230,7 +230,7 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
         row.is_proxied = set->is_proxied;
         row.is_private = set->is_private;
         row.ttl_s = set->ttl_s;
-        row.is_slow = flip->told.results[index].is_slow;
+        row.is_slow = flip->reported.results[index].is_slow;
     }
     struct ready_record *added = facts->has_failed ? NULL : ready_add_record(facts);
     if (added != NULL) {
@@ -243,7 +243,7 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
 static void free_flip(struct check_flip *flip)
 {
     if (flip != NULL) {
-        dns_readings_end(&flip->told);
+        dns_readings_end(&flip->reported);
         dns_records_close(flip->records);
         free(flip->outcomes);
         free(flip->changes);
@@ -292,8 +292,8 @@ void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
     }
     atomic_store(&flip->is_over, true); /* cancels a read that was left behind */
     facts->flip_region = flip->to;
-    facts->has_failed = facts->has_failed || flip->told.count == 0;
-    for (size_t i = 0; i < flip->told.count; i++) {
+    facts->has_failed = facts->has_failed || flip->reported.count == 0;
+    for (size_t i = 0; i < flip->reported.count; i++) {
         add_record(flip, i, facts);
     }
     free_flip(flip);

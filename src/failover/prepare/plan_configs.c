@@ -36,9 +36,9 @@ static bool ask(struct plan_each *each, uint32_t at)
         api_read(api_in_account(each->api, stream->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome != OUTCOME_UNKNOWN && !reply.is_unsent;
     strbuf_init(&config, alloc_heap());
-    struct json_span told = json_get(json_span_buf(&reply.body), "config");
-    if (reply.outcome == OUTCOME_OK && told.length > 0 &&
-        plan_read_config(told.text, told.length, &config, NULL) == ST_OK) {
+    struct json_span reported = json_get(json_span_buf(&reply.body), "config");
+    if (reply.outcome == OUTCOME_OK && reported.length > 0 &&
+        plan_read_config(reported.text, reported.length, &config, NULL) == ST_OK) {
         raws[at] = strdup(config.text);
     }
     strbuf_destroy(&config);

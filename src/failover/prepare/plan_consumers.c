@@ -20,7 +20,7 @@
 /* Of the stream and its mirror, as api_list_consumers() tells; empty: not told. */
 struct pair {
     struct strbuf lists[2];
-    bool is_told[2];
+    bool is_reported[2];
 };
 
 static const char *stream_of(const struct plan_stream *stream, int which)
@@ -36,16 +36,16 @@ static bool ask(struct plan_each *each, uint32_t at)
     for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->is_unheard; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
-            pair->is_told[i] = true; /* an earlier run has deleted it */
+            pair->is_reported[i] = true; /* an earlier run has deleted it */
             continue;
         }
         /* An old origin's may have no leader any more; their successors are on the other stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
-        pair->is_told[i] = api_list_consumers(api_in_account(each->api, stream->account_key),
+        pair->is_reported[i] = api_list_consumers(api_in_account(each->api, stream->account_key),
                                               each->plan->to, stream_of(stream, i), &pair->lists[i],
                                               is_old ? &is_named : NULL, NULL) == ST_OK;
-        is_answered = is_answered && pair->is_told[i];
+        is_answered = is_answered && pair->is_reported[i];
     }
     return is_answered;
 }
@@ -141,7 +141,7 @@ void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_l
     ready_facts_begin(&received->consumer_texts, alloc_heap());
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         for (int which = 0; which < 2; which++) {
-            if (pairs[i].is_told[which]) {
+            if (pairs[i].is_reported[which]) {
                 take_list(&rows, &plan->streams[i], which, &pairs[i].lists[which]);
             }
             strbuf_destroy(&pairs[i].lists[which]);

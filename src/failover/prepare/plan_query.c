@@ -45,13 +45,13 @@ static void take_names(struct plan_live_facts *received, const char *account, co
                        struct json_span reply)
 {
     size_t before = received->owner_count;
-    bool is_told = json_has(reply, "streams") && json_is_valid(reply);
+    bool is_reported = json_has(reply, "streams") && json_is_valid(reply);
     for (struct json_list names = json_list(reply, "streams"); json_list_string(&names);) {
         char name[SUBJECT_MOST];
         (void)json_get_text(names.item, "", name, sizeof(name));
-        is_told = add_owner(received, account, subject, name) && is_told;
+        is_reported = add_owner(received, account, subject, name) && is_reported;
     }
-    if (is_told && received->owner_count == before) {
+    if (is_reported && received->owner_count == before) {
         (void)add_owner(received, account, subject, NULL);
     }
 }
@@ -68,10 +68,10 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
                                         .subject = "$JS.API.STREAM.NAMES",
                                         .body = body.text,
                                         .wait_ns = WAIT_NS};
-    bool is_told = !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
+    bool is_reported = !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
                    reply->outcome == OUTCOME_OK;
     strbuf_destroy(&body);
-    return is_told;
+    return is_reported;
 }
 
 /* False when there is no answer: further ones would only wait as long. */
@@ -79,13 +79,13 @@ static bool ask_subject(struct api *api, const struct plan *plan, const char *ac
                         const char *subject, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
-    bool is_told = plan_query_owners(api, plan, subject, &reply);
-    if (is_told) {
+    bool is_reported = plan_query_owners(api, plan, subject, &reply);
+    if (is_reported) {
         take_names(received, account, subject, json_span_buf(&reply.body));
     }
-    received->is_silent = received->is_silent || !is_told;
+    received->is_silent = received->is_silent || !is_reported;
     api_reply_end(&reply);
-    return is_told;
+    return is_reported;
 }
 
 /* Its first `most` subjects. */

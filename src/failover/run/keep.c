@@ -54,9 +54,9 @@ static int64_t hear(pid_t child, int in_fd)
     ssize_t length = read(in_fd, words, sizeof(words));
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
-    bool is_told = status == 0 && length > 1 && words[length - 1] == '\n' &&
+    bool is_reported = status == 0 && length > 1 && words[length - 1] == '\n' &&
                    number_parse_i64(words, (size_t)length - 1, &number);
-    return is_told ? number : 0;
+    return is_reported ? number : 0;
 }
 
 long keep_leave(const struct config *config, const char *run, char *text, size_t text_bytes)

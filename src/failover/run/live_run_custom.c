@@ -79,7 +79,7 @@ static enum fs_status open_call(void *context, const struct plan_step *step,
     const struct live_run *live = context;
     struct custom_run run = {
         .run = live->run, .verb = live->plan->verb, .from = live->plan->from, .to = live->plan->to};
-    run_turn_way(name_of(&names_plan_verb, run.verb), &run.from, &run.to);
+    run_switch_route(name_of(&names_plan_verb, run.verb), &run.from, &run.to);
     return custom_call_open(live->order.config, &run, step, out, err);
 }
 

@@ -93,12 +93,12 @@ static bool is_private_provider(const struct config *config, const char *name)
     return false;
 }
 
-const char *live_run_dns_wanted(const struct config *config, const struct dns_readings *told,
+const char *live_run_dns_wanted(const struct config *config, const struct dns_readings *reported,
                                 struct dns_wanted *wanted)
 {
     const struct plan_record *found = NULL;
-    for (size_t i = 0; i < told->count; i++) {
-        const struct plan_record *record = &told->rows[i];
+    for (size_t i = 0; i < reported->count; i++) {
+        const struct plan_record *record = &reported->rows[i];
         if (strcmp(record->name, wanted->name) != 0 || strcmp(record->type, wanted->type) != 0) {
             continue;
         }
@@ -123,9 +123,9 @@ const char *live_run_dns_wanted(const struct config *config, const struct dns_re
 void live_run_dns_text(const struct dns_servers_view *servers, const char *unchecked, char *text,
                        size_t text_bytes)
 {
-    if (servers->told > 0) {
+    if (servers->reported > 0) {
         (void)snprintf(text, text_bytes, "%u of %u authoritative servers return the new values",
-                       servers->agree, servers->told);
+                       servers->agree, servers->reported);
     } else {
         (void)snprintf(text, text_bytes, "the DNS provider has the new values");
     }
@@ -134,7 +134,7 @@ void live_run_dns_text(const struct dns_servers_view *servers, const char *unche
     if (unchecked != NULL) {
         (void)snprintf(text + length, text_bytes - length, "; DNS answers were not checked for %s",
                        unchecked);
-    } else if (servers->told == 0) {
+    } else if (servers->reported == 0) {
         (void)snprintf(text + length, text_bytes - length, "; no DNS answer confirms them");
     }
 }
@@ -148,7 +148,7 @@ static void look(struct live_run *live, void *context)
     for (size_t i = 0; i < serving->count && kept < RECORDS_MOST; i++) {
         const struct record_set *after = &serving->changes[i].after;
         wanted[kept] = (struct dns_wanted){.name = after->name, .type = after->type};
-        const char *unchecked = live_run_dns_wanted(live->order.config, &live->told, &wanted[kept]);
+        const char *unchecked = live_run_dns_wanted(live->order.config, &live->reported, &wanted[kept]);
         if (unchecked != NULL) {
             serving->unchecked = unchecked;
         } else {
@@ -166,11 +166,11 @@ enum fs_status live_run_served(void *context, const struct record_change *change
                                char *text, size_t text_bytes)
 {
     struct live_run *live = context;
-    const char *region = plan_led_to(live->plan);
+    const char *region = plan_dns_points_to(live->plan);
     struct serving serving = {.changes = changes, .count = count};
     live_run_on_loop(live, look, &serving);
     live_run_dns_text(&serving.servers, serving.unchecked, text, text_bytes);
-    if (serving.servers.agree < serving.servers.told) {
+    if (serving.servers.agree < serving.servers.reported) {
         return ST_AGAIN;
     }
     for (size_t i = 0; i < count; i++) {
@@ -181,5 +181,5 @@ enum fs_status live_run_served(void *context, const struct record_change *change
             break;
         }
     }
-    return serving.servers.told > 0 ? ST_OK : ST_UNSUPPORTED;
+    return serving.servers.reported > 0 ? ST_OK : ST_UNSUPPORTED;
 }

@@ -12,7 +12,7 @@
  *
  * Returns  NULL if DNS answers must show the change; else why they cannot: "a private zone".
  */
-const char *live_run_dns_wanted(const struct config *config, const struct dns_readings *told,
+const char *live_run_dns_wanted(const struct config *config, const struct dns_readings *reported,
                                 struct dns_wanted *wanted);
 
 /* What was checked and what was not. unchecked: a result of the function above. */

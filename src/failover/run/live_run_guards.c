@@ -27,7 +27,7 @@
 
 struct judging {
     size_t step;      /* GUARD_ALL: the whole plan, made anew */
-    bool needs_death; /* guard_judge_death() */
+    bool needs_death; /* guard_evaluate_death() */
     const struct plan_live_facts *received;
     enum fs_status status;
     bool is_of_stream; /* all that is in the way is about the step's stream */
@@ -143,7 +143,7 @@ static void take_facts(struct live_run *live, const struct plan_live_facts *rece
 {
     struct plan_facts *facts = &live->facts;
     plan_take_heard(received, facts);
-    dns_take_readings(&live->told, facts);
+    dns_take_readings(&live->reported, facts);
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
     facts->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
@@ -167,10 +167,10 @@ static void judge_canary(const struct model *model, const struct plan_facts *fac
     struct plan_facts confirmed = *facts;
     struct strbuf phrase;
     strbuf_init(&phrase, alloc);
-    plan_sentence(plan, facts->waivers, facts->waiver_count, &phrase);
+    plan_phrase(plan, facts->waivers, facts->waiver_count, &phrase);
     confirmed.typed = phrase.text;
     confirmed.last_run.to = NULL;
-    guard_judge(model, &confirmed, plan, step, alloc, report);
+    guard_evaluate(model, &confirmed, plan, step, alloc, report);
     strbuf_destroy(&phrase);
 }
 
@@ -198,7 +198,7 @@ static void make_plan(struct live_run *live, void *context)
     plan_hash(live->plan, live->hash);
     live->facts.hash = live->hash;
     live_run_accept(live, live->plan, GUARD_ALL);
-    (live->order.canary != NULL ? judge_canary : guard_judge)(model, &live->facts, live->plan,
+    (live->order.canary != NULL ? judge_canary : guard_evaluate)(model, &live->facts, live->plan,
                                                               GUARD_ALL, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
@@ -311,11 +311,11 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
         return ST_REFUSED;
     }
     hear_first(live);
-    dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->told);
+    dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->reported);
     dns_records_recall(live->records, live->api, live->lock_region, live->here.past.runs,
-                       live->here.past.run_count, &live->told);
+                       live->here.past.run_count, &live->reported);
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
-        dns_records_doubt(live->records, &live->told);
+        dns_records_doubt(live->records, &live->reported);
     }
     /* A plan made from cancelled reads would leave records out, and could be resumed like that. */
     if (atomic_exchange(&live->is_dns_settled, true) && live->records != NULL) {
@@ -367,7 +367,7 @@ static void judge_step(struct live_run *live, void *context)
     take_facts(live, judging->received);
     live->facts.hash = live->hash;
     live_run_accept(live, &live->judged, judging->step);
-    (judging->needs_death ? guard_judge_death : guard_judge)(session_model(live->order.session),
+    (judging->needs_death ? guard_evaluate_death : guard_evaluate)(session_model(live->order.session),
                                                              &live->facts, &live->judged,
                                                              judging->step, alloc_heap(), &report);
     say_obstacle(live, judging, &report);

@@ -51,7 +51,7 @@ struct live_run {
     struct plan_here here;            /* read once, as the plan borrows of it */
     struct plan_live_facts received;          /* for the plan */
     struct dns_records *records;      /* NULL: none is configured, or concerned */
-    struct dns_readings told;             /* before the plan was made */
+    struct dns_readings reported;             /* before the plan was made */
     struct run_kubernetes kubernetes; /* from the confirmation on */
     struct run_custom custom;
     struct plan_facts facts;

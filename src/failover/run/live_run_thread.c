@@ -77,7 +77,7 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
         strbuf_put(sentence, live->order.logged->head.sentence);
         grounds.typed = sentence->text;
     } else {
-        plan_sentence(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);
+        plan_phrase(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);
         grounds.typed = options->confirm;
     }
     grounds.sentence = sentence->text;
@@ -450,7 +450,7 @@ void live_run_work(struct live_run *live)
     free(live->moves);
     plan_heard_end(&live->received);
     atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
-    dns_readings_end(&live->told);
+    dns_readings_end(&live->reported);
     dns_records_close(live->records);
     live->records = NULL;
     live_run_close_clusters(live);

@@ -61,7 +61,7 @@ static void accept_present(struct live_run *live, const struct plan *plan, size_
     struct plan_facts facts = live->facts;
     struct guard_report report;
     facts.waiver_count = live->order.options->waive.count; /* they come first */
-    guard_judge(model, &facts, plan, step, alloc_heap(), &report);
+    guard_evaluate(model, &facts, plan, step, alloc_heap(), &report);
     (void)guard_accepted_apply(&live->accepted, model, &report);
     for (uint32_t i = 0; i < report.count; i++) {
         if (report.rows[i].is_new) {

@@ -50,10 +50,10 @@ static bool add_alias(struct dns_record *record, const char *value, size_t lengt
 
 bool dns_aliases_open(struct dns_record *record)
 {
-    const struct dns_feed_record *told = &record->told;
+    const struct dns_feed_record *reported = &record->reported;
     size_t length = 0;
-    for (size_t i = 0; i < told->target_count; i++) {
-        for (const char *at = told->targets[i].values; (length = strcspn(at, " ")) > 0;
+    for (size_t i = 0; i < reported->target_count; i++) {
+        for (const char *at = reported->targets[i].values; (length = strcspn(at, " ")) > 0;
              at += strspn(at, " ")) {
             if (alias_name(at, length) != NULL && !add_alias(record, at, length)) {
                 return false;
@@ -119,8 +119,8 @@ static void on_addresses(void *context, const struct resolver_answer *answer)
         know(alias, at, length, now_ns);
         at += length;
     }
-    record->feed->next_cache += word.is_told ? 0 : 1; /* perhaps another one knows */
-    alias->mono_next_ns = now_ns + (word.is_told ? ASK_NS : DNS_SEARCH_AGAIN_NS);
+    record->feed->next_cache += word.is_reported ? 0 : 1; /* perhaps another one knows */
+    alias->mono_next_ns = now_ns + (word.is_reported ? ASK_NS : DNS_SEARCH_AGAIN_NS);
     alias->is_asked = false;
     alias->was_told = true;
     strbuf_destroy(&values);

@@ -17,8 +17,8 @@
 
 void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *answer)
 {
-    answer->name = record->told.name;
-    answer->kind = record->told.kind;
+    answer->name = record->reported.name;
+    answer->kind = record->reported.kind;
     struct event event = {.type = EVT_DNS_ANSWER, .u.dns_answer = *answer};
     record->feed->sink.put(record->feed->sink.context, &event);
 }
@@ -38,7 +38,7 @@ bool dns_set_has(const char *set, const char *value, size_t length)
 /* The target that has all of the values; NULL none. */
 static const struct dns_feed_target *target_of(const struct dns_record *record, const char *values)
 {
-    for (size_t i = 0; i < record->told.target_count; i++) {
+    for (size_t i = 0; i < record->reported.target_count; i++) {
         const char *at = values;
         size_t length = 0;
         while ((length = strcspn(at, " ")) > 0 &&
@@ -56,7 +56,7 @@ static const struct dns_feed_target *target_of(const struct dns_record *record, 
 static bool is_rotation(const struct dns_record *record, const char *before, const char *after)
 {
     const struct dns_feed_target *target = target_of(record, before);
-    return record->told.may_be_weighted && target != NULL && target == target_of(record, after);
+    return record->reported.may_be_weighted && target != NULL && target == target_of(record, after);
 }
 
 /* Other values than before: caches have the old ones for a while. */
@@ -78,7 +78,7 @@ static void read_answer(const struct dns_asker *asker, const struct resolver_ans
                         uint16_t type, struct dns_word *word, struct strbuf *values)
 {
     strbuf_init(values, alloc_heap());
-    dns_word(answer, asker->record->told.name, type, !asker->server->is_recursive, word, values);
+    dns_word(answer, asker->record->reported.name, type, !asker->server->is_recursive, word, values);
 }
 
 static void on_status(struct dns_asker *asker, const struct resolver_answer *answer,
@@ -89,21 +89,21 @@ static void on_status(struct dns_asker *asker, const struct resolver_answer *ans
     if (asker->is_gone) {
         return;
     }
-    if (word->is_told) {
+    if (word->is_reported) {
         note_change(asker, values, word->ttl_s);
     }
     struct evt_dns_answer event = {
         .role = asker->role,
         .server = asker->label,
         .outcome = word->outcome,
-        .values = word->is_told ? values : NULL,
+        .values = word->is_reported ? values : NULL,
         .ttl_s = word->ttl_s,
         .serial = asker->serial,
         .rtt_ns = answer->outcome == RESOLVER_ANSWERED ? answer->rtt_ns : -1,
         .detail = word->detail[0] != '\0' ? word->detail : NULL,
     };
     dns_post_answer(record, &event);
-    if (asker->role == DNS_ROLE_AUTH && word->is_told) {
+    if (asker->role == DNS_ROLE_AUTH && word->is_reported) {
         dns_page_look(record);
     }
 }
@@ -119,7 +119,7 @@ static void take_addresses(struct dns_asker *asker, const struct resolver_answer
     read_answer(asker, answer, type, &word, &values);
     strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
-        resolver_ask(asker->server->resolver, asker->record->told.name, WIRE_AAAA, on_ipv6, asker);
+        resolver_ask(asker->server->resolver, asker->record->reported.name, WIRE_AAAA, on_ipv6, asker);
     } else {
         on_status(asker, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
@@ -143,7 +143,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
     struct strbuf values;
     read_answer(asker, answer, record->type, &word, &values);
     if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
-        resolver_ask(asker->server->resolver, record->told.name, WIRE_A, on_ipv4, asker);
+        resolver_ask(asker->server->resolver, record->reported.name, WIRE_A, on_ipv4, asker);
     } else {
         dns_aliases_know(record, &values);
         on_status(asker, answer, &word, values.text);
@@ -162,13 +162,13 @@ static void on_serial(void *context, const struct resolver_answer *answer)
         return;
     }
     strbuf_init(&values, alloc_heap());
-    dns_word(answer, record->told.name, WIRE_SOA, true, &word, &values);
+    dns_word(answer, record->reported.name, WIRE_SOA, true, &word, &values);
     strbuf_destroy(&values);
-    asker->serial = word.is_told ? word.serial : 0;
-    if (!asker->is_gone && (word.is_told || asker->server->is_recursive)) {
+    asker->serial = word.is_reported ? word.serial : 0;
+    if (!asker->is_gone && (word.is_reported || asker->server->is_recursive)) {
         dns_owner_ask(record, asker);
     }
-    resolver_ask(asker->server->resolver, record->told.name, record->type, on_set, asker);
+    resolver_ask(asker->server->resolver, record->reported.name, record->type, on_set, asker);
 }
 
 void dns_asker_ask(struct dns_asker *asker)
@@ -186,10 +186,10 @@ void dns_asker_ask(struct dns_asker *asker)
                                        .detail = "its host name does not resolve"};
         dns_post_answer(record, &event);
     } else if (asker->role == DNS_ROLE_AUTH) {
-        const char *zone = record->zone != NULL ? record->zone : record->told.zone;
-        resolver_ask(asker->server->resolver, zone != NULL ? zone : record->told.name, WIRE_SOA,
+        const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
+        resolver_ask(asker->server->resolver, zone != NULL ? zone : record->reported.name, WIRE_SOA,
                      on_serial, asker);
     } else {
-        resolver_ask(asker->server->resolver, record->told.name, record->type, on_set, asker);
+        resolver_ask(asker->server->resolver, record->reported.name, record->type, on_set, asker);
     }
 }

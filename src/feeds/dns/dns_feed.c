@@ -112,50 +112,50 @@ static const char *keep(struct dns_feed *feed, const char *text, bool *is_whole)
     return copy;
 }
 
-static bool copy_record(struct dns_record *record, const struct dns_feed_record *told)
+static bool copy_record(struct dns_record *record, const struct dns_feed_record *reported)
 {
     struct dns_feed *feed = record->feed;
     struct dns_feed_target *targets =
-        calloc(told->target_count > 0 ? told->target_count : 1, sizeof(*targets));
+        calloc(reported->target_count > 0 ? reported->target_count : 1, sizeof(*targets));
     bool is_whole = targets != NULL;
     record->targets = targets;
-    record->told = (struct dns_feed_record){
-        .name = keep(feed, told->name, &is_whole),
-        .kind = keep(feed, told->kind, &is_whole),
-        .provider = keep(feed, told->provider, &is_whole),
+    record->reported = (struct dns_feed_record){
+        .name = keep(feed, reported->name, &is_whole),
+        .kind = keep(feed, reported->kind, &is_whole),
+        .provider = keep(feed, reported->provider, &is_whole),
         .targets = targets,
-        .target_count = is_whole ? told->target_count : 0,
-        .server_count = told->server_count,
-        .zone = keep(feed, told->zone, &is_whole),
-        .own = keep(feed, told->own, &is_whole),
-        .page_url = keep(feed, told->page_url, &is_whole),
-        .is_private = told->is_private,
-        .are_resolvers = told->are_resolvers,
-        .may_be_weighted = told->may_be_weighted,
-        .txt = {keep(feed, told->txt.prefix, &is_whole), keep(feed, told->txt.suffix, &is_whole),
-                keep(feed, told->txt.wildcard, &is_whole)},
+        .target_count = is_whole ? reported->target_count : 0,
+        .server_count = reported->server_count,
+        .zone = keep(feed, reported->zone, &is_whole),
+        .own = keep(feed, reported->own, &is_whole),
+        .page_url = keep(feed, reported->page_url, &is_whole),
+        .is_private = reported->is_private,
+        .are_resolvers = reported->are_resolvers,
+        .may_be_weighted = reported->may_be_weighted,
+        .txt = {keep(feed, reported->txt.prefix, &is_whole), keep(feed, reported->txt.suffix, &is_whole),
+                keep(feed, reported->txt.wildcard, &is_whole)},
     };
-    for (size_t i = 0; i < record->told.target_count; i++) {
-        targets[i].region = keep(feed, told->targets[i].region, &is_whole);
-        targets[i].values = keep(feed, told->targets[i].values, &is_whole);
-        targets[i].page_text = keep(feed, told->targets[i].page_text, &is_whole);
+    for (size_t i = 0; i < record->reported.target_count; i++) {
+        targets[i].region = keep(feed, reported->targets[i].region, &is_whole);
+        targets[i].values = keep(feed, reported->targets[i].values, &is_whole);
+        targets[i].page_text = keep(feed, reported->targets[i].page_text, &is_whole);
     }
     return is_whole && dns_aliases_open(record) && dns_owner_open(record);
 }
 
 static void tell_record(const struct dns_record *record)
 {
-    const struct dns_feed_record *told = &record->told;
-    for (size_t i = 0; i < told->target_count; i++) {
+    const struct dns_feed_record *reported = &record->reported;
+    for (size_t i = 0; i < reported->target_count; i++) {
         struct event event = {.type = EVT_DNS_RECORD,
-                              .u.dns_record = {.name = told->name,
-                                               .kind = told->kind,
-                                               .region = told->targets[i].region,
-                                               .values = told->targets[i].values,
-                                               .provider = told->provider,
-                                               .is_private = told->is_private,
-                                               .has_servers = told->server_count > 0,
-                                               .may_be_weighted = told->may_be_weighted}};
+                              .u.dns_record = {.name = reported->name,
+                                               .kind = reported->kind,
+                                               .region = reported->targets[i].region,
+                                               .values = reported->targets[i].values,
+                                               .provider = reported->provider,
+                                               .is_private = reported->is_private,
+                                               .has_servers = reported->server_count > 0,
+                                               .may_be_weighted = reported->may_be_weighted}};
         record->feed->sink.put(record->feed->sink.context, &event);
     }
 }
@@ -164,7 +164,7 @@ static enum fs_status add_server(struct dns_record *record, enum dns_role role, 
                                  const char *address, struct err *err)
 {
     struct dns_server *server = dns_server_take(
-        record->feed, address, role == DNS_ROLE_RESOLVER || record->told.are_resolvers, err);
+        record->feed, address, role == DNS_ROLE_RESOLVER || record->reported.are_resolvers, err);
     if (server == NULL) {
         return ST_INVALID;
     }
@@ -199,7 +199,7 @@ static enum fs_status add_cache(struct dns_feed *feed, const char *label, const 
     feed->caches[feed->cache_count++] = server;
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < feed->record_count && status == ST_OK; i++) {
-        if (!feed->records[i].told.is_private) {
+        if (!feed->records[i].reported.is_private) {
             status = add_server(&feed->records[i], DNS_ROLE_RESOLVER, label, address, err);
         }
     }
@@ -245,19 +245,19 @@ static enum fs_status add_caches(struct dns_feed *feed, const struct dns_feed_op
 
 /* ---- the feed ---- */
 
-static enum fs_status open_record(struct dns_record *record, const struct dns_feed_record *told,
+static enum fs_status open_record(struct dns_record *record, const struct dns_feed_record *reported,
                                   struct err *err)
 {
-    if (!copy_record(record, told)) {
+    if (!copy_record(record, reported)) {
         return err_set(err, ST_NO_MEMORY, "dns: no memory");
     }
-    record->type = wire_type_of(told->kind);
+    record->type = wire_type_of(reported->kind);
     tell_record(record);
     enum fs_status status = ST_OK;
-    for (size_t i = 0; i < told->server_count && status == ST_OK; i++) {
-        status = add_server(record, DNS_ROLE_AUTH, told->servers[i], told->servers[i], err);
+    for (size_t i = 0; i < reported->server_count && status == ST_OK; i++) {
+        status = add_server(record, DNS_ROLE_AUTH, reported->servers[i], reported->servers[i], err);
     }
-    if (status == ST_OK && told->page_url != NULL && record->feed->client == NULL) {
+    if (status == ST_OK && reported->page_url != NULL && record->feed->client == NULL) {
         status = http_open(&record->feed->client, record->feed->loop, err);
     }
     return status;

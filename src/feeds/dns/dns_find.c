@@ -114,14 +114,14 @@ static bool is_in_zone(const char *name, const char *zone)
 static void on_zone(void *context, const struct resolver_answer *answer)
 {
     struct dns_find *find = context;
-    bool is_told = dns_word_zone(answer, find->zone, sizeof(find->zone));
-    if (is_told && strcmp(find->zone, ".") != 0 && is_in_zone(find->asked, find->zone)) {
+    bool is_reported = dns_word_zone(answer, find->zone, sizeof(find->zone));
+    if (is_reported && strcmp(find->zone, ".") != 0 && is_in_zone(find->asked, find->zone)) {
         resolver_ask(find->resolver, find->zone, WIRE_NS, on_names, find);
         return;
     }
     /* A name that leads on to another one is answered with the zone of that. */
     const char *dot = strchr(find->asked, '.');
-    if (is_told && !is_in_zone(find->asked, find->zone) && dot != NULL && dot[1] != '\0') {
+    if (is_reported && !is_in_zone(find->asked, find->zone) && dot != NULL && dot[1] != '\0') {
         find->asked = dot + 1;
         resolver_ask(find->resolver, find->asked, WIRE_SOA, on_zone, find);
         return;

@@ -44,7 +44,7 @@ struct dns_owner;
 
 struct dns_record {
     struct dns_feed *feed;
-    struct dns_feed_record told;     /* texts are the feed's */
+    struct dns_feed_record reported;     /* texts are the feed's */
     struct dns_feed_target *targets; /* told.targets */
     uint16_t type;
     struct dns_asker *askers;

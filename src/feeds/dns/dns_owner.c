@@ -39,15 +39,15 @@ struct dns_owner {
 
 static void prepare(struct dns_record *record, struct lookup *lookup)
 {
-    const struct dns_feed_record *told = &record->told;
+    const struct dns_feed_record *reported = &record->reported;
     /* Many releases name the record of an AWS alias as if the alias were a CNAME. */
-    const char *types[] = {told->kind, "", strcmp(told->kind, "CNAME") != 0 ? "CNAME" : NULL,
-                           told->name[0] != '*' ? "none" : NULL};
+    const char *types[] = {reported->kind, "", strcmp(reported->kind, "CNAME") != 0 ? "CNAME" : NULL,
+                           reported->name[0] != '*' ? "none" : NULL};
     lookup->record = record;
     for (size_t i = 0; i <= NAMES_MOST; i++) {
         struct query *query = &lookup->queries[i];
         query->lookup = lookup;
-        if (types[i] == NULL || !dns_txt_name(&told->txt, told->name, types[i], query->name)) {
+        if (types[i] == NULL || !dns_txt_name(&reported->txt, reported->name, types[i], query->name)) {
             query->name[0] = '\0';
         }
     }
@@ -67,7 +67,7 @@ bool dns_owner_open(struct dns_record *record)
 static bool is_claim(const struct lookup *lookup, const struct query *query)
 {
     const struct dns_txt_claim *wildcard = &lookup->queries[NAMES_MOST].claim;
-    bool is_wildcard = wildcard->is_found && strcmp(query->name, lookup->record->told.name) != 0 &&
+    bool is_wildcard = wildcard->is_found && strcmp(query->name, lookup->record->reported.name) != 0 &&
                        strcmp(wildcard->owner, query->claim.owner) == 0 &&
                        strcmp(wildcard->resource, query->claim.resource) == 0;
     return query->claim.is_found && !is_wildcard;
@@ -76,7 +76,7 @@ static bool is_claim(const struct lookup *lookup, const struct query *query)
 static void post(const struct dns_record *record, const struct query *found)
 {
     struct event event = {.type = EVT_DNS_OWNER,
-                          .u.dns_owner = {.name = record->told.name, .kind = record->told.kind}};
+                          .u.dns_owner = {.name = record->reported.name, .kind = record->reported.kind}};
     if (found != NULL) {
         const struct dns_txt_claim *claim = &found->claim;
         event.u.dns_owner.txt_name = found->name;
@@ -118,7 +118,7 @@ static void on_txt(void *context, const struct resolver_answer *answer)
 /* An apex's ownership record may be named outside of its zone, where its servers refuse the query. */
 static bool is_in_zone(const struct dns_record *record, const char *name)
 {
-    const char *zone = record->zone != NULL ? record->zone : record->told.zone;
+    const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
     size_t length = strlen(name);
     if (zone == NULL || strcmp(name, zone) == 0) {
         return true;
@@ -153,8 +153,8 @@ void dns_owner_ask(struct dns_record *record, const struct dns_asker *asker)
     const struct dns_feed *feed = record->feed;
     if (asker != NULL) {
         begin(&record->owner->at_zone, asker->server->resolver);
-    } else if (!record->owner->has_result && !record->told.is_private &&
-               record->told.server_count == 0 && feed->cache_count > 0) {
+    } else if (!record->owner->has_result && !record->reported.is_private &&
+               record->reported.server_count == 0 && feed->cache_count > 0) {
         begin(&record->owner->at_resolver,
               feed->caches[feed->next_cache % feed->cache_count]->resolver);
     }

@@ -37,7 +37,7 @@ static bool is_hidden(const struct dns_record *record)
     for (const struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
         if (asker->role == DNS_ROLE_AUTH && !asker->is_gone && asker->values != NULL &&
             asker->values[0] != '\0') {
-            if (is_ours(&record->told, asker->values)) {
+            if (is_ours(&record->reported, asker->values)) {
                 return false;
             }
             is_any = true;
@@ -48,16 +48,16 @@ static bool is_hidden(const struct dns_record *record)
 
 void dns_page_look(struct dns_record *record)
 {
-    bool has_page = record->told.page_url != NULL && is_hidden(record);
+    bool has_page = record->reported.page_url != NULL && is_hidden(record);
     if (has_page == record->has_page) {
         return;
     }
     record->has_page = has_page;
     char page[URL_BYTES];
-    url_public(page, sizeof(page), record->told.page_url);
+    url_public(page, sizeof(page), record->reported.page_url);
     struct event event = {.type = EVT_DNS_SERVER,
-                          .u.dns_server = {.name = record->told.name,
-                                           .kind = record->told.kind,
+                          .u.dns_server = {.name = record->reported.name,
+                                           .kind = record->reported.kind,
                                            .role = DNS_ROLE_HTTP,
                                            .server = page,
                                            .is_asked = has_page}};
@@ -108,20 +108,20 @@ static void on_page(void *context, const struct http_answer *answer)
 {
     struct dns_record *record = context;
     bool is_answered = answer->outcome == HTTP_ANSWERED;
-    const char *region = is_answered ? region_of(&record->told, answer) : NULL;
-    bool is_told = region != NULL;
+    const char *region = is_answered ? region_of(&record->reported, answer) : NULL;
+    bool is_reported = region != NULL;
     char page[URL_BYTES];
     record->page = NULL;
-    url_public(page, sizeof(page), record->told.page_url);
+    url_public(page, sizeof(page), record->reported.page_url);
     struct evt_dns_answer event = {
         .role = DNS_ROLE_HTTP,
         .server = page,
-        .outcome = is_answered && !is_told ? DNS_ANSWER_ERROR : outcome_of(answer->outcome),
-        .values = is_told ? "" : NULL,
+        .outcome = is_answered && !is_reported ? DNS_ANSWER_ERROR : outcome_of(answer->outcome),
+        .values = is_reported ? "" : NULL,
         .region = region,
         .ttl_s = -1,
         .rtt_ns = is_answered ? answer->elapsed_ns : -1,
-        .detail = is_told       ? NULL
+        .detail = is_reported       ? NULL
                   : is_answered ? "the page contains no region's expected text"
                                 : answer->reason,
     };
@@ -131,7 +131,7 @@ static void on_page(void *context, const struct http_answer *answer)
 void dns_page_ask(struct dns_record *record)
 {
     struct http_request request = {
-        .url = record->told.page_url, .timeout_ns = TIMEOUT_NS, .done = on_page, .context = record};
+        .url = record->reported.page_url, .timeout_ns = TIMEOUT_NS, .done = on_page, .context = record};
     if (!record->has_page || record->page != NULL) {
         return;
     }

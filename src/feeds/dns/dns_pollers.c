@@ -70,8 +70,8 @@ static void say_asked(const struct dns_asker *asker, bool is_asked)
 {
     const struct dns_record *record = asker->record;
     struct event event = {.type = EVT_DNS_SERVER,
-                          .u.dns_server = {.name = record->told.name,
-                                           .kind = record->told.kind,
+                          .u.dns_server = {.name = record->reported.name,
+                                           .kind = record->reported.kind,
                                            .role = asker->role,
                                            .server = asker->label,
                                            .is_asked = is_asked}};
@@ -156,7 +156,7 @@ static void say_missed(struct dns_record *record, const char *zone)
 {
     char text[WIRE_NAME_BYTES + 64];
     (void)snprintf(text, sizeof(text), "no resolver returned the name servers of %s%s",
-                   zone[0] != '\0' ? "the zone " : "", zone[0] != '\0' ? zone : record->told.name);
+                   zone[0] != '\0' ? "the zone " : "", zone[0] != '\0' ? zone : record->reported.name);
     struct event event = {.type = EVT_NOTE,
                           .u.note = {.severity = SEV_WARN, .source = "dns", .text = text}};
     if (!record->is_missed) {
@@ -173,7 +173,7 @@ static void ask_own(struct dns_record *record)
             return;
         }
     }
-    const char *own = record->told.own;
+    const char *own = record->reported.own;
     struct dns_server *server =
         own != NULL ? dns_server_take(record->feed, own, false, NULL) : NULL;
     if (server != NULL) {
@@ -218,10 +218,10 @@ static void on_found(void *context, const struct dns_find *find)
 void dns_search(struct dns_record *record, int64_t now_ns)
 {
     struct dns_feed *feed = record->feed;
-    if (record->told.server_count > 0 || record->told.is_private || feed->cache_count == 0 ||
+    if (record->reported.server_count > 0 || record->reported.is_private || feed->cache_count == 0 ||
         record->find.pending > 0 || now_ns < record->mono_search_ns) {
         return;
     }
     const struct dns_server *cache = feed->caches[feed->next_cache % feed->cache_count];
-    dns_find_begin(&record->find, cache->resolver, record->told.name, on_found, record);
+    dns_find_begin(&record->find, cache->resolver, record->reported.name, on_found, record);
 }

@@ -56,7 +56,7 @@ static void read_answer(const struct resolver_answer *answer, const char *name, 
         out->outcome = DNS_ANSWER_OK;
         strbuf_put(values, wire.name);
     }
-    out->is_told = out->outcome == DNS_ANSWER_OK || out->outcome == DNS_ANSWER_NODATA ||
+    out->is_reported = out->outcome == DNS_ANSWER_OK || out->outcome == DNS_ANSWER_NODATA ||
                    out->outcome == DNS_ANSWER_NXDOMAIN;
 }
 
@@ -83,7 +83,7 @@ void dns_word(const struct resolver_answer *answer, const char *name, uint16_t t
     if (out->outcome != DNS_ANSWER_OK) {
         strbuf_reset(values); /* a client uses no address that comes with NXDOMAIN */
     }
-    if (!out->is_told) {
+    if (!out->is_reported) {
         out->ttl_s = -1;
     }
 }

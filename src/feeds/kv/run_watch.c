@@ -51,7 +51,7 @@ struct question {
     atomic_uint_fast64_t seen;   /* the sequence of the value that was told last; 0 none */
     atomic_int_fast64_t look_ns; /* when a value was answered last; 0 never */
     enum answer answer;          /* the loop's, from here on */
-    int64_t heard_ns, denied_ns;
+    int64_t contact_ns, denied_ns;
 };
 
 /* What the loop learns about a reply, beside its events. */
@@ -209,8 +209,8 @@ static void tell_lock(struct run_watch *watch, enum answer answer)
 static void take_answer(struct run_watch *watch, enum run_question which, enum answer answer)
 {
     struct question *question = &watch->questions[which];
-    question->heard_ns = clock_mono_ns();
-    question->denied_ns = answer == ANSWER_DENIED ? question->heard_ns : 0;
+    question->contact_ns = clock_mono_ns();
+    question->denied_ns = answer == ANSWER_DENIED ? question->contact_ns : 0;
     if (question->answer == answer || watch->is_stopped) {
         return;
     }
@@ -235,12 +235,12 @@ static void ask(struct run_watch *watch, int64_t now_ns)
             if (now_ns - question->denied_ns < DENIED_AGAIN_NS) {
                 continue;
             }
-            question->denied_ns = question->heard_ns = now_ns; /* asked once; nobody was silent */
+            question->denied_ns = question->contact_ns = now_ns; /* asked once; nobody was silent */
         }
-        if (now_ns - question->heard_ns > SILENT_NS) {
-            int64_t heard_ns = question->heard_ns;
+        if (now_ns - question->contact_ns > SILENT_NS) {
+            int64_t contact_ns = question->contact_ns;
             take_answer(watch, (enum run_question)i, ANSWER_SILENCE);
-            question->heard_ns = heard_ns;
+            question->contact_ns = contact_ns;
         }
         if (watch->is_up) {
             (void)own_route_send(&watch->route,
@@ -272,7 +272,7 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
         }
         if (watch->is_up) {
             atomic_store(&question->seen, 0); /* the bucket may be another one */
-            question->heard_ns = clock_mono_ns();
+            question->contact_ns = clock_mono_ns();
             question->answer = question->answer == ANSWER_DENIED ? ANSWER_NONE : question->answer;
         }
     }
@@ -363,7 +363,7 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
     watch->sink = *sink;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         watch->questions[i].subject = subjects[0][i];
-        watch->questions[i].heard_ns = clock_mono_ns();
+        watch->questions[i].contact_ns = clock_mono_ns();
     }
     ev_timer_init(&watch->ticker, on_tick, EVERY_S, EVERY_S);
     watch->ticker.data = watch;

@@ -99,19 +99,19 @@ static void make_parts(struct state_store *store, enum state_key key)
     switch (key) {
     case STATE_OBSERVER:
         sink.put(sink.context, &word);
-        hand_over_tell(store->model, HAND_OVER_REGIONS, &sink);
+        hand_over_emit(store->model, HAND_OVER_REGIONS, &sink);
         break;
     case STATE_STREAMS:
-        hand_over_tell(store->model, HAND_OVER_STREAMS, &sink);
+        hand_over_emit(store->model, HAND_OVER_STREAMS, &sink);
         break;
     case STATE_CONSUMERS:
-        hand_over_tell(store->model, HAND_OVER_CONSUMERS, &sink);
+        hand_over_emit(store->model, HAND_OVER_CONSUMERS, &sink);
         break;
     case STATE_SERVERS:
-        hand_over_tell(store->model, HAND_OVER_SERVERS, &sink);
+        hand_over_emit(store->model, HAND_OVER_SERVERS, &sink);
         break;
     case STATE_KUBERNETES:
-        hand_over_tell(store->model, HAND_OVER_WORKLOADS, &sink);
+        hand_over_emit(store->model, HAND_OVER_WORKLOADS, &sink);
         store->kube_due_ns = store->round_ns;
         break;
     case STATE_VERDICTS:

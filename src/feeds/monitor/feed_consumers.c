@@ -86,7 +86,7 @@ void feed_consumers_note_reply(struct feed_region *region, const struct feed_req
 
 static bool is_answering(const struct feed_region *region, const struct feed_lister *server)
 {
-    return region->heard_ns - server->reply_ns < SILENT_NS + region->feed->interval_ns;
+    return region->contact_ns - server->reply_ns < SILENT_NS + region->feed->interval_ns;
 }
 
 void feed_consumers_plan(struct feed_region *region, struct feed_request *request)

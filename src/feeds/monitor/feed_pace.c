@@ -56,7 +56,7 @@ void feed_pace_tell(struct feed_region *region, enum ask_kind kind)
 {
     struct feed_pace *pace = &region->pace[kind];
     struct nats_feed *feed = region->feed;
-    pace->is_told = true;
+    pace->is_reported = true;
     feed->sink.put(feed->sink.context, &(struct event){.type = EVT_PACE,
                                                        .u.pace = {
                                                            .region = region->name,
@@ -77,7 +77,7 @@ static void settle(struct feed_region *region, enum ask_kind kind)
     bool is_slowed = wanted_ns > least_ns;
     int64_t apart_ns = wanted_ns - pace->interval_ns;
     bool is_far = (apart_ns < 0 ? -apart_ns : apart_ns) > pace->interval_ns / 5;
-    if (!is_far && is_slowed == pace->is_slowed && pace->is_told) {
+    if (!is_far && is_slowed == pace->is_slowed && pace->is_reported) {
         return;
     }
     pace->interval_ns = wanted_ns;

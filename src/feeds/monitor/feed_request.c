@@ -179,7 +179,7 @@ static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         const struct feed_region *region = &feed->regions[i];
         bool is_back = region->back_ns != 0 && now_ns - region->back_ns < ALERT_NS;
-        bool is_silent = region->heard_ns != 0 && now_ns - region->heard_ns > SILENT_NS;
+        bool is_silent = region->contact_ns != 0 && now_ns - region->contact_ns > SILENT_NS;
         if (region->is_configured && (is_back || is_silent)) {
             return true;
         }
@@ -416,13 +416,13 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
     struct feed_region *region = &feed->regions[tag.region];
     bool is_first = result->request->first_rtt_ns < 0;
     int64_t now_ns = clock_mono_ns();
-    if (region->heard_ns != 0 && now_ns - region->heard_ns > SILENT_NS) {
+    if (region->contact_ns != 0 && now_ns - region->contact_ns > SILENT_NS) {
         region->back_ns = now_ns;
     }
     if (!region->is_wiring_known && region->back_ns == now_ns) {
         region->pace[ASK_VARS].next_ns = now_ns;
     }
-    region->heard_ns = now_ns;
+    region->contact_ns = now_ns;
     feed_route_answered(region, route->index);
     if (streams > region->streams_next) {
         region->streams_next = streams;

@@ -126,7 +126,7 @@ static struct feed_region *add_region(struct nats_feed *feed, const char *name)
     region->via = FEED_NO_REGION;
     text_copy(region->name, sizeof(region->name), name);
     feed_pace_init(region, feed->interval_ns, clock_mono_ns());
-    region->heard_ns = clock_mono_ns(); /* one that is silent from the start counts, too */
+    region->contact_ns = clock_mono_ns(); /* one that is silent from the start counts, too */
     atomic_store(&feed->region_count, index + 1);
     return region;
 }

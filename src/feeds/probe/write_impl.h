@@ -40,7 +40,7 @@ struct write_state {
     int64_t denied_until_ns;
     unsigned sent;  /* probes so far, counted up to 2 */
     bool is_proven; /* a stream answered it: the login is of its account */
-    bool is_told;   /* that it is not proven */
+    bool is_reported;   /* that it is not proven */
 };
 
 enum write_account {

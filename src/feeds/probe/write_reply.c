@@ -70,8 +70,8 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
     char line[LINE_BYTES];
     state->is_proven = state->is_proven || strcmp(conn->account_key, subject->account_key) == 0 ||
                        is_account_proven(conn, subject->account);
-    if (!state->is_proven && !state->is_told) {
-        state->is_told = true;
+    if (!state->is_proven && !state->is_reported) {
+        state->is_reported = true;
         (void)snprintf(line, sizeof(line),
                        "%s for %s, but no stream of account %.64s has responded to this login yet: "
                        "it may belong to another account",
@@ -106,7 +106,7 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
         conn->account_key[0] = '\0';
         for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
             conn->states[s].is_proven = false;
-            conn->states[s].is_told = false;
+            conn->states[s].is_reported = false;
             conn->states[s].denied_until_ns = 0;
         }
     }

@@ -150,11 +150,11 @@ static void conn_call_end(struct nats_conn *conn)
 /* ---- reports ---- */
 
 /* Under report_mutex. */
-static void report(struct nats_conn *conn, const struct nats_conn_report *told)
+static void report(struct nats_conn *conn, const struct nats_conn_report *reported)
 {
-    atomic_store(&conn->is_up, told->state == CONN_UP);
+    atomic_store(&conn->is_up, reported->state == CONN_UP);
     if (conn_call_begin(conn)) {
-        conn->handler.on_state(conn->handler.context, told);
+        conn->handler.on_state(conn->handler.context, reported);
         conn_call_end(conn);
     }
 }

@@ -193,15 +193,15 @@ static enum fs_status judge_answer(const struct provider *provider, const struct
 {
     char words[64];
     unsigned rcode = exchange->header.rcode;
-    bool is_told = rcode == WIRE_NOERROR || rcode == WIRE_NXDOMAIN;
+    bool is_reported = rcode == WIRE_NOERROR || rcode == WIRE_NXDOMAIN;
     enum fs_status status = ST_TIMEOUT;
     if (is_stranger(exchange)) {
         status = ST_REFUSED;
     } else if (exchange->signature == TSIG_FINE) {
-        if (is_told && exchange->header.is_authoritative) {
+        if (is_reported && exchange->header.is_authoritative) {
             return ST_OK;
         }
-        status = is_told || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
+        status = is_reported || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
     }
     say(exchange, words);
     return err_set(err, status, "provider %s: %s: %s%s", provider->options.name, name, words,

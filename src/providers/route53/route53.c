@@ -304,9 +304,9 @@ static enum fs_status post(struct provider *provider, const struct request *requ
         .method = "POST", .path = request->path, .body = request->body.text};
     enum fs_status status = route53_ask(provider, &question, &answer, reply, &no);
     if (reply->outcome == PROVIDER_OK) {
-        bool is_told = strncmp(answer.change, CHANGE, strlen(CHANGE)) == 0;
+        bool is_reported = strncmp(answer.change, CHANGE, strlen(CHANGE)) == 0;
         text_copy(reply->change, sizeof(reply->change),
-                  answer.change + (is_told ? strlen(CHANGE) : 0));
+                  answer.change + (is_reported ? strlen(CHANGE) : 0));
     }
     if (strcmp(answer.code, "HealthCheckVersionMismatch") == 0 ||
         (strcmp(answer.code, "InvalidChangeBatch") == 0 && is_stale(provider, changes, count))) {

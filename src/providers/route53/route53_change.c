@@ -269,7 +269,7 @@ enum fs_status route53_check_told(const struct strbuf *sets, const struct route5
                                   const struct record_set *after, struct err *err)
 {
     struct set_draft draft;
-    struct provider_sets told;
+    struct provider_sets reported;
     size_t primaries = 0;
     struct xml_part rest = route53_part_of(sets);
     struct xml_part set;
@@ -288,15 +288,15 @@ enum fs_status route53_check_told(const struct strbuf *sets, const struct route5
         draft_drop(&draft);
         return status;
     }
-    status = draft_end(&draft, &told, err);
+    status = draft_end(&draft, &reported, err);
     if (status != ST_OK) {
         return status;
     }
-    bool is_same = primaries <= 1 && told.sets[0].value_count == after->value_count;
+    bool is_same = primaries <= 1 && reported.sets[0].value_count == after->value_count;
     for (size_t i = 0; is_same && i < after->value_count; i++) {
-        is_same = strcmp(told.sets[0].values[i], after->values[i]) == 0;
+        is_same = strcmp(reported.sets[0].values[i], after->values[i]) == 0;
     }
-    provider_sets_free(&told);
+    provider_sets_free(&reported);
     return is_same ? ST_OK
                    : err_set(err, ST_INVALID, "%s: none of its records at Route 53 has %s",
                              after->name, after->values[0]);

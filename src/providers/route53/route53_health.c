@@ -77,8 +77,8 @@ static enum fs_status hear_checkers(struct provider *provider, const char *id,
     char evidence[64];
     struct route53_answer status;
     struct err err = {0};
-    enum fs_status told = ask(provider, id, "/status", &status, &err);
-    if (told != ST_OK) {
+    enum fs_status reported = ask(provider, id, "/status", &status, &err);
+    if (reported != ST_OK) {
         say_untold(out, err.text);
     } else if (status.checkers == 0) {
         say_untold(out, "no checker has reported yet");
@@ -90,7 +90,7 @@ static enum fs_status hear_checkers(struct provider *provider, const char *id,
     }
     route53_answer_end(&status);
     provider->mono_next_ns = clock_mono_ns() + STATUS_PAUSE_NS;
-    return told;
+    return reported;
 }
 
 /* Returns ST_OK when all that was asked was answered. */
@@ -103,8 +103,8 @@ static enum fs_status hear(struct provider *provider, const char *id, struct rec
         say_untold(out, "its health check has no valid id");
         return ST_OK;
     }
-    enum fs_status told = ask(provider, id, "", &config, &err);
-    if (told != ST_OK) {
+    enum fs_status reported = ask(provider, id, "", &config, &err);
+    if (reported != ST_OK) {
         say_untold(out, err.text);
     } else if (strcmp(config.is_disabled, "true") == 0) {
         (void)snprintf(out->text, sizeof(out->text),
@@ -113,14 +113,14 @@ static enum fs_status hear(struct provider *provider, const char *id, struct rec
     } else if (strcmp(config.threshold, "0") == 0) {
         conclude(true, &config, "it measures nothing", out);
     } else if (is_of_endpoint(config.check_type)) {
-        told = hear_checkers(provider, id, &config, out);
+        reported = hear_checkers(provider, id, &config, out);
     } else {
         (void)snprintf(why, sizeof(why), "the API has no status of a check of type %s",
                        config.check_type);
         say_untold(out, why);
     }
     route53_answer_end(&config);
-    return told;
+    return reported;
 }
 
 /* From an unwell secondary Route 53 goes back to the primary, whatever that is. */

@@ -41,13 +41,13 @@ static int take_char(const char **at, const char *end)
 
 bool route53_is_named(const struct xml_part *set, const char *name, const char *type)
 {
-    struct xml_part told;
+    struct xml_part reported;
     const char *name_end = name + strlen(name);
-    if (!xml_find(set, "Type", &told) || !xml_is(&told, type) || !xml_find(set, "Name", &told)) {
+    if (!xml_find(set, "Type", &reported) || !xml_is(&reported, type) || !xml_find(set, "Name", &reported)) {
         return false;
     }
-    const char *at = told.text;
-    const char *end = told.text + told.length;
+    const char *at = reported.text;
+    const char *end = reported.text + reported.length;
     while (at < end && name < name_end) {
         if (take_char(&at, end) != take_char(&name, name_end)) {
             return false;

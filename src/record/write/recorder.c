@@ -501,9 +501,9 @@ enum fs_status recorder_close(struct recorder *recorder, struct err *err)
     end_frame(recorder);
     uint64_t lost = recorder->lost;
     bool is_broken = recorder->is_broken;
-    bool is_told = relay_post(&writer->relay, &(struct message){.kind = MESSAGE_STOP}, NULL);
+    bool is_reported = relay_post(&writer->relay, &(struct message){.kind = MESSAGE_STOP}, NULL);
     destroy(recorder);
-    if (!is_told || !join(writer)) {
+    if (!is_reported || !join(writer)) {
         return err_set(err, ST_TIMEOUT, "disk writes are blocked: the last events are lost");
     }
     bool has_failed = writer->relay.has_failed || is_broken || lost > 0;

@@ -172,7 +172,7 @@ static void put_loss(struct json_out *out, const struct review *review,
         json_text(out, "account", row->account);
         json_text(out, "account_key", row->account_key);
         json_text(out, "stream", row->stream);
-        json_text(out, "heir", row->heir);
+        json_text(out, "heir", row->successor);
         json_int_or_null(out, "tail", row->tail >= 0, row->tail);
         json_int_or_null(out, "strays", row->strays >= 0, row->strays);
         json_close(out, '}');

@@ -50,7 +50,7 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
         markdown_code(
             out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
         strbuf_put(out, " | ");
-        markdown_code(out, row->heir);
+        markdown_code(out, row->successor);
         put_cell(out, row->tail);
         put_cell(out, row->strays);
         strbuf_put(out, " |\n");

@@ -260,7 +260,7 @@ static bool is_calm(const struct watch *watch)
 }
 
 static void take_region(struct review *review, const struct model *model, size_t index,
-                        enum verdict verdict, struct instant since, bool is_told)
+                        enum verdict verdict, struct instant since, bool is_reported)
 {
     struct watch *watch = review->watch;
     if (index >= REVIEW_REGIONS) {
@@ -276,7 +276,7 @@ static void take_region(struct review *review, const struct model *model, size_t
         watch->is_doubted[index] = false;
     }
     if (watch->open != NULL) {
-        review_take_region(watch, model, index, verdict, since, is_told);
+        review_take_region(watch, model, index, verdict, since, is_reported);
     }
     watch->calm = is_calm(watch) ? since : (struct instant){0};
 }
@@ -295,10 +295,10 @@ static size_t find_region(const struct model *model, const char *name)
 }
 
 void review_take_verdict(struct review *review, const struct model *model,
-                         const struct evt_verdict *verdict, struct instant now, bool is_told)
+                         const struct evt_verdict *verdict, struct instant now, bool is_reported)
 {
     size_t index = find_region(model, verdict->region);
-    take_region(review, model, index, verdict->after, now, is_told);
+    take_region(review, model, index, verdict->after, now, is_reported);
     if (review->watch->open != NULL && index < REVIEW_REGIONS) {
         note_change(review->watch->open, verdict, now);
     }

@@ -56,7 +56,7 @@ struct review_loss {
 
 /* A stream that others took over, and what it alone has since: of each the most that was seen. */
 struct review_stray {
-    char *account, *account_key, *stream, *heir;
+    char *account, *account_key, *stream, *successor;
     int64_t strays, tail; /* written to it since its return; never copied before; -1 unknown */
 };
 

@@ -46,7 +46,7 @@ static void take_run(struct review *review, const struct evt_run *event, struct 
     replace(&row->verb, event->verb);
     const char *from = event->from;
     const char *to = event->to;
-    run_turn_way(event->verb, &from, &to);
+    run_switch_route(event->verb, &from, &to);
     replace(&row->from, from);
     replace(&row->to, to);
     replace(&row->operator_name, event->operator_name);

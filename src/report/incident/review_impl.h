@@ -78,7 +78,7 @@ unsigned doubt_of(enum verdict verdict);
 
 /* What review_take() does with events; review_gap.c has some from the index alone (is_told). */
 void review_take_verdict(struct review *review, const struct model *model,
-                         const struct evt_verdict *verdict, struct instant now, bool is_told);
+                         const struct evt_verdict *verdict, struct instant now, bool is_reported);
 void review_take_mark(struct review *review, const char *text, struct instant now);
 void review_take_line(struct review *review, struct review_line line); /* its text is taken over */
 
@@ -129,7 +129,7 @@ void watch_names(struct watch *watch, const struct model *model, const struct ev
  * is_told  the index says so: the model is of another moment.
  */
 void review_take_region(struct watch *watch, const struct model *model, size_t index,
-                        enum verdict verdict, struct instant since, bool is_told);
+                        enum verdict verdict, struct instant since, bool is_reported);
 /* Is it concluded from a sign of life? */
 bool review_is_life(enum verdict verdict);
 /* Choose the region that fared worst, and with it the fault. */

@@ -124,7 +124,7 @@ static struct review_stray *stray_row(struct review_incident *incident, const st
                                      .account_key =
                                          copy_text(view_account_key(model, stream->account)),
                                      .stream = copy_text(stream->stream),
-                                     .heir = copy_text(stream->heir),
+                                     .successor = copy_text(stream->successor),
                                      .strays = -1,
                                      .tail = -1};
     }
@@ -171,7 +171,7 @@ void review_free_losses(struct review_incident *incident)
         free(incident->strays[i].account);
         free(incident->strays[i].account_key);
         free(incident->strays[i].stream);
-        free(incident->strays[i].heir);
+        free(incident->strays[i].successor);
     }
     free(incident->strays);
 }

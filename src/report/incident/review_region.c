@@ -97,7 +97,7 @@ static void note_life(const struct watch *watch, size_t index, struct review_reg
 }
 
 void review_take_region(struct watch *watch, const struct model *model, size_t index,
-                        enum verdict verdict, struct instant since, bool is_told)
+                        enum verdict verdict, struct instant since, bool is_reported)
 {
     struct region_view region;
     struct verdict_view grounds;
@@ -114,21 +114,21 @@ void review_take_region(struct watch *watch, const struct model *model, size_t i
     }
     if (!is_set(row->doubted)) {
         row->doubted = since;
-        bool is_known = !is_told && region.clients.trust != TRUST_UNKNOWN;
+        bool is_known = !is_reported && region.clients.trust != TRUST_UNKNOWN;
         row->clients = is_known ? region.clients.number : -1;
     }
     if (verdict == VERDICT_DOWN && !is_set(row->down)) {
         row->down = since;
     }
     if (doubt_of(verdict) > doubt_of(row->worst)) {
-        struct instant now = is_told ? since : instant_of(model);
+        struct instant now = is_reported ? since : instant_of(model);
         row->worst = verdict;
         row->worst_at = since;
-        if (!is_told && grounds.silent_ns >= 0) {
+        if (!is_reported && grounds.silent_ns >= 0) {
             note_life(watch, index, row, instant_before(now, grounds.silent_ns));
         }
         find_fault(watch, row, now);
-        if (!is_told) {
+        if (!is_reported) {
             review_take_losses(watch->open, model, region.name, verdict);
         }
     }

@@ -60,7 +60,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     }
     struct strbuf phrase;
     strbuf_init(&phrase, out->alloc);
-    plan_sentence(plan, waivers, count, &phrase);
+    plan_phrase(plan, waivers, count, &phrase);
     put_option("--reason", "TEXT", out);
     put_option("--confirm", phrase.text, out);
     out->has_failed = out->has_failed || phrase.has_failed;

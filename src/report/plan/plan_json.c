@@ -15,7 +15,7 @@ void plan_confirm(const struct plan *plan, const struct guard_report *report, st
 {
     struct plan_waiver waivers[WAIVERS_MOST];
     size_t count = guard_waivable(report, waivers, WAIVERS_MOST);
-    plan_sentence(plan, waivers, count < WAIVERS_MOST ? count : WAIVERS_MOST, out);
+    plan_phrase(plan, waivers, count < WAIVERS_MOST ? count : WAIVERS_MOST, out);
 }
 
 static void put_loss(struct json_out *out, bool is_known, int64_t low, int64_t high)
@@ -36,7 +36,7 @@ static void put_streams(struct json_out *out, const struct plan *plan)
         json_text(out, "account", stream->account);
         json_text(out, "account_key", stream->account_key);
         json_text(out, "stream", stream->origin);
-        json_text(out, "successor", stream->heir);
+        json_text(out, "successor", stream->successor);
         json_bool(out, "promoted", stream->is_promoted);
         json_text(out, "recipe",
                   stream->is_promoted    ? NULL

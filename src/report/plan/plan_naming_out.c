@@ -36,7 +36,7 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
         strbuf_printf(out, "STAYS DOWN: %s", naming->stays_down);
     }
     if (naming->differences != NULL) {
-        strbuf_printf(out, "%s%s has %s", naming->stays_down != NULL ? "; " : "", stream->heir,
+        strbuf_printf(out, "%s%s has %s", naming->stays_down != NULL ? "; " : "", stream->successor,
                       naming->differences);
     }
 }

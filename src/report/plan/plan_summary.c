@@ -94,7 +94,7 @@ static void put_records(const struct plan *plan, struct strbuf *out)
     }
     strbuf_put(out, "point ");
     phase_put_count(count, "DNS record", out);
-    strbuf_printf(out, " to %s", plan_led_to(plan));
+    strbuf_printf(out, " to %s", plan_dns_points_to(plan));
     uint32_t restored = 0, unrestored = 0;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
@@ -185,7 +185,7 @@ static void add_effects(struct summary *summary)
         strbuf_printf(out,
                       is_there ? "; DNS already points to %s"
                                : "; DNS is not changed: point clients to %s yourself",
-                      plan_led_to(plan));
+                      plan_dns_points_to(plan));
     }
     end_row(summary, SUMMARY_FACT, SEV_INFO, "This will");
 }

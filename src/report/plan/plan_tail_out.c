@@ -22,7 +22,7 @@ void plan_tails_json(const struct plan *plan, struct json_out *out)
         json_text(out, "account", tail->account);
         json_text(out, "account_key", tail->account_key);
         json_text(out, "stream", tail->stream);
-        json_text(out, "successor", tail->heir);
+        json_text(out, "successor", tail->successor);
         json_text(out, "lack", is_known ? NULL : tail->why);
         json_int_or_null(out, "messages", is_known, (int64_t)tail->messages);
         json_int_or_null(out, "there", is_known, (int64_t)tail->there);

@@ -165,7 +165,7 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         table_cell(table, stream->name);
         table_cell(table, stream->naming.is_left        ? NULL
                           : stream->naming.is_reclaimed ? stream->origin
-                                                        : stream->heir);
+                                                        : stream->successor);
         table_cell(table, method_of(plan, stream));
         if (has_loss) {
             cell_of_loss(table, &stream->loss);

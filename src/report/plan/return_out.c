@@ -78,8 +78,8 @@ static void put_servers(struct json_out *out, const struct model *model, size_t 
         json_bool(out, "answers", server.is_alive);
         json_tri(out, "gateway", server.has_gateway);
         json_tri(out, "current", server.is_current);
-        json_int_or_null(out, "fenced", server.is_told, server.fenced);
-        json_int_or_null(out, "open", server.is_told, server.open);
+        json_int_or_null(out, "fenced", server.is_reported, server.fenced);
+        json_int_or_null(out, "open", server.is_reported, server.open);
         json_bool(out, "restart", server.is_stuck);
         json_close(out, '}');
     }

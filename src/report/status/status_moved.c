@@ -20,8 +20,8 @@ static void put_moved_streams(struct json_out *out, const struct model *model, c
         json_text(out, "account", row.account);
         json_text(out, "account_key", view_account_key(model, row.account));
         json_text(out, "stream", row.stream);
-        json_text(out, "heir", row.heir);
-        json_int(out, "heir_seq", row.heir_seq);
+        json_text(out, "heir", row.successor);
+        json_int(out, "heir_seq", row.successor_seq);
         json_int_or_null(out, "end_seq", row.end_seq >= 0, row.end_seq);
         json_int(out, "last_seq", row.last_seq);
         json_int_or_null(out, "strays", row.strays >= 0, row.strays);
@@ -111,7 +111,7 @@ static void judge_moved(const struct model *model, struct judgement *out)
     static const char *const words[] = {
         [MOVED_NOTHING] = "",
         [MOVED_AWAY] = "",
-        [MOVED_UNTOLD] = "is back after a failover, keep clients away:",
+        [MOVED_UNREPORTED] = "is back after a failover, keep clients away:",
         [MOVED_SPLIT] = "still has subjects that were failed over:",
         [MOVED_UNSERVED] = "is fenced, and writes to its streams are failing:",
         [MOVED_FENCED] = "is up, and has fenced streams:",

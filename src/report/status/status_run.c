@@ -42,7 +42,7 @@ static void put_run(struct json_out *out, const struct model *model, enum run_pl
     json_time(out, "begun", run.begun_at_ns);
     json_time(out, "since", run.since_at_ns);
     json_age(out, "for_ms", run.for_ns);
-    json_age(out, "heard_ms", run.heard_ns);
+    json_age(out, "heard_ms", run.contact_ns);
     json_bool(out, "lost", run.is_lost);
     json_int(out, "steps", run.steps);
     json_int(out, "done", run.done);

@@ -100,7 +100,7 @@ static void judge_servers(const struct model *model, struct judgement *out)
     for (size_t i = 0; i < view_servers(model); i++) {
         struct server_view server;
         view_server(model, i, &server);
-        if (server.has_jetstream && server.state == SERVER_UP && !server.has_told_streams) {
+        if (server.has_jetstream && server.state == SERVER_UP && !server.has_listed_streams) {
             status_raise(out, STATUS_UNKNOWN, "streams not read yet", "");
             return;
         }

@@ -208,15 +208,15 @@ static void judge_mirrors(const struct model *model, struct judgement *out)
             continue;
         }
         enum mirror_limit limit = view_mirror_limit(&mirror, out->lag_warn_ns);
-        bool is_told = mirror.state == MIRROR_CAUGHT_UP || mirror.state == MIRROR_BEHIND;
+        bool is_reported = mirror.state == MIRROR_CAUGHT_UP || mirror.state == MIRROR_BEHIND;
         if (limit != LIMIT_KEPT || is_unexplained(model, &mirror)) {
             snprintf(what, sizeof(what),
                      limit == LIMIT_BREAK ? "the origin of mirror %.70s was" : "mirror %.70s",
                      name);
             status_raise(out, STATUS_WARNING, what,
                          limit == LIMIT_BREAK    ? name_of(&names_origin_break, mirror.origin_break)
-                         : limit == LIMIT_UNTOLD ? "is behind by an amount that is not known yet"
-                         : is_told               ? "is over its lag limit"
+                         : limit == LIMIT_UNDETERMINED ? "is behind by an amount that is not known yet"
+                         : is_reported               ? "is over its lag limit"
                                                  : name_of(&names_mirror_state, mirror.state));
         }
     }

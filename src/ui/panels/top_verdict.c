@@ -90,7 +90,7 @@ static void add_moved(const struct moved_trouble *moved, struct headline *out)
         (void)add(out, moved->severity, RANK_STAYS, "%s in %s for %s", word, moved->region, clock);
         meaning = "two regions accept the same writes";
         break;
-    case MOVED_UNTOLD:
+    case MOVED_UNREPORTED:
         add_state(out, moved->severity, RANK_STAYS, moved->region, "BACK", moved->for_ns);
         meaning = "its old streams may still accept writes";
         break;

@@ -283,7 +283,7 @@ static void draw_moved(const struct screen *screen, const struct area *area, int
             line_printf(&line, ROLE_TEXT, "%s in %s ", row_stream_name(moved.stream, name),
                         moved.region);
             line_put(&line, ROLE_WARN, "failed over");
-            line_printf(&line, ROLE_TEXT, " to %s", moved.heir);
+            line_printf(&line, ROLE_TEXT, " to %s", moved.successor);
             line_printf(&line, ROLE_DIM, "  (account %s)", moved.account);
         }
     }

@@ -345,7 +345,7 @@ static const char *moved_meaning(enum moved_state state)
         return "two regions accept the same subjects; keep clients away";
     case MOVED_UNSERVED:
         return "streams are fenced and none is promoted; writes are failing";
-    case MOVED_UNTOLD:
+    case MOVED_UNREPORTED:
         return "keep clients away until every server confirms the fence";
     case MOVED_STALE:
         return "deleted streams are still served; keep clients away";

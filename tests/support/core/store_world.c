@@ -332,7 +332,7 @@ void store_hand_over(void)
     struct strbuf lines;
     strbuf_init(&lines, alloc_heap());
     for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_tell(world.model, (enum hand_over_part)part,
+        hand_over_emit(world.model, (enum hand_over_part)part,
                        &(struct event_sink){&lines, encode});
     }
     const struct world old = world;
@@ -411,7 +411,7 @@ const struct store_plan *store_plan(const struct plan_request *request)
     plan_destroy(made.plan);
     made.plan = plan_make(world.model, &none, request != NULL ? request : &failover, alloc_heap());
     assert_non_null(made.plan);
-    guard_judge(world.model, &none, made.plan, GUARD_ALL, alloc_heap(), &made.guards);
+    guard_evaluate(world.model, &none, made.plan, GUARD_ALL, alloc_heap(), &made.guards);
     return &made;
 }
 

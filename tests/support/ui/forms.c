@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct told told;
+struct reported told;
 struct world world;
 
 static void on_form(void *context, enum ui_form_answer answer, const char *text)

@@ -13,13 +13,13 @@
 #define KEY_NS INT64_C(90000000) /* between two keys of a person */
 
 /* What the app was asked since the last forms_open_ui(). */
-struct told {
+struct reported {
     int cancelled, acted, chosen;
     char text[FORM_TEXT_BYTES];
     enum action danger;
     char words[64];
 };
-extern struct told told;
+extern struct reported told;
 extern struct world world; /* one region of it is dead */
 
 int forms_begin(void **state);

@@ -27,7 +27,7 @@ static void write_run(const char *run, const char *id, const char *stream, const
                                        .id = id,
                                        .account = "APP",
                                        .stream = stream,
-                                       .values = {{PLAN_HEIR_SEQ, heir_seq}},
+                                       .values = {{PLAN_SUCCESSOR_SEQ, heir_seq}},
                                        .value_count = heir_seq != NULL ? 1 : 0}};
     const struct journal_head head = {.run = run, .verb = "failover", .from = "rg1", .to = "rg2"};
     struct journal *journal = NULL;
@@ -62,8 +62,8 @@ static void count_heir(void *context, const struct event *event)
 {
     if (event->type == EVT_PAST_STREAM) {
         assert_string_equal(event->u.past_stream.stream, "MAIL");
-        assert_string_equal(event->u.past_stream.heir, "MAIL_MIRROR");
-        assert_int_equal(event->u.past_stream.heir_seq, 42);
+        assert_string_equal(event->u.past_stream.successor, "MAIL_MIRROR");
+        assert_int_equal(event->u.past_stream.successor_seq, 42);
         (*(unsigned *)context)++;
     }
 }
@@ -116,7 +116,7 @@ static void a_failover_that_gave_the_name_back_leaves_no_successor(void **state)
          .id = "promote.MAIL",
          .account = "APP",
          .stream = "MAIL_MIRROR",
-         .values = {{PLAN_HEIR_SEQ, "42"}},
+         .values = {{PLAN_SUCCESSOR_SEQ, "42"}},
          .value_count = 1},
         {.kind = DO_PROMOTE, .id = "promote.MAIL_MIRROR", .account = "APP", .stream = "MAIL"}};
     const struct journal_head head = {

@@ -304,7 +304,7 @@ static void stop_behind_a_fence(bool is_living, const char *skip, const struct w
                                         .skips = &skip,
                                         .skip_count = skip != NULL ? 1 : 0,
                                         .logged = skip != NULL ? &story : NULL,
-                                        .hooks = {.judge = refuse_the_last, .told = hear_undone}};
+                                        .hooks = {.judge = refuse_the_last, .reported = hear_undone}};
     told_undone = 0;
     memcpy(steps, made, sizeof(steps));
     steps[1].is_read = is_living;

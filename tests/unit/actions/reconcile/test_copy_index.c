@@ -39,7 +39,7 @@ static void begin_with(bool keeps_newest)
     copy_index_free(index_);
     index_ = copy_index_new(&(struct copy_index_options){.stream = "OLD",
                                                          .expected = 2,
-                                                         .heir_seq = HEIR_SEQ,
+                                                         .successor_seq = HEIR_SEQ,
                                                          .keeps_newest = keeps_newest,
                                                          .most_bytes = 1000});
     assert_non_null(index_);

@@ -85,7 +85,7 @@ static enum fs_status check(struct side origin, struct side heir)
                                    .stream = "A",
                                    .expect = "M",
                                    .account = "APP",
-                                   .values = {{PLAN_HEIR_SEQ, HEIR_SEQ}},
+                                   .values = {{PLAN_SUCCESSOR_SEQ, HEIR_SEQ}},
                                    .value_count = 1};
     struct step_ctx ctx = {.step = &step};
     struct err err = {0};

@@ -99,14 +99,14 @@ static void fill_plan_form(enum plan_page page)
     struct guard_report first, report;
     struct strbuf phrase;
 
-    guard_judge(world.model, &own, plan, GUARD_ALL, alloc_heap(), &first);
+    guard_evaluate(world.model, &own, plan, GUARD_ALL, alloc_heap(), &first);
     own.waivers = waivers;
     own.waiver_count = guard_waivable(&first, waivers, 8);
     assert_true(own.waiver_count <= 8);
     strbuf_init(&phrase, alloc_heap());
-    plan_sentence(plan, waivers, own.waiver_count, &phrase);
+    plan_phrase(plan, waivers, own.waiver_count, &phrase);
     own.typed = phrase.text;
-    guard_judge(world.model, &own, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &own, plan, GUARD_ALL, alloc_heap(), &report);
     plan_form(plan, &report, phrase.text, page, &form);
     form.left_ns = 55 * NS_PER_S;
     guard_report_end(&report);

@@ -26,7 +26,7 @@ static void expect(const char *version, const char *app, const char *system, enu
     facts.lock.region = "rg2";
     facts.logins.permissions = logins;
     facts.logins.permission_count = 3;
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (const struct guard_finding *row = report.rows; row < report.rows + report.count; row++) {
         if (strcmp(row->id, "G38") != 0) {
             continue;

@@ -145,7 +145,7 @@ static void the_return_waits_for_deleted_streams_to_be_erased(void **state)
     view_return(world.model, 0, &view);
     assert_int_equal(view.moment, RETURN_READY);
     assert_int_equal(view.deleted, 1);
-    assert_string_equal(view.heir_region, "rg2");
+    assert_string_equal(view.successor_region, "rg2");
     strbuf_init(&text, alloc_heap());
     return_text(world.model, 0, &text);
     assert_non_null(strstr(text.text, "Consumer Deleted"));

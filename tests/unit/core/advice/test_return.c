@@ -93,7 +93,7 @@ static void a_silent_one_is_told_how_to_start(void **state)
     promote();
     assert_int_equal(view().moment, RETURN_READY);
     assert_int_equal(view().servers, 3);
-    assert_string_equal(view().heir_region, "rg2");
+    assert_string_equal(view().successor_region, "rg2");
     says(return_advice, "each server once alone");
     says(return_text, "AGENTESE");
     commands_say(RETURN_SYSTEMD, "servers=\"rg1-n1 rg1-n2 rg1-n3\"\n");
@@ -116,7 +116,7 @@ static void a_stream_whose_subjects_another_one_has_is_gone(void **state)
     lose_rg1();
     assert_int_equal(view().moment, RETURN_READY);
     assert_int_equal(view().streams, 1);
-    assert_string_equal(view().heir_region, "rg2");
+    assert_string_equal(view().successor_region, "rg2");
     says(return_text, "1 stream of this region is now in rg2: EVENTS\n");
 }
 
@@ -137,7 +137,7 @@ static void one_alone_is_waited_for_and_then_stopped(void **state)
     promote();
     start_one(1);
     assert_int_equal(view().moment, RETURN_UNDER_WAY);
-    assert_false(server(1).is_told);
+    assert_false(server(1).is_reported);
     says(return_advice, "wait");
     list(1, PARKED);
     world_tick(&world);

@@ -55,7 +55,7 @@ static void plan_failover(void)
     static const struct plan_facts facts;
     plan_world_kill(false);
     plan = plan_world_make(VERB_FAILOVER, &facts);
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
 /* G25's finding of this kind about AGENTESE; with NULL, its summary. NULL: it has none. */

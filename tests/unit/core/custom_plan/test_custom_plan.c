@@ -50,7 +50,7 @@ static void expect_finding(const char *id, const char *result, const char *part)
     struct guard_report report;
     const struct guard_finding *found = NULL;
     assert_null(plan->lack);
-    guard_judge(world.model, &dns_facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &dns_facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         found = text_equal(report.rows[i].id, id) ? &report.rows[i] : found;
     }

@@ -305,7 +305,7 @@ static void a_failover_changes_no_stream_and_states_the_loss(void **state)
     assert_string_equal(plan->steps[0].id, "verify.WEST");
     assert_int_equal(plan->loss.low, 30);
     assert_int_equal(plan->loss.high, loss_of_east().high);
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     unsigned judged = 0;
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
@@ -341,7 +341,7 @@ static void a_new_process_gets_the_range_from_the_observer(void **state)
     world_begin(&world, 7);
     kill_east();
     assert_int_equal(view_topology(world.model), TOPOLOGY_SUPER_CLUSTER);
-    hand_over_tell(observer.model, HAND_OVER_STREAMS, &(struct event_sink){NULL, take_over});
+    hand_over_emit(observer.model, HAND_OVER_STREAMS, &(struct event_sink){NULL, take_over});
     seconds(6, 0, -1);
     assert_int_equal(view_topology(world.model), TOPOLOGY_VIRTUAL_STREAMS);
     assert_true(loss_of_east().is_known);
@@ -359,7 +359,7 @@ static void a_new_process_learns_how_long_a_source_has_been_behind(void **state)
     world_begin(&world, 7);
     seconds(2, 0, 0);
     assert_true(west_source().behind_ns.number < 5 * NS_PER_S);
-    hand_over_tell(observer.model, HAND_OVER_STREAMS, &(struct event_sink){NULL, take_over});
+    hand_over_emit(observer.model, HAND_OVER_STREAMS, &(struct event_sink){NULL, take_over});
     seconds(1, 0, 0);
     assert_in_range(west_source().behind_ns.number, 38 * NS_PER_S, 45 * NS_PER_S);
     world_end(&observer);

@@ -50,7 +50,7 @@ static void judge(enum plan_verb verb, const struct plan_facts *facts)
 {
     forget();
     plan = plan_world_make(verb, facts);
-    guard_judge(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     assert_false(report.has_failed);
 }
 
@@ -217,7 +217,7 @@ static void quorum_that_is_lost_is_rescued_or_stops(void **state)
     says("G21", GUARD_GO, "the plan begins with a rescue");
     struct guard_report at;
     size_t fence = plan_find_step(plan, "fence.AGENTESE");
-    guard_judge(world.model, &facts, plan, fence, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, fence, alloc_heap(), &at);
     assert_int_equal(at.worst, GUARD_STOP);
     guard_report_end(&at);
     judge(VERB_PROMOTE, &facts);
@@ -339,7 +339,7 @@ static void a_run_whose_streams_are_home_is_over(void **state)
     struct plan_facts facts = good();
     struct guard_report at;
     size_t consumer = begin_failover(&facts);
-    guard_judge(world.model, &facts, plan, consumer, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, consumer, alloc_heap(), &at);
     assert_null(guard_first_obstacle(&at));
     guard_report_end(&at);
     for (unsigned i = 0; i < 3; i++) {
@@ -348,7 +348,7 @@ static void a_run_whose_streams_are_home_is_over(void **state)
     world_conn(&world, "rg1", CONN_UP);
     world_seconds(&world, 3);
     plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>", PLAN_OWN);
-    guard_judge(world.model, &facts, plan, consumer, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, consumer, alloc_heap(), &at);
     assert_string_equal(
         guard_first_obstacle(&at)->text,
         "rg1 is back, and AGENTESE accepts writes again: this run is obsolete, give it up");
@@ -369,7 +369,7 @@ static void a_run_whose_old_region_returns_meanwhile_is_not_over(void **state)
     }
     world_conn(&world, "rg1", CONN_UP);
     world_seconds(&world, 3);
-    guard_judge(world.model, &facts, plan, consumer, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, consumer, alloc_heap(), &at);
     for (uint32_t i = 0; i < at.count; i++) {
         assert_null(strstr(at.rows[i].text, "this run is obsolete"));
     }
@@ -386,22 +386,22 @@ static void before_a_step_the_moment_counts(void **state)
     plan_world_kill(false);
     judge(VERB_FAILOVER, &facts);
     size_t promote = plan_find_step(plan, "promote.AGENTESE");
-    guard_judge(world.model, &facts, plan, promote, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_string_equal(guard_first_obstacle(&at)->id, "G5"); /* nobody was asked */
     guard_report_end(&at);
     facts.lock.state = LOCK_OURS;
     facts.owners = owners;
     facts.owner_count = 1;
-    guard_judge(world.model, &facts, plan, promote, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_string_equal(guard_first_obstacle(&at)->text,
                         "AGENTESE still has its subjects: fence it, then promote");
     guard_report_end(&at);
     facts.owners = owners + 1;
-    guard_judge(world.model, &facts, plan, promote, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_null(guard_first_obstacle(&at));
     guard_report_end(&at);
     owners[1].stream = "COPY";
-    guard_judge(world.model, &facts, plan, promote, alloc_heap(), &at);
+    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_string_equal(guard_first_obstacle(&at)->text,
                         "COPY captures agentese.>, as does AGENTESE: subjects must not overlap");
     guard_report_end(&at);

@@ -31,7 +31,7 @@ static void judge(void)
     facts.waiver_count = 2;
     struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
     guard_report_end(&report);
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     plan_destroy(plan);
     assert_int_equal(report.worst, GUARD_GO);
 }

@@ -335,10 +335,10 @@ static void a_server_of_several_records_is_counted_once(void **state)
     assert_int_equal(total.of, 2);
     assert_int_equal(total.agree, 1);
     view_dns_servers(world.model, wanted, 1, &view);
-    assert_true(view.all == 2 && view.told == 2 && view.agree == 1);
+    assert_true(view.all == 2 && view.reported == 2 && view.agree == 1);
     fails(DNS_ROLE_AUTH, NS1, DNS_ANSWER_TIMEOUT);
     view_dns_servers(world.model, wanted, 1, &view);
-    assert_true(view.all == 2 && view.told == 1 && view.agree == 1);
+    assert_true(view.all == 2 && view.reported == 1 && view.agree == 1);
 }
 
 /* A load balancer's addresses are told as the alias that has them: another one's say that the flip is not there yet. */
@@ -363,7 +363,7 @@ static void a_server_of_an_alias_is_asked_where_it_leads(void **state)
                                                             .values = rows[i].values,
                                                             .ttl_s = 60}});
         view_dns_servers(world.model, wanted, 1, &view);
-        assert_int_equal(view.told, rows[i].told);
+        assert_int_equal(view.reported, rows[i].reported);
         assert_int_equal(view.agree, rows[i].agree);
     }
 }

@@ -49,7 +49,7 @@ static void a_flattened_cname_is_unknown_without_the_api(void **state)
     leads(DNS_UNKNOWN, "none", SEV_UNKNOWN);
     assert_string_equal(record().values, "");
     assert_non_null(strstr(record().remark, "only the provider's API"));
-    assert_true(servers(TWO, false).told == 0 && servers(TWO, false).has_flattened);
+    assert_true(servers(TWO, false).reported == 0 && servers(TWO, false).has_flattened);
     api("", (struct evt_dns_answer){0});
     leads(DNS_UNKNOWN, "none", SEV_UNKNOWN);
     assert_non_null(strstr(record().remark, "has no such record"));

@@ -16,7 +16,7 @@ static void the_first_sign_of_life_is_the_alarm(void **state)
     assert_int_equal(moved().state, MOVED_AWAY);
     assert_non_null(strstr(step().text, "reclaim AGENTESE, and point clients and DNS to rg2"));
     return_rg1();
-    assert_int_equal(moved().state, MOVED_UNTOLD);
+    assert_int_equal(moved().state, MOVED_UNREPORTED);
     assert_true(world_has_change(&world, "rg1 is back after a failover"));
     assert_int_equal(step().kind, STEP_WAIT);
     assert_int_equal(step().severity, SEV_CRIT);
@@ -40,7 +40,7 @@ static void each_server_speaks_for_itself(void **state)
     view_moved_server(world.model, 0, &server);
     assert_int_equal(server.fenced, 1);
     list_all(PARKED, PARKED, NULL);
-    assert_int_equal(moved().state, MOVED_UNTOLD); /* the third has not read its streams yet */
+    assert_int_equal(moved().state, MOVED_UNREPORTED); /* the third has not read its streams yet */
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_FENCED);
     assert_string_equal(step().text, "wait 9s: rg1 is back, and will be OK if it stays healthy");
@@ -55,7 +55,7 @@ static void what_it_said_before_its_death_is_no_word(void **state)
     world_second(&world);
     list(0, PARKED);
     world_tick(&world);
-    assert_int_equal(moved().state, MOVED_UNTOLD);
+    assert_int_equal(moved().state, MOVED_UNREPORTED);
     assert_int_equal(moved().fenced, 1);
 }
 

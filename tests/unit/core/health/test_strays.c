@@ -53,8 +53,8 @@ static void strays_are_what_lies_behind_its_end(void **state)
     assert_int_equal(moved().strays, 7);
     assert_int_equal(moved().tail, 10);
     assert_true(view_moved_stream(world.model, &at, &stream));
-    assert_string_equal(stream.heir, "AGENTESE_MIRROR");
-    assert_int_equal(stream.heir_seq, 1050);
+    assert_string_equal(stream.successor, "AGENTESE_MIRROR");
+    assert_int_equal(stream.successor_seq, 1050);
     assert_int_equal(stream.end_seq, 1060);
     assert_int_equal(stream.last_seq, 1067);
     assert_false(view_moved_stream(world.model, &at, &stream));
@@ -191,7 +191,7 @@ static void who_starts_later_knows_the_strays(void **state)
     origin_says(1067, world.at_ns);
     other = model_create(alloc_heap(), NULL);
     hand(NULL, &region);
-    hand_over_tell(world.model, HAND_OVER_STREAMS, &sink);
+    hand_over_emit(world.model, HAND_OVER_STREAMS, &sink);
     assert_true(view_moved_stream(other, &at, &stream));
     assert_int_equal(stream.strays, 7);
     assert_int_equal(stream.tail, 10);

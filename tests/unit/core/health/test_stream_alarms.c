@@ -158,7 +158,7 @@ static void an_observer_hands_the_move_over(void **state)
     move(ORIGIN, RG2, 4);
     world_begin(&later, 7);
     later.at_ns = world.at_ns;
-    hand_over_tell(world.model, HAND_OVER_STREAMS, &(struct event_sink){&later, copy_event});
+    hand_over_emit(world.model, HAND_OVER_STREAMS, &(struct event_sink){&later, copy_event});
     world_seconds(&later, 2);
     view_alarms(later.model, &seen);
     assert_int_equal(seen.counts[ALARM_MOVED], 1);

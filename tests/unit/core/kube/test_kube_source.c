@@ -192,7 +192,7 @@ static void receive(void *context, const struct event *event)
 static void hand_over(struct reader *reader, int64_t passed_ns)
 {
     reader->passed_ns = passed_ns;
-    hand_over_tell(world.model, HAND_OVER_WORKLOADS, &(struct event_sink){reader, receive});
+    hand_over_emit(world.model, HAND_OVER_WORKLOADS, &(struct event_sink){reader, receive});
 }
 
 static void begin_reader(struct reader *reader)

@@ -119,7 +119,7 @@ static inline void make(enum plan_verb verb)
     plan = plan_make(world.model, &dns_facts, &request, alloc_heap());
     assert_non_null(plan);
     assert_false(plan->has_failed);
-    guard_judge(world.model, &dns_facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &dns_facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
 static inline struct kube_probe *add_probe(const char *id, enum tri is_allowed,

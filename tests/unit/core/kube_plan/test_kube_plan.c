@@ -30,7 +30,7 @@ static struct strbuf identity(void)
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     plan_canonical(plan, &text);
-    plan_sentence(plan, NULL, 0, &text);
+    plan_phrase(plan, NULL, 0, &text);
     return text;
 }
 

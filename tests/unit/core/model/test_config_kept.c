@@ -99,9 +99,9 @@ static void a_promotion_leaves_origin_consumers_and_heir(void **state)
     (void)state;
     put("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
     assert_string_equal(kept("AGENTESE").raw, OWN);
-    assert_string_equal(kept("AGENTESE").heir, "AGENTESE_MIRROR");
+    assert_string_equal(kept("AGENTESE").successor, "AGENTESE_MIRROR");
     assert_int_equal(view_kept_consumers(world.model), 1);
-    assert_int_equal(kept("AGENTESE").heir_seq, 1050);
+    assert_int_equal(kept("AGENTESE").successor_seq, 1050);
 }
 
 static void a_replica_that_lags_behind_a_promotion_leaves_where_the_heir_ended(void **state)
@@ -110,8 +110,8 @@ static void a_replica_that_lags_behind_a_promotion_leaves_where_the_heir_ended(v
     put("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
     put("AGENTESE_MIRROR", "rg2-n2", "AGENTESE", NULL, MIRROR); /* it was down meanwhile */
     put("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
-    assert_string_equal(kept("AGENTESE").heir, "AGENTESE_MIRROR");
-    assert_int_equal(kept("AGENTESE").heir_seq, 1050);
+    assert_string_equal(kept("AGENTESE").successor, "AGENTESE_MIRROR");
+    assert_int_equal(kept("AGENTESE").successor_seq, 1050);
 }
 
 static bool is_called_bare(void)
@@ -147,8 +147,8 @@ static void an_origin_that_mirrors_its_heir_has_none_any_more(void **state)
     put("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
     put("AGENTESE", "rg1-n1", "AGENTESE_MIRROR", NULL, "{\"mirror\":{}}");
     put("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
-    assert_null(kept("AGENTESE").heir);
-    assert_null(kept("AGENTESE_MIRROR").heir);
+    assert_null(kept("AGENTESE").successor);
+    assert_null(kept("AGENTESE_MIRROR").successor);
     assert_string_equal(kept("AGENTESE_MIRROR").raw, PROMOTED);
 }
 
@@ -170,7 +170,7 @@ static void hand_over(void)
     struct event event;
     strbuf_init(&told, alloc_heap());
     for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_tell(world.model, (enum hand_over_part)part, &out);
+        hand_over_emit(world.model, (enum hand_over_part)part, &out);
     }
     model_destroy(world.model);
     world.model = model_create(alloc_heap(), NULL);
@@ -194,7 +194,7 @@ static void another_process_gets_all_of_it(void **state)
     hand_over();
     assert_string_equal(kept("AGENTESE").raw, FENCED);
     assert_string_equal(kept("AGENTESE").before, OWN);
-    assert_string_equal(kept("AGENTESE").heir, "AGENTESE_MIRROR");
+    assert_string_equal(kept("AGENTESE").successor, "AGENTESE_MIRROR");
     assert_int_equal(view_kept_consumers(world.model), 1);
     assert_false(view_kept_config(world.model, "APP", "AGENTESE_MIRROR", &none)); /* it lives */
 }

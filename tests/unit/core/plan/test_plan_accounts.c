@@ -21,7 +21,7 @@ static enum guard_state state_of(const struct plan *plan, const struct plan_fact
 {
     struct guard_report report;
     enum guard_state state = GUARD_GO;
-    guard_judge(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (size_t i = 0; i < report.count; i++) {
         if (strcmp(report.rows[i].id, id) == 0 && report.rows[i].state > state) {
             state = report.rows[i].state;

@@ -33,7 +33,7 @@ static const char *sentence(void)
     static char text[128];
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
-    plan_sentence(plan, NULL, 0, &out);
+    plan_phrase(plan, NULL, 0, &out);
     (void)strcpy(text, out.text);
     strbuf_destroy(&out);
     return text;

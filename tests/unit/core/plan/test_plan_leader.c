@@ -24,7 +24,7 @@ static const char *sentence(const struct plan *plan)
     static char text[128];
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
-    plan_sentence(plan, NULL, 0, &out);
+    plan_phrase(plan, NULL, 0, &out);
     (void)strcpy(text, out.text);
     strbuf_destroy(&out);
     return text;
@@ -181,14 +181,14 @@ static void both_need_quorum_lock_and_arming_alone(void **state)
                                    .journal = {.is_writable = TRI_YES, .free_bytes = -1},
                                    .last_run = {.run = "r", .to = "rg1", .is_unfinished = true}};
         struct plan *plan = make(verbs[v], NULL, NULL);
-        guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+        guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
         for (uint32_t i = 0; i < report.count; i++) {
             (void)strcat(strcat(ids, report.rows[i].id), " ");
         }
         assert_string_equal(ids, "G6 G9 G10 G11 G12 G15 G20 G21 G38 ");
         assert_int_equal(report.worst, GUARD_GO);
         guard_report_end(&report);
-        guard_judge(world.model, &facts, plan, 0, alloc_heap(), &report);
+        guard_evaluate(world.model, &facts, plan, 0, alloc_heap(), &report);
         assert_int_equal(report.count, 3); /* lock, journal, quorum */
         guard_report_end(&report);
         plan_destroy(plan);

@@ -94,7 +94,7 @@ static void who_takes_its_own_subjects_back_needs_nobody_else(void **state)
     assert_string_equal(plan_world_step(plan, "unfence.AGENTESE")->region, "rg1");
     struct guard_report report = {0};
     bool is_found = false;
-    guard_judge(world.model, &(struct plan_facts){0}, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &(struct plan_facts){0}, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         bool is_it = strcmp(report.rows[i].id, "G22") == 0;
         is_found = is_found || is_it;

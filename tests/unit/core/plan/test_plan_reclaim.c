@@ -92,9 +92,9 @@ static void make(enum plan_verb verb, bool keeps_names)
     guard_report_end(&report);
     plan = plan_make(world.model, &facts, &request, alloc_heap());
     assert_false(plan->has_failed);
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     strbuf_reset(&phrase);
-    plan_sentence(plan, NULL, 0, &phrase);
+    plan_phrase(plan, NULL, 0, &phrase);
 }
 
 /* NULL: the report has none of that id. */
@@ -420,11 +420,11 @@ static void reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again(vo
 
     size_t erase = plan_find_step(plan, "erase.X");
     guard_report_end(&report);
-    guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);
+    guard_evaluate_death(world.model, &facts, plan, erase, alloc_heap(), &report);
     expect("G1", GUARD_STOP, "it is running");
     kill_primary();
     guard_report_end(&report);
-    guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);
+    guard_evaluate_death(world.model, &facts, plan, erase, alloc_heap(), &report);
     expect("G1", GUARD_GO, "DOWN");
     expect("G33:X", GUARD_WARN, "no tail mirror");
 }
@@ -438,10 +438,10 @@ static void the_swap_goes_on_when_the_region_returns(void **state)
     world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
     world_seconds(&world, 3);
     guard_report_end(&report);
-    guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(), &report);
     expect("G3", GUARD_STOP, "");
     guard_report_end(&report);
-    guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X_M"), alloc_heap(),
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X_M"), alloc_heap(),
                 &report);
     assert_true(finding("G1") == NULL && finding("G3") == NULL && finding("G21") != NULL);
 }

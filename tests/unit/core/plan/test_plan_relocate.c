@@ -145,7 +145,7 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
     put_stream("KV_COPY", RG2, "KV_A", "{\"mirror\":{\"name\":\"KV_A\"}}");
     put_stream("KV_A", RG1, NULL, "{\"subjects\":[\"$KV.A.>\"]}");
     make(VERB_SWITCHOVER, true, NULL);
-    guard_judge(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
         if (row->state != GUARD_GO && strcmp(row->id, "G37:JOBS") != 0 &&
@@ -172,7 +172,7 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     assert_string_equal(body_of("mirror.JOBS"), COPY(IN_RG1));
     const struct plan_facts facts = {.waivers = &(struct plan_waiver){"G37:JOBS"},
                                      .waiver_count = 1};
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     size_t detached = 0;
     for (uint32_t i = 0; i < report.count; i++) {
         detached += strcmp(report.rows[i].id, "G37:JOBS") == 0 ? 1 : 0;
@@ -193,7 +193,7 @@ static void before_2_12_the_move_of_one_replica_needs_a_waiver(void **state)
     world_round(&world);
     put_pair(RG1, JOBS("\"num_replicas\":1," IN_RG1), RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
-    guard_judge(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     size_t found = 0;
     for (uint32_t i = 0; i < report.count; i++) {
         found += strcmp(report.rows[i].id, "G37:JOBS") == 0 ? 1 : 0;

@@ -35,7 +35,7 @@ static void a_stream_without_its_mirror_is_told_by_its_steps(void **state)
     const struct plan_stream *stream = &plan->streams[0];
     assert_string_equal(stream->origin, "ORDERS");
     assert_string_equal(stream->mirror, "ORDERS_MIRROR");
-    assert_string_equal(stream->heir, "ORDERS_MIRROR");
+    assert_string_equal(stream->successor, "ORDERS_MIRROR");
     assert_string_equal(stream->subjects, "[\"orders.*\"]");
     assert_int_equal(stream->recipe, RECIPE_RESTORE);
     plan_destroy(plan);
@@ -55,7 +55,7 @@ static void another_owner_of_the_subjects_stops_a_restore_that_goes_on(void **st
     struct plan judged = *plan;
     judged.steps = steps;
     judged.step_count = 2;
-    guard_judge(world.model, &facts, &judged, 0, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, &judged, 0, alloc_heap(), &report);
     bool is_stopped = false;
     for (uint32_t i = 0; i < report.count; i++) {
         is_stopped = is_stopped ||

@@ -95,7 +95,7 @@ static struct guard_finding judge(const struct plan *plan, const char *waiver, c
         .is_dry = true, .waivers = &(struct plan_waiver){.id = waiver}, .waiver_count = 1};
     struct guard_report report;
     struct guard_finding found = {0};
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         found = strcmp(report.rows[i].id, id) == 0 ? report.rows[i] : found;
     }
@@ -123,7 +123,7 @@ static void a_waiver_names_its_stream_in_the_same_ways(void **state)
     const struct plan_waiver waivers[] = {{"G23:a,b"}, {"G23:AEUKEY/JOBS"}, {"G23:EU/JOBS"}};
     struct strbuf phrase;
     strbuf_init(&phrase, alloc_heap());
-    plan_sentence(plan, waivers, 3, &phrase);
+    plan_phrase(plan, waivers, 3, &phrase);
     assert_string_equal(strstr(phrase.text, " waive "), " waive G23:EU/JOBS,G23:US/a,b");
     strbuf_destroy(&phrase);
     plan_destroy(plan);

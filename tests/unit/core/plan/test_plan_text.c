@@ -16,16 +16,16 @@ static void the_sentence_names_target_count_and_risk(void **state)
     strbuf_init(&text, alloc_heap());
     plan_world_begin("2.15.2", 7);
     struct plan *plan = plan_world_make(VERB_FAILOVER, NULL);
-    plan_sentence(plan, NULL, 0, &text);
+    plan_phrase(plan, NULL, 0, &text);
     assert_string_equal(text.text, "failover rg2 2");
     strbuf_reset(&text);
     plan->loss.unknown = 1;
-    plan_sentence(plan, waivers, 5, &text);
+    plan_phrase(plan, waivers, 5, &text);
     assert_string_equal(text.text, "failover rg2 2 accept-unknown waive G4,G5,G14,G23:JOBS");
     plan_destroy(plan);
     strbuf_reset(&text);
     plan = plan_world_make(VERB_FENCE, NULL);
-    plan_sentence(plan, NULL, 0, &text);
+    plan_phrase(plan, NULL, 0, &text);
     assert_string_equal(text.text, "fence rg1 2"); /* what it is done to */
     plan_destroy(plan);
     strbuf_destroy(&text);

@@ -20,7 +20,7 @@ static void make(const struct plan_facts *facts, const struct plan_request *requ
     guard_report_end(&report);
     plan = plan_make(world.model, facts, request, alloc_heap());
     assert_non_null(plan);
-    guard_judge(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
 static void make_failover(const struct plan_facts *facts, const struct plan_config_file *files,

@@ -37,7 +37,7 @@ static void observer_saves(void)
     strbuf_init(&saved, alloc_heap());
     save(NULL, &(struct event){.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}});
     for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_tell(world.model, (enum hand_over_part)part, &(struct event_sink){NULL, save});
+        hand_over_emit(world.model, (enum hand_over_part)part, &(struct event_sink){NULL, save});
     }
 }
 

@@ -235,7 +235,7 @@ static void another_run_that_is_not_heard_of_stands_with_its_age(void **state)
     world_seconds(&world, 10);
     says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, stopped reporting 22s ago");
     assert_true(view_run(world.model, RUN_ELSEWHERE, &run));
-    assert_true(run.is_lost && run.heard_ns == 22 * NS_PER_S);
+    assert_true(run.is_lost && run.contact_ns == 22 * NS_PER_S);
 }
 
 static void an_older_run_that_is_told_late_changes_nothing(void **state)
@@ -439,7 +439,7 @@ static void who_starts_in_the_middle_hears_of_the_holder_at_once(void **state)
     tell_lock(LOCK_OTHERS, ID, NS_PER_S);
     tell_run(ID, false, ACT_RUNNING, 600 * NS_PER_S, NULL);
     assert_true(view_run(world.model, RUN_ELSEWHERE, &run));
-    assert_true(run.for_ns == 600 * NS_PER_S && run.heard_ns == NS_PER_S && !run.is_lost);
+    assert_true(run.for_ns == 600 * NS_PER_S && run.contact_ns == NS_PER_S && !run.is_lost);
     assert_false(world_has_change(&world, "began failover")); /* it is no news */
 }
 

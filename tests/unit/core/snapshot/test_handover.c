@@ -30,7 +30,7 @@ static void tell_all(const struct model *model)
     struct event_sink out = {NULL, tell};
     strbuf_init(&told, alloc_heap());
     for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_tell(model, (enum hand_over_part)part, &out);
+        hand_over_emit(model, (enum hand_over_part)part, &out);
     }
     assert_false(told.has_failed);
 }

@@ -23,7 +23,7 @@ static void assert_reclaimed(void)
     assert_int_equal(mirror.origin_break, ORIGIN_WHOLE);
     assert_true(view_kept_config(world.model, "APP", "ORDERS", &config));
     assert_non_null(strstr(config.raw, "orders.>"));
-    assert_null(config.heir);
+    assert_null(config.successor);
     assert_int_equal(view_kept_consumers(world.model), 1);
     view_kept_consumer(world.model, 0, &consumer);
     assert_string_equal(consumer.consumer, "new");
@@ -138,7 +138,7 @@ static void a_returned_server_that_lists_nothing_yet_is_not_safe(void **state)
     start_rg1();
     world.is_removed[1] = true; /* the meta leader does not report it as current */
     pass(3);
-    assert_int_equal(moved_of(0).state, MOVED_UNTOLD);
+    assert_int_equal(moved_of(0).state, MOVED_UNREPORTED);
     assert_non_null(strstr(step().text, "not every server has erased the deleted streams"));
     world.is_removed[1] = false;
     pass(2);
@@ -172,7 +172,7 @@ static void hand_over_old_origin(int64_t created_ns)
                                              .created_ns = created_ns,
                                              .last_seq = 107,
                                              .raw = "{\"subjects\":[\"_FENCED.ORDERS.>\"]}",
-                                             .heir = "ORDERS_MIRROR"}};
+                                             .successor = "ORDERS_MIRROR"}};
     struct event consumer = {
         .type = EVT_CONSUMER,
         .u.consumer = {.cluster = "rg1", .account = "APP", .stream = "ORDERS", .consumer = "old"}};

@@ -360,7 +360,7 @@ static void behind_since_before_we_looked_is_within_no_limit(void **state)
     }
     struct mirror_view view = mirror();
     assert_int_equal(view.state, MIRROR_BEHIND);
-    assert_int_equal(view_mirror_limit(&view, 180 * NS_PER_S), LIMIT_UNTOLD);
+    assert_int_equal(view_mirror_limit(&view, 180 * NS_PER_S), LIMIT_UNDETERMINED);
     view.lag_limit_msgs = 6000; /* a limit in messages is kept, whatever the time */
     assert_int_equal(view_mirror_limit(&view, 180 * NS_PER_S), LIMIT_KEPT);
     world_end(&world);

@@ -48,7 +48,7 @@ static void the_text_says_what_was_not_checked(void **state)
     assert_string_equal(
         text,
         "the DNS provider has the new values; DNS answers were not checked for a private zone");
-    live_run_dns_text(&(struct dns_servers_view){.told = 2, .agree = 2, .has_flattened = true},
+    live_run_dns_text(&(struct dns_servers_view){.reported = 2, .agree = 2, .has_flattened = true},
                       NULL, text, sizeof(text));
     assert_string_equal(text, "2 of 2 authoritative servers return the new values; DNS answers "
                               "were not checked for a flattened CNAME");

@@ -50,7 +50,7 @@ static void each_server_is_understood(void **state)
         dns_word(&answer, cases[i / 3].name, type, i % 3 != 2, &word, &values);
         assert_int_equal(word.outcome, cases[i / 3].outcome);
         assert_string_equal(values.text, cases[i / 3].values);
-        assert_true(word.is_told && word.ttl_s >= 0);
+        assert_true(word.is_reported && word.ttl_s >= 0);
         dns_word(&answer, cases[i / 3].name, type, true, &word, &values);
         assert_int_equal(word.outcome == DNS_ANSWER_NOT_AUTH, i % 3 == 2); /* a cache has no say */
     }
@@ -84,7 +84,7 @@ static void what_is_cut_refused_or_garbled_tells_no_set(void **state)
         struct resolver_answer answer = load(cases[i].file);
         dns_word(&answer, "api.corp.test.", WIRE_A, true, &word, &values);
         assert_int_equal(word.outcome, cases[i].outcome);
-        assert_true(!word.is_told && word.ttl_s == -1 && values.length == 0);
+        assert_true(!word.is_reported && word.ttl_s == -1 && values.length == 0);
     }
     struct resolver_answer answer = load("bind_a");
     answer.length /= 2;

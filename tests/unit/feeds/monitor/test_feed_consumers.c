@@ -54,7 +54,7 @@ static void reply(const char *server, int64_t streams, int64_t consumers, bool h
 {
     struct feed_sizes sizes = {.streams = streams, .consumers = consumers};
     text_copy(sizes.server, sizeof(sizes.server), server);
-    feed->regions[0].heard_ns = clock_mono_ns();
+    feed->regions[0].contact_ns = clock_mono_ns();
     feed_pace_streams(&feed->regions[0], streams);
     feed_consumers_note_reply(&feed->regions[0],
                               &(struct feed_request){.has_consumers = has_consumers}, &sizes);

@@ -35,7 +35,7 @@ static int64_t now_ns(void)
     return (int64_t)now.tv_sec * NS_PER_S + now.tv_nsec;
 }
 
-static void take(const struct told *told)
+static void take(const struct reported *told)
 {
     if (told->kind == TOLD_SYNCED) {
         last_synced = told->seq;
@@ -48,7 +48,7 @@ static void take(const struct told *told)
 /* Hear what it tells until a time, or until it ends. */
 static void listen_until(int fd, int64_t until_ns)
 {
-    static char pending[sizeof(struct told) * 256];
+    static char pending[sizeof(struct reported) * 256];
     static size_t length;
     for (int64_t left_ns = until_ns - now_ns(); left_ns > 0; left_ns = until_ns - now_ns()) {
         struct pollfd ready = {.fd = fd, .events = POLLIN};
@@ -60,14 +60,14 @@ static void listen_until(int fd, int64_t until_ns)
             break;
         }
         length += (size_t)got;
-        size_t whole = length / sizeof(struct told);
+        size_t whole = length / sizeof(struct reported);
         for (size_t i = 0; i < whole; i++) {
-            struct told told;
+            struct reported told;
             memcpy(&told, pending + i * sizeof(told), sizeof(told));
             take(&told);
         }
-        length -= whole * sizeof(struct told);
-        memmove(pending, pending + whole * sizeof(struct told), length);
+        length -= whole * sizeof(struct reported);
+        memmove(pending, pending + whole * sizeof(struct reported), length);
     }
 }
 

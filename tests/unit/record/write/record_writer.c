@@ -24,7 +24,7 @@ static int64_t now_ns(clockid_t id)
 
 static void tell(enum told_kind kind, uint64_t seq)
 {
-    struct told told = {.kind = kind, .seq = seq, .mono_ns = now_ns(CLOCK_MONOTONIC)};
+    struct reported told = {.kind = kind, .seq = seq, .mono_ns = now_ns(CLOCK_MONOTONIC)};
     ssize_t put = write(STDOUT_FILENO, &told, sizeof(told));
     (void)put; /* the killer's affair */
 }

@@ -11,7 +11,7 @@ enum told_kind {
     TOLD_SYNCED,
 };
 
-struct told {
+struct reported {
     enum told_kind kind;
     uint64_t seq;
     int64_t mono_ns; /* CLOCK_MONOTONIC */

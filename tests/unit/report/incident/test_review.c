@@ -237,7 +237,7 @@ static void what_was_written_to_both_sides_is_kept(void **state)
     const struct review_incident *incident = review_worst(&story.review);
     assert_int_equal(incident->stray_tally.count, 1);
     assert_string_equal(incident->strays[0].stream, "AGENTESE");
-    assert_string_equal(incident->strays[0].heir, "AGENTESE_MIRROR");
+    assert_string_equal(incident->strays[0].successor, "AGENTESE_MIRROR");
     assert_int_equal(incident->strays[0].strays, 1200);
     story_end(&story);
 }

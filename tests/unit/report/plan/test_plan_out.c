@@ -54,7 +54,7 @@ static void prints(enum plan_verb verb, const char *name, int code)
         plan_show_request(plan, flip,
                           "PATCH https://dns1.example.org/zones/example.org.\n{\"a\":1}");
     }
-    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     assert_int_equal(guard_exit_code(plan, &report), code);
     strbuf_init(&out, alloc_heap());
     plan_text(plan, &report, false, &out);
@@ -87,7 +87,7 @@ static void a_tail_is_printed_by_subject(void **state)
                                        .account_key = "AKEY",
                                        .name = "AGENTESE",
                                        .stream = "AGENTESE",
-                                       .heir = "AGENTESE_MIRROR",
+                                       .successor = "AGENTESE_MIRROR",
                                        .messages = 3419,
                                        .there = 12,
                                        .missing = 3402,
@@ -100,7 +100,7 @@ static void a_tail_is_printed_by_subject(void **state)
                                        .account_key = "AKEY",
                                        .name = "JOBS",
                                        .stream = "JOBS",
-                                       .heir = "JOBS_MIRROR",
+                                       .successor = "JOBS_MIRROR",
                                        .why = "nobody answers"}};
     const struct plan plan = {.tails = tails, .tail_count = 2};
     struct strbuf out;

@@ -47,7 +47,7 @@ static void the_plan_says_how_to_go_on(void **state)
     unseen_world_begin(20);
     assert_int_equal(plan_files_read(&options, &request, &files, NULL), ST_OK);
     struct plan *plan = plan_make(world.model, &unseen_world_listed, &request, alloc_heap());
-    guard_judge(world.model, &unseen_world_listed, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &unseen_world_listed, plan, GUARD_ALL, alloc_heap(), &report);
     strbuf_init(&out, alloc_heap());
     plan_text(plan, &report, false, &out);
     compare(&out);
