@@ -35,9 +35,9 @@ static void on_step(void *context, const struct run_news *news)
     const struct move *move = context;
     /* A step that a signal stopped advises --resume, which a rehearsal does not have. */
     if (news->has_ended && news->outcome == OUTCOME_REFUSED && drill_signal() != 0) {
-        drill_say(move->drill, "  %s: interrupted", news->plan->id);
+        drill_log(move->drill, "  %s: interrupted", news->plan->id);
     } else if (news->has_ended) {
-        drill_say(move->drill, "  %s %s: %s", names_outcome.words[news->outcome], news->plan->id,
+        drill_log(move->drill, "  %s %s: %s", names_outcome.words[news->outcome], news->plan->id,
                   news->text);
     }
 }
@@ -45,7 +45,7 @@ static void on_step(void *context, const struct run_news *news)
 static void on_waiting(void *context, const char *text)
 {
     const struct move *move = context;
-    drill_say(move->drill, "  %s", text);
+    drill_log(move->drill, "  %s", text);
 }
 
 static void on_ended(void *context, const struct live_run_end *end)

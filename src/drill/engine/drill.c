@@ -13,7 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 
-void drill_say(const struct drill *drill, const char *format, ...)
+void drill_log(const struct drill *drill, const char *format, ...)
 {
     char time[DURATION_TEXT_BYTES] = "";
     va_list args;
@@ -83,7 +83,7 @@ static bool play_phase(struct drill *drill, const struct drill_step *step,
 {
     struct err err = {.status = ST_OK};
     int64_t begin_ns = phase == drill->report->phases ? 0 : drill_elapsed_ns(drill);
-    drill_say(drill, "%-9s %s", step->name, step->summary);
+    drill_log(drill, "%-9s %s", step->name, step->summary);
     drill->is_unmeasured = false;
     drill_mask_signals(step->is_cleanup);
     bool is_done = step->run(drill, phase, &err) == ST_OK;
@@ -95,7 +95,7 @@ static bool play_phase(struct drill *drill, const struct drill_step *step,
         text_copy(phase->text, sizeof(phase->text), err.text);
     }
     const char *prefix = drill->is_unmeasured ? "NOT MEASURED: " : "FAILED: ";
-    drill_say(drill, "%-9s %s%s", "", is_done ? "" : prefix, phase->text);
+    drill_log(drill, "%-9s %s%s", "", is_done ? "" : prefix, phase->text);
     return is_done;
 }
 

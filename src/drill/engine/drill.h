@@ -111,7 +111,7 @@ struct drill {
 /* ---- drill.c ---- */
 
 /* Print a progress line on standard error. */
-void drill_say(const struct drill *drill, const char *format, ...)
+void drill_log(const struct drill *drill, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Set the phase's text. */

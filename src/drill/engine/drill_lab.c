@@ -125,7 +125,7 @@ static enum fs_status run_lab_up(struct drill *drill, struct err *err)
         drill->kind->choose_lab(drill);
     }
     add_setup(drill, &line, accounts);
-    drill_say(drill, "start a lab for %s, under load", drill->kind->name);
+    drill_log(drill, "start a lab for %s, under load", drill->kind->name);
     return drill_succeed(drill, line.rows, UP_NS, err);
 }
 
@@ -138,7 +138,7 @@ static enum fs_status read_names(struct drill *drill, struct err *err)
         drill->report->names = json_is_true(lab, "keep_names") ? DRILL_NAMES_KEPT
                                : drill->settings->has_no_names ? DRILL_NAMES_NOT_WANTED
                                                                : DRILL_NAMES_OLD_SERVER;
-        drill_say(drill, "%s", drill_names_text(drill->report->names));
+        drill_log(drill, "%s", drill_names_text(drill->report->names));
     }
     return status;
 }

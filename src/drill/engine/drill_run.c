@@ -208,7 +208,7 @@ static enum fs_status resume(struct drill *drill, struct json_span *end, int *co
         const struct run_end stopped = run_end_of(*end);
         const char *const words[] = {"--config", drill->config, "run",    "--resume", stopped.run,
                                      "--reason", "drill",       "--json", NULL};
-        drill_say(drill, "%-9s resuming after: %s", "", stopped.text);
+        drill_log(drill, "%-9s resuming after: %s", "", stopped.text);
         status = drill_ask(&drill->hands, words, RUN_NS, end, code, err);
         (*resumes)++;
     }

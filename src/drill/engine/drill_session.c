@@ -149,7 +149,7 @@ bool drill_session_begin(struct drill_session *session, int *code)
 static enum fs_status stop_lab(const struct drill *drill, struct err *err)
 {
     const struct timespec pause = {.tv_nsec = PAUSE_NS};
-    drill_say(drill, "stopping the lab");
+    drill_log(drill, "stopping the lab");
     enum fs_status status = lab_down(drill->lab, NULL, err);
     int64_t until_ns = clock_mono_ns() + KEEPER_NS;
     for (size_t i = 0; i < drill->keeper_count; i++) {

@@ -139,7 +139,7 @@ static void say_outages(const struct drill *drill, const struct drill_phase *pha
         char pause[DURATION_TEXT_BYTES];
         (void)duration_print_lag(pause, outage->pause_ns);
         if (outage->phase == phase->name && outage->down == 0) {
-            drill_say(drill, "%-9s %s: %s%s", "", outage->kind->title,
+            drill_log(drill, "%-9s %s: %s%s", "", outage->kind->title,
                       outage->pause_ns > 0 ? "working again after " : "not interrupted",
                       outage->pause_ns > 0 ? pause : "");
         }
@@ -446,7 +446,7 @@ static void choose_lab(struct drill *drill)
 {
     if (!drill->settings->has_no_kubernetes && lab_find_kubernetes(NULL) == ST_OK) {
         drill_lab_option(drill, "--kubernetes");
-        drill_say(drill, "the lab includes Kubernetes; --no-kubernetes leaves it out");
+        drill_log(drill, "the lab includes Kubernetes; --no-kubernetes leaves it out");
     }
 }
 

@@ -142,7 +142,7 @@ static enum fs_status rotate_in_run(struct drill *drill, const char *path, struc
 {
     struct rotation *own = drill->own;
     own->first = drill_journal_done(journal->text, DRILL_STEP_REFRESH, 0);
-    drill_say(drill, "%-9s the run waits for pods: rotate the secrets again", "");
+    drill_log(drill, "%-9s the run waits for pods: rotate the secrets again", "");
     enum fs_status status = expect_current(drill, "after the first refresh", err);
     own->second_ns = clock_wall_ns();
     status = status == ST_OK ? rotate(drill, "stores", "rotated during the run", err) : status;

@@ -68,7 +68,7 @@ static void add_row(struct drill *drill, const struct link_plan *link, const str
         drill_text_cell(text),
     };
     drill_table_add(drill_table(drill->report, "rates", "Lag at each rate", columns), cells);
-    drill_say(drill, "%-9s %lld messages per second: %s", "", (long long)outlook->requested_per_s,
+    drill_log(drill, "%-9s %lld messages per second: %s", "", (long long)outlook->requested_per_s,
               text);
 }
 
