@@ -88,8 +88,8 @@ static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_
 {
     struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
     if (cmd->link != NULL) {
-        plan_hear(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, received);
-        plan_take_heard(received, facts);
+        plan_fetch(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, received);
+        plan_take_live_facts(received, facts);
     } else {
         facts->lock.why = cmd->err.text[0] != '\0' ? cmd->err.text : NULL;
     }
@@ -104,14 +104,14 @@ static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_live_f
     const struct plan_request *request = &cmd->asked->request;
     if (cmd->link != NULL) { /* they add streams, of which more is to be queried */
         ready_facts_begin(&received->texts, alloc_heap());
-        plan_hear_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, received);
+        plan_fetch_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, received);
         facts->moves = received->moves;
     }
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
         hear(cmd, plan, received, facts);
     }
-    if (plan_heard_more(received)) { /* it lacked them */
+    if (plan_live_facts_more(received)) { /* it lacked them */
         plan_destroy(plan);
         plan = plan_make(model, facts, request, alloc_heap());
     }
@@ -176,7 +176,7 @@ static int print_plan(struct plan_command *cmd)
     struct plan *plan = make_heard_plan(cmd, &received, &facts);
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
-        plan_heard_end(&received);
+        plan_live_facts_end(&received);
         plan_here_end(&here);
         return EXIT_NO_PLAN;
     }
@@ -185,7 +185,7 @@ static int print_plan(struct plan_command *cmd)
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
-    plan_heard_end(&received);
+    plan_live_facts_end(&received);
     plan_here_end(&here);
     return code;
 }

@@ -30,7 +30,7 @@ static void hear(void *context)
         hearing->wants_kube ? plan_kube_begin(forms->host.config, hearing->plan) : NULL;
 
     plan_take_facts(&none, &nothing, clock_wall_ns(), &hearing->next_here, &hearing->next_facts);
-    plan_hear(operator_api(forms->arming.link), hearing->plan, region != NULL ? region->name : NULL,
+    plan_fetch(operator_api(forms->arming.link), hearing->plan, region != NULL ? region->name : NULL,
               NULL, NULL, &hearing->next);
     if (hearing->wants_records &&
         (hearing->records != NULL || dns_records_open(&hearing->records, forms->host.config,
@@ -60,7 +60,7 @@ static bool wants_records(const struct forms *forms)
 
 static void forget_last(struct hearing *hearing)
 {
-    plan_heard_end(&hearing->received);
+    plan_live_facts_end(&hearing->received);
     plan_here_end(&hearing->here);
 }
 
@@ -68,7 +68,7 @@ static void forget_last(struct hearing *hearing)
 static void take(struct hearing *hearing)
 {
     if (hearing->facts.consumer_count > 0) { /* of the same form */
-        plan_heard_pass(&hearing->received, &hearing->next);
+        plan_live_facts_move(&hearing->received, &hearing->next);
     }
     if (!hearing->wants_kube) {
         hearing->next.kube = hearing->received.kube;
@@ -88,7 +88,7 @@ static void take(struct hearing *hearing)
     hearing->facts.originals = hearing->here.past.originals;
     hearing->facts.journal.why =
         hearing->here.journal.why[0] != '\0' ? hearing->here.journal.why : NULL;
-    plan_take_heard(&hearing->received, &hearing->facts);
+    plan_take_live_facts(&hearing->received, &hearing->facts);
     dns_take_readings(&hearing->reported, &hearing->facts);
     hearing->has_responded = true;
 }
@@ -148,7 +148,7 @@ void hearing_finish(struct forms *forms)
     if (hearing->worker != NULL) {
         worker_join(hearing->worker);
         hearing->worker = NULL;
-        plan_heard_end(&hearing->next);
+        plan_live_facts_end(&hearing->next);
         plan_here_end(&hearing->next_here);
     }
     plan_destroy(hearing->plan);

@@ -113,7 +113,7 @@ static void say_ended(struct forms *forms)
 {
     const struct journal_state *logged = forms->taking_up.logged;
 
-    live_run_tell_ended(forms->host.session, logged);
+    live_run_emit_ended(forms->host.session, logged);
     if (forms->form == OPEN_FORM_RUN) {
         run_open_form(forms, '\0');
     }
@@ -167,11 +167,11 @@ static void taken_up(void *context)
     } else if (job->logged->state != RUN_UNFINISHED) {
         say_ended(forms);
     } else if (job->how == RUN_KEY_TAKE_OVER) {
-        live_run_tell_story(forms->host.session, job->logged);
+        live_run_emit_journal(forms->host.session, job->logged);
         forms->unfinished.wants_form = true;
         show_found(forms);
     } else if (job->how == 'x') {
-        live_run_tell_given_up(forms->host.session, job->logged);
+        live_run_emit_given_up(forms->host.session, job->logged);
         say_given_up(forms);
     } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
                forms->current.live != NULL) {
@@ -348,7 +348,7 @@ static void looked(void *context)
     unfinished->worker = NULL;
     if (unfinished->logged != NULL && forms->current.live == NULL &&
         !is_known(forms, unfinished->logged->head.run)) {
-        live_run_tell_story(forms->host.session, unfinished->logged);
+        live_run_emit_journal(forms->host.session, unfinished->logged);
         unfinished->wants_form = true;
         show_found(forms);
         forms_watch(forms);

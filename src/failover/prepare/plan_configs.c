@@ -69,7 +69,7 @@ static void keep(struct plan_live_facts *received, const struct plan *plan, char
     qsort(received->configs, received->config_count, sizeof(*received->configs), compare);
 }
 
-void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     size_t unread = 0, read = 0;

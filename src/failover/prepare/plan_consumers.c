@@ -124,7 +124,7 @@ static int compare(const void *a, const void *b)
     return strcmp(first->consumer, second->consumer);
 }
 
-void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     struct rows rows = {.received = received};

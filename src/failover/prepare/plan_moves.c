@@ -75,7 +75,7 @@ static enum fs_status take_records(struct api *api, struct json_span stored,
     return ST_OK;
 }
 
-void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
+void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
                      struct plan_live_facts *received)
 {
     struct strbuf stored;

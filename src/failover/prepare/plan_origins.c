@@ -329,11 +329,11 @@ static bool is_first_unseen(const struct plan *plan, uint32_t at)
     return stream->unseen.is_unseen;
 }
 
-void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct rows rows = {.received = received};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_first_unseen(plan, i) && plan_heard_has_login(received, &plan->streams[i])) {
+        if (is_first_unseen(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }
     }

@@ -133,7 +133,7 @@ static void take_part(struct plan_live_facts *received, struct plan_live_facts *
         }
     }
     received->is_silent = received->is_silent || part->is_silent;
-    plan_heard_end(part);
+    plan_live_facts_end(part);
     free(part);
 }
 
@@ -147,7 +147,7 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_li
     }
     for (uint32_t i = 0; i < plan->stream_count && count < HEAR_SUBJECTS_MOST; i++) {
         struct json_list list = json_list(json_span_text(plan->streams[i].subjects), "");
-        while (count < HEAR_SUBJECTS_MOST && plan_heard_has_login(received, &plan->streams[i]) &&
+        while (count < HEAR_SUBJECTS_MOST && plan_live_facts_has_login(received, &plan->streams[i]) &&
                json_list_string(&list)) {
             parts[i].subjects++;
             count++;
@@ -183,7 +183,7 @@ static void ask_accounts(struct api *api, const char *region, struct plan_live_f
     strbuf_destroy(&accounts.keys);
 }
 
-bool plan_heard_has_login(const struct plan_live_facts *received, const struct plan_stream *stream)
+bool plan_live_facts_has_login(const struct plan_live_facts *received, const struct plan_stream *stream)
 {
     for (size_t i = 0; i < received->logins.count; i++) {
         if (text_equal(received->keys[i], stream->account_key)) {
@@ -193,10 +193,10 @@ bool plan_heard_has_login(const struct plan_live_facts *received, const struct p
     return false;
 }
 
-void plan_hear(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
+void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
                const struct plan_stream *stream, struct plan_live_facts *out)
 {
-    plan_heard_end(out);
+    plan_live_facts_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
     out->lock_region = lock_region;
     if (lock_read(api, lock_region, run, &out->lock, NULL) != ST_OK) {
@@ -209,11 +209,11 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
             out->logins.permissions = out->permissions.rows;
             out->logins.permission_count = out->permissions.count;
         }
-        plan_hear_moves(api, plan->verb, lock_region, out);
-        plan_hear_configs(api, plan, out);
-        plan_hear_consumers(api, plan, out);
-        plan_hear_origins(api, plan, out);
-        plan_hear_room(api, plan, out);
+        plan_fetch_moves(api, plan->verb, lock_region, out);
+        plan_fetch_configs(api, plan, out);
+        plan_fetch_consumers(api, plan, out);
+        plan_fetch_origins(api, plan, out);
+        plan_fetch_capacity(api, plan, out);
         ask_streams(api, plan, out);
     } else {
         /* One that cannot be promoted because it has many would have been fenced for nothing. */
@@ -221,16 +221,16 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
     }
 }
 
-void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
-    plan_heard_end(received);
+    plan_live_facts_end(received);
     ready_facts_begin(&received->texts, alloc_heap());
     ask_accounts(api, plan->to, received);
-    plan_hear_moves(api, plan->verb, plan->to, received);
-    plan_hear_origins(api, plan, received);
+    plan_fetch_moves(api, plan->verb, plan->to, received);
+    plan_fetch_origins(api, plan, received);
 }
 
-void plan_heard_end(struct plan_live_facts *received)
+void plan_live_facts_end(struct plan_live_facts *received)
 {
     api_permissions_end(&received->permissions);
     free(received->kube);
@@ -246,7 +246,7 @@ void plan_heard_end(struct plan_live_facts *received)
     memset(received, 0, sizeof(*received));
 }
 
-void plan_heard_pass(struct plan_live_facts *from, struct plan_live_facts *to)
+void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *to)
 {
     if (to->consumers == NULL && from->consumers != NULL) {
         to->consumers = from->consumers;
@@ -258,13 +258,13 @@ void plan_heard_pass(struct plan_live_facts *from, struct plan_live_facts *to)
     }
 }
 
-bool plan_heard_more(const struct plan_live_facts *received)
+bool plan_live_facts_more(const struct plan_live_facts *received)
 {
     return received->config_count > 0 || received->consumer_count > 0 || received->logins.is_asked ||
            received->kube != NULL;
 }
 
-void plan_take_heard(const struct plan_live_facts *received, struct plan_facts *facts)
+void plan_take_live_facts(const struct plan_live_facts *received, struct plan_facts *facts)
 {
     const struct lock_view *lock = &received->lock;
     facts->lock = (struct plan_lock){.state = lock->state,

@@ -44,46 +44,46 @@ struct plan_live_facts {
  * stream       whose subjects, however many; NULL all of the plan, and its configs.
  * Thread       any but the loop's, unless it does not run.
  */
-void plan_hear(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
+void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
                const struct plan_stream *stream, struct plan_live_facts *out);
-void plan_heard_end(struct plan_live_facts *received);
+void plan_live_facts_end(struct plan_live_facts *received);
 
 /*
  * Ask for the configs that the plan lacks (plan_stream.is_unread) and keep those that it was made with.
- * plan_hear() of a whole plan does so, too. heard has no configs yet, and its texts are begun.
+ * plan_fetch() of a whole plan does so, too. heard has no configs yet, and its texts are begun.
  */
-void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* The same for consumers (plan_stream.is_unheard). Where it lacks none, none are asked for. */
-void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /*
- * Query the meta leader about the origins that the model never saw (plan_stream.unseen). plan_hear() of
+ * Query the meta leader about the origins that the model never saw (plan_stream.unseen). plan_fetch() of
  * a whole plan does so, too. heard has its logins and no origins yet.
  */
-void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* What the standby has room for, if the plan keeps names. plan_hear() of a whole plan does so, too. */
-void plan_hear_room(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+/* What the standby has room for, if the plan keeps names. plan_fetch() of a whole plan does so, too. */
+void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* The unfinished moves, if they concern the verb. plan_hear() of a whole plan does so, too. */
-void plan_hear_moves(struct api *api, enum plan_verb verb, const char *lock_region,
+/* The unfinished moves, if they concern the verb. plan_fetch() of a whole plan does so, too. */
+void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
                      struct plan_live_facts *received);
 
 /* Only what the model cannot know of a plan's streams: unseen origins and moves. Fills heard anew. */
-void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Consumers that were asked for once go on to what was heard next, unless that has its own. */
-void plan_heard_pass(struct plan_live_facts *from, struct plan_live_facts *to);
+void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *to);
 
 /* Is one of the logins in the stream's account? */
-bool plan_heard_has_login(const struct plan_live_facts *received, const struct plan_stream *stream);
+bool plan_live_facts_has_login(const struct plan_live_facts *received, const struct plan_stream *stream);
 
 /* Is the plan to be made again with what was heard? */
-bool plan_heard_more(const struct plan_live_facts *received);
+bool plan_live_facts_more(const struct plan_live_facts *received);
 
 /* Into the facts, which borrow them. */
-void plan_take_heard(const struct plan_live_facts *received, struct plan_facts *facts);
+void plan_take_live_facts(const struct plan_live_facts *received, struct plan_facts *facts);
 
 /* STREAM.NAMES of one subject. False: there is no answer. */
 bool plan_query_owners(struct api *api, const struct plan *plan, const char *subject,

@@ -89,7 +89,7 @@ static bool has_usage(const struct plan_live_facts *received, const char *accoun
     return false;
 }
 
-void plan_hear_room(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     const char *account = NULL;
     if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {
@@ -99,7 +99,7 @@ void plan_hear_room(struct api *api, const struct plan *plan, struct plan_live_f
     for (uint32_t i = 0; received->usages != NULL && i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
-            plan_heard_has_login(received, stream)) {
+            plan_live_facts_has_login(received, stream)) {
             hear_account(api, plan->to, stream, received);
         }
         account = stream->account;

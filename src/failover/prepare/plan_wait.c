@@ -130,7 +130,7 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     if (wait->options->for_ns > 0) {
         return;
     }
-    plan_take_heard(&wait->received, &facts);
+    plan_take_live_facts(&wait->received, &facts);
     plan_destroy(wait->plan);
     wait->plan = plan_make(model, &facts, wait->request, alloc_heap());
     if (wait->plan == NULL) {
@@ -167,7 +167,7 @@ void plan_wait_poll(struct plan_wait *wait)
     /* Nothing new can come before a peer is flagged offline. */
     bool is_stale = wait->received.origin_count == 0 || wait->plan->has_offline_peer;
     if ((wait->polls == 1 || (has_unseen && is_stale)) && wait->api != NULL) {
-        plan_hear_unseen(wait->api, wait->plan, &wait->received);
+        plan_fetch_unseen(wait->api, wait->plan, &wait->received);
     }
 }
 
@@ -175,7 +175,7 @@ void plan_wait_end(struct plan_wait *wait)
 {
     plan_destroy(wait->plan);
     wait->plan = NULL;
-    plan_heard_end(&wait->received);
+    plan_live_facts_end(&wait->received);
 }
 
 /* ---- for a caller that runs the loop ---- */

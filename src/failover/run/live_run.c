@@ -86,7 +86,7 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          live->unfinished,
                                          live->unfinished_count};
         ev_async_stop(loop, mail);
-        live_run_tell_end(live);
+        live_run_emit_end(live);
         hooks.ended(hooks.context, &end);
     }
 }
@@ -142,7 +142,7 @@ void live_run_free(struct live_run *live)
     pthread_join(live->thread, NULL);
     if (ev_is_active(&live->mail)) {
         ev_async_stop(live->order.loop, &live->mail);
-        live_run_tell_end(live);
+        live_run_emit_end(live);
     }
     plan_destroy(live->plan);
     plan_here_end(&live->here);

@@ -112,7 +112,7 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
                              struct err *err);
 
 /* Tell a session's bus of such a run: STOPPED, with its steps. For a console that starts. */
-void live_run_tell_story(struct session *session, const struct journal_state *logged);
+void live_run_emit_journal(struct session *session, const struct journal_state *logged);
 
 /*
  * End such a run where it stopped: it never goes on. Only its journal is written, nothing is sent; then
@@ -127,8 +127,8 @@ void live_run_tell_story(struct session *session, const struct journal_state *lo
 enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
                                 struct journal_state **out, struct err *err);
 /* One that another process has ended since: as its journal says by now. */
-void live_run_tell_ended(struct session *session, const struct journal_state *logged);
-void live_run_tell_given_up(struct session *session, const struct journal_state *logged);
+void live_run_emit_ended(struct session *session, const struct journal_state *logged);
+void live_run_emit_given_up(struct session *session, const struct journal_state *logged);
 
 /* ST_OK if --run-again and --take-as-done name only unfinished command and HTTP steps of the run. */
 enum fs_status live_run_check_decisions(const struct journal_state *logged,

@@ -116,7 +116,7 @@ static void tell_begin(struct live_run *live, void *context)
     live_run_share(live);
 }
 
-void live_run_tell_begin(struct live_run *live)
+void live_run_emit_begin(struct live_run *live)
 {
     live_run_on_loop(live, tell_begin, NULL);
 }
@@ -141,7 +141,7 @@ static void tell_step(struct live_run *live, void *context)
     }
 }
 
-void live_run_tell_step(void *context, const struct run_news *news)
+void live_run_emit_step(void *context, const struct run_news *news)
 {
     struct run_news copy = *news;
     live_run_on_loop(context, tell_step, &copy);
@@ -154,7 +154,7 @@ enum act_state live_run_state_of(const struct live_run *live)
     return states[live->report.result];
 }
 
-void live_run_tell_end(struct live_run *live)
+void live_run_emit_end(struct live_run *live)
 {
     const struct teller teller = teller_of(live);
     if (live->had_lock) {
@@ -182,7 +182,7 @@ static struct teller teller_of_story(struct session *session, const struct journ
                            .steps = logged->step_count};
 }
 
-void live_run_tell_story(struct session *session, const struct journal_state *logged)
+void live_run_emit_journal(struct session *session, const struct journal_state *logged)
 {
     const struct teller teller = teller_of_story(session, logged);
     int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
@@ -192,7 +192,7 @@ void live_run_tell_story(struct session *session, const struct journal_state *lo
     }
 }
 
-void live_run_tell_ended(struct session *session, const struct journal_state *logged)
+void live_run_emit_ended(struct session *session, const struct journal_state *logged)
 {
     const struct teller teller = teller_of_story(session, logged);
     int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
@@ -203,7 +203,7 @@ void live_run_tell_ended(struct session *session, const struct journal_state *lo
     }
 }
 
-void live_run_tell_given_up(struct session *session, const struct journal_state *logged)
+void live_run_emit_given_up(struct session *session, const struct journal_state *logged)
 {
     const struct teller teller = teller_of_story(session, logged);
     put_run(&teller, ACT_GIVEN_UP, 0, "completed steps stay in effect");
@@ -221,8 +221,8 @@ void live_run_tell_given_up(struct session *session, const struct journal_state 
 static void say(struct live_run *live, const char *why)
 {
     char text[ERR_TEXT_BYTES];
-    if (!live->has_copy_trouble) {
-        live->has_copy_trouble = true;
+    if (!live->has_copy_error) {
+        live->has_copy_error = true;
         (void)snprintf(text, sizeof(text),
                        "cannot copy the journal to FARSHORE_JOURNAL; the run continues: %.200s",
                        why);

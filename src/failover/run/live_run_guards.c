@@ -142,7 +142,7 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
 static void take_facts(struct live_run *live, const struct plan_live_facts *received)
 {
     struct plan_facts *facts = &live->facts;
-    plan_take_heard(received, facts);
+    plan_take_live_facts(received, facts);
     dns_take_readings(&live->reported, facts);
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
@@ -210,11 +210,11 @@ static void hear_first(struct live_run *live)
     const struct plan nothing = {.verb = live->order.asked->request.verb};
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
-    plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
+    plan_fetch(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     while (live->received.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
+        plan_fetch(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     }
 }
 
@@ -247,12 +247,12 @@ static void hear_plan(struct live_run *live)
         is_fencing = is_fencing || step_kind_has(plan->steps[i].kind, STEP_FENCES);
     }
     if (is_fencing) {
-        plan_hear_configs(live->api, plan, &live->received);
-        plan_hear_consumers(live->api, plan, &live->received);
-        plan_hear_origins(live->api, plan, &live->received);
-        plan_hear_room(live->api, plan, &live->received);
+        plan_fetch_configs(live->api, plan, &live->received);
+        plan_fetch_consumers(live->api, plan, &live->received);
+        plan_fetch_origins(live->api, plan, &live->received);
+        plan_fetch_capacity(live->api, plan, &live->received);
     } else {
-        plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->received);
+        plan_fetch(live->api, plan, live->lock_region, live->run, NULL, &live->received);
     }
     live->received.kube = plan_kube_finish(kube);
 }
@@ -325,7 +325,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (live->plan != NULL && live->order.logged == NULL) {
         hear_plan(live);
     }
-    if (plan_heard_more(&live->received)) {
+    if (plan_live_facts_more(&live->received)) {
         plan_destroy(live->plan);
         live->plan = NULL;
     }
@@ -373,7 +373,7 @@ static void judge_step(struct live_run *live, void *context)
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
     keep_remedy(live, judging->step);
-    plan_take_heard(&live->received, &live->facts); /* what the step heard ends with its judgement */
+    plan_take_live_facts(&live->received, &live->facts); /* what the step heard ends with its judgement */
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
@@ -387,7 +387,7 @@ static void hear_step(const struct live_run *live, const struct plan_stream *str
                       struct plan_live_facts *received)
 {
     if (stream != NULL) {
-        plan_hear(live->api, live->plan, live->lock_region, live->run, stream, received);
+        plan_fetch(live->api, live->plan, live->lock_region, live->run, stream, received);
     } else if (lock_read(live->api, live->lock_region, live->run, &received->lock, NULL) != ST_OK) {
         received->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
@@ -409,11 +409,11 @@ static enum fs_status hear_and_judge(struct live_run *live, struct judging *judg
     judging->received = &received;
     live_run_on_loop(live, judge_step, judging);
     judging->received = NULL;
-    plan_heard_end(&received);
+    plan_live_facts_end(&received);
     return judging->status;
 }
 
-enum fs_status live_run_judge(void *context, size_t step, bool *is_of_stream, struct err *err)
+enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
     struct judging judging = {.step = step, .err = err};
     enum fs_status status = hear_and_judge(context, &judging);
@@ -421,7 +421,7 @@ enum fs_status live_run_judge(void *context, size_t step, bool *is_of_stream, st
     return status;
 }
 
-enum fs_status live_run_judge_death(void *context, size_t step, struct err *err)
+enum fs_status live_run_evaluate_death(void *context, size_t step, struct err *err)
 {
     return hear_and_judge(context,
                           &(struct judging){.step = step, .needs_death = true, .err = err});

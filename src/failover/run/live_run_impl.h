@@ -83,7 +83,7 @@ struct live_run {
     bool had_lock;
     bool has_created;      /* one of farshore's own streams */
     bool lacks_keeper;     /* one should have been left behind */
-    bool has_copy_trouble; /* it was said */
+    bool has_copy_error; /* it was said */
 };
 
 /* Run a question on the loop and wait for its end. Thread: any of the run's. */
@@ -94,8 +94,8 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
 void live_run_work(struct live_run *live);
 
 /* What a step needs to know right now, then its guards: run_hooks' judge. */
-enum fs_status live_run_judge_death(void *context, size_t step, struct err *err);
-enum fs_status live_run_judge(void *context, size_t step, bool *is_of_stream, struct err *err);
+enum fs_status live_run_evaluate_death(void *context, size_t step, struct err *err);
+enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err);
 /* After the last step: keep the remedy of the step at which the run stopped. */
 void live_run_take_remedy(struct live_run *live);
 /* run_hooks' bytes. */
@@ -146,9 +146,9 @@ enum fs_status live_run_setup(struct live_run *live, const struct permit *permit
 /* ---- live_run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 
 /* All steps are known; the lock is ours, unless they are only read again. */
-void live_run_tell_begin(struct live_run *live);
-void live_run_tell_step(void *context, const struct run_news *news); /* run_hooks' told */
-void live_run_tell_end(struct live_run *live);
+void live_run_emit_begin(struct live_run *live);
+void live_run_emit_step(void *context, const struct run_news *news); /* run_hooks' told */
+void live_run_emit_end(struct live_run *live);
 
 /* How it ended, as events have it. */
 enum act_state live_run_state_of(const struct live_run *live);

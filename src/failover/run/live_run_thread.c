@@ -195,8 +195,8 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .kubernetes = live->kubernetes,
         .custom = &live->custom,
         .has_no_system_account = live->order.config->has_no_system_account,
-        .hooks = {.context = live, .on_progress = live_run_tell_step, .served = live_run_served}};
-    live_run_tell_begin(live);
+        .hooks = {.context = live, .on_progress = live_run_emit_step, .served = live_run_served}};
+    live_run_emit_begin(live);
     run_reread(&options, &live->report);
 }
 
@@ -278,9 +278,9 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .custom = &live->custom,
         .operator_ = live->user,
         .hooks = {.context = live,
-                  .judge = live_run_judge,
-                  .judge_death = live_run_judge_death,
-                  .on_progress = live_run_tell_step,
+                  .judge = live_run_evaluate,
+                  .judge_death = live_run_evaluate_death,
+                  .on_progress = live_run_emit_step,
                   .served = live_run_served,
                   .bytes = live_run_bytes,
                   .unfinished = note_unfinished,
@@ -316,7 +316,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
     }
     live->had_lock = true;
     live_run_share_begin(live, permit, journal);
-    live_run_tell_begin(live);
+    live_run_emit_begin(live);
     execute(live, permit, lock, journal);
     say_keeper(live);
     live_run_share_end(live);
@@ -434,7 +434,7 @@ void live_run_work(struct live_run *live)
     if (status == ST_OK) {
         live->logged = journal_taken_up(journal);
         if (live->order.canary != NULL) {
-            live_run_tell_begin(live);
+            live_run_emit_begin(live);
             execute(live, live->order.canary->permit, live->order.canary->lock, journal);
         } else {
             (live->order.options->reread ? reread : go)(live, permit, journal);
@@ -448,7 +448,7 @@ void live_run_work(struct live_run *live)
     journal_close(journal);
     permit_free(permit);
     free(live->moves);
-    plan_heard_end(&live->received);
+    plan_live_facts_end(&live->received);
     atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
     dns_readings_end(&live->reported);
     dns_records_close(live->records);

@@ -42,18 +42,18 @@ int main(int count, char **words)
         (void)printf("%s\n", err.text);
         return 1;
     }
-    plan_hear(api, &plan, "rg2", NULL, &stream, &heard);
+    plan_fetch(api, &plan, "rg2", NULL, &stream, &heard);
     (void)printf("%zu\n", heard.owner_count);
-    plan_hear(api, &plan, "rg2", NULL, NULL, &heard);
+    plan_fetch(api, &plan, "rg2", NULL, NULL, &heard);
     (void)printf("%s\n", heard.config_count == 1 ? heard.configs[0].raw : "");
     /* The next plan is made with it: it is kept, and nobody is asked. */
     char *raw = strdup(heard.config_count == 1 ? heard.configs[0].raw : "");
     stream.is_unread = false;
     stream.read_config = raw;
-    plan_hear(api, &plan, "rg2", NULL, NULL, &heard);
+    plan_fetch(api, &plan, "rg2", NULL, NULL, &heard);
     (void)printf("%s\n", heard.config_count == 1 ? heard.configs[0].raw : "");
     free(raw);
-    plan_heard_end(&heard);
+    plan_live_facts_end(&heard);
     api_close(api);
     return 0;
 }
