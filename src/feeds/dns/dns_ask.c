@@ -60,50 +60,50 @@ static bool is_rotation(const struct dns_record *record, const char *before, con
 }
 
 /* Other values than before: caches have the old ones for a while. */
-static void note_change(struct dns_asker *asker, const char *values, int64_t ttl_s)
+static void note_change(struct dns_poller *poller, const char *values, int64_t ttl_s)
 {
-    if (text_equal(asker->values, values)) {
+    if (text_equal(poller->values, values)) {
         return;
     }
-    bool is_change = asker->values != NULL && !is_rotation(asker->record, asker->values, values);
-    free(asker->values);
-    asker->values = strdup(values);
+    bool is_change = poller->values != NULL && !is_rotation(poller->record, poller->values, values);
+    free(poller->values);
+    poller->values = strdup(values);
     if (is_change) {
-        dns_record_unsettle(asker->record, ttl_s);
+        dns_record_unsettle(poller->record, ttl_s);
     }
 }
 
 /* Only the answers of a server that is queried without recursion must be authoritative. */
-static void read_answer(const struct dns_asker *asker, const struct resolver_answer *answer,
+static void read_answer(const struct dns_poller *poller, const struct resolver_answer *answer,
                         uint16_t type, struct dns_word *word, struct strbuf *values)
 {
     strbuf_init(values, alloc_heap());
-    dns_word(answer, asker->record->reported.name, type, !asker->server->is_recursive, word, values);
+    dns_word(answer, poller->record->reported.name, type, !poller->server->is_recursive, word, values);
 }
 
-static void on_status(struct dns_asker *asker, const struct resolver_answer *answer,
+static void on_status(struct dns_poller *poller, const struct resolver_answer *answer,
                  const struct dns_word *word, const char *values)
 {
-    struct dns_record *record = asker->record;
-    asker->is_asked = false;
-    if (asker->is_gone) {
+    struct dns_record *record = poller->record;
+    poller->is_asked = false;
+    if (poller->is_gone) {
         return;
     }
     if (word->is_reported) {
-        note_change(asker, values, word->ttl_s);
+        note_change(poller, values, word->ttl_s);
     }
     struct evt_dns_answer event = {
-        .role = asker->role,
-        .server = asker->label,
+        .role = poller->role,
+        .server = poller->label,
         .outcome = word->outcome,
         .values = word->is_reported ? values : NULL,
         .ttl_s = word->ttl_s,
-        .serial = asker->serial,
+        .serial = poller->serial,
         .rtt_ns = answer->outcome == RESOLVER_ANSWERED ? answer->rtt_ns : -1,
         .detail = word->detail[0] != '\0' ? word->detail : NULL,
     };
     dns_post_answer(record, &event);
-    if (asker->role == DNS_ROLE_AUTH && word->is_reported) {
+    if (poller->role == DNS_ROLE_AUTH && word->is_reported) {
         dns_page_look(record);
     }
 }
@@ -111,17 +111,17 @@ static void on_status(struct dns_asker *asker, const struct resolver_answer *ans
 static void on_ipv6(void *context, const struct resolver_answer *answer);
 
 /* A query for addresses that fails leaves it unknown whether the CNAME is missing. */
-static void take_addresses(struct dns_asker *asker, const struct resolver_answer *answer,
+static void take_addresses(struct dns_poller *poller, const struct resolver_answer *answer,
                            uint16_t type)
 {
     struct dns_word word;
     struct strbuf values;
-    read_answer(asker, answer, type, &word, &values);
+    read_answer(poller, answer, type, &word, &values);
     strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
-        resolver_ask(asker->server->resolver, asker->record->reported.name, WIRE_AAAA, on_ipv6, asker);
+        resolver_ask(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6, poller);
     } else {
-        on_status(asker, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
+        on_status(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
 }
 
@@ -137,59 +137,59 @@ static void on_ipv6(void *context, const struct resolver_answer *answer)
 
 static void on_set(void *context, const struct resolver_answer *answer)
 {
-    struct dns_asker *asker = context;
-    struct dns_record *record = asker->record;
+    struct dns_poller *poller = context;
+    struct dns_record *record = poller->record;
     struct dns_word word;
     struct strbuf values;
-    read_answer(asker, answer, record->type, &word, &values);
+    read_answer(poller, answer, record->type, &word, &values);
     if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
-        resolver_ask(asker->server->resolver, record->reported.name, WIRE_A, on_ipv4, asker);
+        resolver_ask(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
     } else {
         dns_aliases_know(record, &values);
-        on_status(asker, answer, &word, values.text);
+        on_status(poller, answer, &word, values.text);
     }
     strbuf_destroy(&values);
 }
 
 static void on_serial(void *context, const struct resolver_answer *answer)
 {
-    struct dns_asker *asker = context;
-    struct dns_record *record = asker->record;
+    struct dns_poller *poller = context;
+    struct dns_record *record = poller->record;
     struct dns_word word;
     struct strbuf values;
     if (answer->outcome != RESOLVER_ANSWERED) {
-        on_set(asker, answer);
+        on_set(poller, answer);
         return;
     }
     strbuf_init(&values, alloc_heap());
     dns_word(answer, record->reported.name, WIRE_SOA, true, &word, &values);
     strbuf_destroy(&values);
-    asker->serial = word.is_reported ? word.serial : 0;
-    if (!asker->is_gone && (word.is_reported || asker->server->is_recursive)) {
-        dns_owner_ask(record, asker);
+    poller->serial = word.is_reported ? word.serial : 0;
+    if (!poller->is_gone && (word.is_reported || poller->server->is_recursive)) {
+        dns_owner_ask(record, poller);
     }
-    resolver_ask(asker->server->resolver, record->reported.name, record->type, on_set, asker);
+    resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
 }
 
-void dns_asker_ask(struct dns_asker *asker)
+void dns_poller_query(struct dns_poller *poller)
 {
-    const struct dns_record *record = asker->record;
-    asker->is_asked = true;
-    asker->mono_begin_ns = clock_mono_ns();
-    if (asker->server == NULL) {
-        asker->is_asked = false;
-        struct evt_dns_answer event = {.role = asker->role,
-                                       .server = asker->label,
+    const struct dns_record *record = poller->record;
+    poller->is_asked = true;
+    poller->mono_begin_ns = clock_mono_ns();
+    if (poller->server == NULL) {
+        poller->is_asked = false;
+        struct evt_dns_answer event = {.role = poller->role,
+                                       .server = poller->label,
                                        .outcome = DNS_ANSWER_UNREACHABLE,
                                        .ttl_s = -1,
                                        .rtt_ns = -1,
                                        .detail = "its host name does not resolve"};
         dns_post_answer(record, &event);
-    } else if (asker->role == DNS_ROLE_AUTH) {
+    } else if (poller->role == DNS_ROLE_AUTH) {
         const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
-        resolver_ask(asker->server->resolver, zone != NULL ? zone : record->reported.name, WIRE_SOA,
-                     on_serial, asker);
+        resolver_ask(poller->server->resolver, zone != NULL ? zone : record->reported.name, WIRE_SOA,
+                     on_serial, poller);
     } else {
-        resolver_ask(asker->server->resolver, record->reported.name, record->type, on_set, asker);
+        resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
     }
 }

@@ -47,11 +47,11 @@ static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
     if (dns_aliases_ask(record, now_ns)) {
         return;
     }
-    for (struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
+    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
         /* A timer may come a little early. */
-        if (!asker->is_asked && !asker->is_gone &&
-            now_ns - asker->mono_begin_ns >= DNS_SOON_NS - NS_PER_MS) {
-            dns_asker_ask(asker);
+        if (!poller->is_asked && !poller->is_gone &&
+            now_ns - poller->mono_begin_ns >= DNS_SOON_NS - NS_PER_MS) {
+            dns_poller_query(poller);
         }
     }
     dns_search(record, now_ns);
@@ -168,7 +168,7 @@ static enum fs_status add_server(struct dns_record *record, enum dns_role role, 
     if (server == NULL) {
         return ST_INVALID;
     }
-    return dns_asker_add(record, role, label, server) != NULL
+    return dns_poller_add(record, role, label, server) != NULL
                ? ST_OK
                : err_set(err, ST_NO_MEMORY, "dns: no memory");
 }

@@ -25,8 +25,8 @@ struct dns_server {
 };
 
 /* One server that is asked for one record. */
-struct dns_asker {
-    struct dns_asker *next;
+struct dns_poller {
+    struct dns_poller *next;
     struct dns_record *record;
     struct dns_server *server; /* NULL: there is no address */
     enum dns_role role;
@@ -47,7 +47,7 @@ struct dns_record {
     struct dns_feed_record reported;     /* texts are the feed's */
     struct dns_feed_target *targets; /* told.targets */
     uint16_t type;
-    struct dns_asker *askers;
+    struct dns_poller *askers;
     ev_timer timer;
     int64_t mono_round_ns;  /* when all were asked last */
     int64_t mono_soon_ns;   /* until then often */
@@ -88,7 +88,7 @@ void dns_record_begin_round(struct dns_record *record);
 /* Does a set have the value of that length? */
 bool dns_set_has(const char *set, const char *value, size_t length);
 
-void dns_asker_ask(struct dns_asker *asker);
+void dns_poller_query(struct dns_poller *poller);
 void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *answer);
 
 /* ---- dns_pollers.c ---- */
@@ -99,7 +99,7 @@ struct dns_server *dns_server_take(struct dns_feed *feed, const char *address, b
 void dns_server_release(struct dns_feed *feed, struct dns_server *server);
 
 /* One more who is asked; his server is taken over. Says so. */
-struct dns_asker *dns_asker_add(struct dns_record *record, enum dns_role role, const char *label,
+struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role, const char *label,
                                 struct dns_server *server);
 
 /* Drop those that are gone and wait for nothing. */
@@ -121,7 +121,7 @@ void dns_page_ask(struct dns_record *record);
 bool dns_owner_open(struct dns_record *record);
 
 /* Begin that lookup when it is due: at an authoritative server that answers, or with NULL at a resolver. */
-void dns_owner_ask(struct dns_record *record, const struct dns_asker *asker);
+void dns_owner_ask(struct dns_record *record, const struct dns_poller *poller);
 
 /* ---- dns_alias.c ---- */
 

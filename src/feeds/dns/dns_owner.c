@@ -148,11 +148,11 @@ static void begin(struct lookup *lookup, struct resolver *resolver)
     finish(lookup);
 }
 
-void dns_owner_ask(struct dns_record *record, const struct dns_asker *asker)
+void dns_owner_ask(struct dns_record *record, const struct dns_poller *poller)
 {
     const struct dns_feed *feed = record->feed;
-    if (asker != NULL) {
-        begin(&record->owner->at_zone, asker->server->resolver);
+    if (poller != NULL) {
+        begin(&record->owner->at_zone, poller->server->resolver);
     } else if (!record->owner->has_result && !record->reported.is_private &&
                record->reported.server_count == 0 && feed->cache_count > 0) {
         begin(&record->owner->at_resolver,

@@ -34,10 +34,10 @@ static bool is_ours(const struct dns_feed_record *record, const char *values)
 static bool is_hidden(const struct dns_record *record)
 {
     bool is_any = false;
-    for (const struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
-        if (asker->role == DNS_ROLE_AUTH && !asker->is_gone && asker->values != NULL &&
-            asker->values[0] != '\0') {
-            if (is_ours(&record->reported, asker->values)) {
+    for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+        if (poller->role == DNS_ROLE_AUTH && !poller->is_gone && poller->values != NULL &&
+            poller->values[0] != '\0') {
+            if (is_ours(&record->reported, poller->values)) {
                 return false;
             }
             is_any = true;

@@ -66,54 +66,54 @@ void dns_server_release(struct dns_feed *feed, struct dns_server *server)
 
 /* ---- askers ---- */
 
-static void say_asked(const struct dns_asker *asker, bool is_asked)
+static void say_asked(const struct dns_poller *poller, bool is_asked)
 {
-    const struct dns_record *record = asker->record;
+    const struct dns_record *record = poller->record;
     struct event event = {.type = EVT_DNS_SERVER,
                           .u.dns_server = {.name = record->reported.name,
                                            .kind = record->reported.kind,
-                                           .role = asker->role,
-                                           .server = asker->label,
+                                           .role = poller->role,
+                                           .server = poller->label,
                                            .is_asked = is_asked}};
     record->feed->sink.put(record->feed->sink.context, &event);
 }
 
-struct dns_asker *dns_asker_add(struct dns_record *record, enum dns_role role, const char *label,
+struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role, const char *label,
                                 struct dns_server *server)
 {
     size_t bytes = strlen(label) + 1;
-    struct dns_asker *asker = calloc(1, sizeof(*asker) + bytes);
-    if (asker == NULL) {
+    struct dns_poller *poller = calloc(1, sizeof(*poller) + bytes);
+    if (poller == NULL) {
         dns_server_release(record->feed, server);
         return NULL;
     }
-    memcpy(asker->label, label, bytes);
-    asker->record = record;
-    asker->role = role;
-    asker->server = server;
-    asker->is_kept = true;
-    asker->mono_begin_ns = INT64_MIN / 2;
-    struct dns_asker **link = &record->askers;
+    memcpy(poller->label, label, bytes);
+    poller->record = record;
+    poller->role = role;
+    poller->server = server;
+    poller->is_kept = true;
+    poller->mono_begin_ns = INT64_MIN / 2;
+    struct dns_poller **link = &record->askers;
     while (*link != NULL) {
         link = &(*link)->next;
     }
-    *link = asker;
-    say_asked(asker, true);
-    return asker;
+    *link = poller;
+    say_asked(poller, true);
+    return poller;
 }
 
-static void drop(struct dns_record *record, struct dns_asker **link)
+static void drop(struct dns_record *record, struct dns_poller **link)
 {
-    struct dns_asker *asker = *link;
-    *link = asker->next;
-    dns_server_release(record->feed, asker->server);
-    free(asker->values);
-    free(asker);
+    struct dns_poller *poller = *link;
+    *link = poller->next;
+    dns_server_release(record->feed, poller->server);
+    free(poller->values);
+    free(poller);
 }
 
 void dns_askers_sweep(struct dns_record *record)
 {
-    struct dns_asker **link = &record->askers;
+    struct dns_poller **link = &record->askers;
     while (*link != NULL) {
         if ((*link)->is_gone && !(*link)->is_asked) {
             drop(record, link);
@@ -139,16 +139,16 @@ static void take_found(struct dns_record *record, const struct found_server *fou
     bool has_address = found->address[0] != '\0';
     (void)snprintf(label, sizeof(label), "%.*s%s%s", length > 1 ? length - 1 : length, found->name,
                    has_address ? " " : "", found->address);
-    for (struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
-        if (asker->role == DNS_ROLE_AUTH && !asker->is_gone && strcmp(asker->label, label) == 0) {
-            asker->is_kept = true;
+    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+        if (poller->role == DNS_ROLE_AUTH && !poller->is_gone && strcmp(poller->label, label) == 0) {
+            poller->is_kept = true;
             return;
         }
     }
     struct dns_server *server =
         has_address ? dns_server_take(record->feed, found->address, false, NULL) : NULL;
     if (server != NULL || !has_address) {
-        (void)dns_asker_add(record, DNS_ROLE_AUTH, label, server);
+        (void)dns_poller_add(record, DNS_ROLE_AUTH, label, server);
     }
 }
 
@@ -168,8 +168,8 @@ static void say_missed(struct dns_record *record, const char *zone)
 /* Nobody of the zone is known: its provider's own server is one. */
 static void ask_own(struct dns_record *record)
 {
-    for (const struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
-        if (asker->role == DNS_ROLE_AUTH && !asker->is_gone) {
+    for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+        if (poller->role == DNS_ROLE_AUTH && !poller->is_gone) {
             return;
         }
     }
@@ -177,7 +177,7 @@ static void ask_own(struct dns_record *record)
     struct dns_server *server =
         own != NULL ? dns_server_take(record->feed, own, false, NULL) : NULL;
     if (server != NULL) {
-        (void)dns_asker_add(record, DNS_ROLE_AUTH, own, server);
+        (void)dns_poller_add(record, DNS_ROLE_AUTH, own, server);
     }
 }
 
@@ -199,18 +199,18 @@ static void on_found(void *context, const struct dns_find *find)
         free(record->zone);
         record->zone = strdup(find->zone);
     }
-    for (struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
-        asker->is_kept = asker->role != DNS_ROLE_AUTH;
+    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+        poller->is_kept = poller->role != DNS_ROLE_AUTH;
     }
     for (size_t i = 0; i < find->server_count; i++) {
         take_found(record, &find->servers[i]);
     }
-    for (struct dns_asker *asker = record->askers; asker != NULL; asker = asker->next) {
-        if (!asker->is_kept && !asker->is_gone) {
-            asker->is_gone = true;
-            say_asked(asker, false);
-        } else if (!asker->is_asked && asker->values == NULL && asker->role == DNS_ROLE_AUTH) {
-            dns_asker_ask(asker); /* new ones at once */
+    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+        if (!poller->is_kept && !poller->is_gone) {
+            poller->is_gone = true;
+            say_asked(poller, false);
+        } else if (!poller->is_asked && poller->values == NULL && poller->role == DNS_ROLE_AUTH) {
+            dns_poller_query(poller); /* new ones at once */
         }
     }
 }

@@ -211,7 +211,7 @@ static bool have_regions_answered(struct survey *survey, bool is_over[SURVEY_REG
     bool is_all = true;
     for (size_t i = 0; i < survey->options->region_count; i++) {
         if (!is_over[i]) {
-            enum survey_heard received = survey_hear(survey, i, clock_mono_ns());
+            enum survey_outcome received = survey_receive(survey, i, clock_mono_ns());
             is_over[i] =
                 received == SURVEY_QUIET || (received == SURVEY_SILENT && !ping_region(survey, i));
         }

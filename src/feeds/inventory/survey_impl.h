@@ -132,13 +132,13 @@ struct survey_link *survey_next_way(struct survey *survey, size_t region);
 /* A server of the region answered over link. */
 void survey_note_ping(struct survey_link *link, size_t region, int64_t mono_ns, int64_t trip_ns);
 
-enum survey_heard {
+enum survey_outcome {
     SURVEY_WAITING,
     SURVEY_SILENT, /* nothing came over the connection that was asked last */
     SURVEY_QUIET,  /* all that answer have */
 };
 
-enum survey_heard survey_hear(const struct survey *survey, size_t region, int64_t now_ns);
+enum survey_outcome survey_receive(const struct survey *survey, size_t region, int64_t now_ns);
 
 /* How many servers of the region are known, and how many of those listed their streams. */
 void survey_count_servers(struct ready_facts *facts, struct ready_region *region);

@@ -43,7 +43,7 @@ void survey_note_ping(struct survey_link *link, size_t region, int64_t mono_ns, 
     asked->trip_ns = trip_ns > asked->trip_ns ? trip_ns : asked->trip_ns;
 }
 
-enum survey_heard survey_hear(const struct survey *survey, size_t region, int64_t now_ns)
+enum survey_outcome survey_receive(const struct survey *survey, size_t region, int64_t now_ns)
 {
     const struct survey_asked *asked = &survey->asked[region];
     if (asked->way == NULL) {

@@ -99,7 +99,7 @@ struct state_store {
     bool has_kubernetes;
     struct own_route route;
     ev_timer ticker;
-    bool is_stopped, is_up, is_ready_told;
+    bool is_stopped, is_up, is_ready_reported;
     bool is_get_denied, is_put_denied;          /* told of this connection */
     size_t open_count;                          /* requests in flight */
     uint8_t open[STATE_KEYS][STATE_PARTS_MOST]; /* the same, by key and part */
@@ -163,7 +163,7 @@ void state_answered(struct state_store *store, const struct state_answer *answer
 /* ---- state_read.c ---- */
 
 /* Nobody writes, or nothing can be known of it: tell why. */
-void state_tell_nobody(struct state_store *store, const char *why);
+void state_fail_requests(struct state_store *store, const char *why);
 
 void state_read_begin(struct state_store *store);
 void state_read_tick(struct state_store *store, int64_t now_ns);

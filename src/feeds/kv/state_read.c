@@ -34,7 +34,7 @@ static bool is_wanted(const struct state_store *store, enum state_key key)
            (key == STATE_VERDICTS && store->model != NULL && !store->has_history);
 }
 
-void state_tell_nobody(struct state_store *store, const char *why)
+void state_fail_requests(struct state_store *store, const char *why)
 {
     struct event event = {.type = EVT_OBSERVER, .u.observer = {.age_ns = -1, .trouble = why}};
     store->sink.put(store->sink.context, &event);
@@ -57,7 +57,7 @@ static void fail(struct state_store *store, const char *why)
     if (store->is_known) {
         return; /* the observer's last word ages */
     }
-    state_tell_nobody(store, why);
+    state_fail_requests(store, why);
     if (store->model != NULL) {
         state_say(store, SEV_WARN, why);
     }
@@ -161,7 +161,7 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
     case STATE_ABSENT:
         want->had[answer->request.part - 1] = 1;
         if (answer->request.key == STATE_OBSERVER) {
-            state_tell_nobody(store, NOBODY);
+            state_fail_requests(store, NOBODY);
         }
         break;
     case STATE_NO_BUCKET:

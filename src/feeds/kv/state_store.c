@@ -25,8 +25,8 @@
 static void tell_ready(struct state_store *store, int64_t now_ns)
 {
     bool is_over = store->is_known || now_ns - store->opened_ns >= READY_NS;
-    if (is_over && !store->is_ready_told) {
-        store->is_ready_told = true;
+    if (is_over && !store->is_ready_reported) {
+        store->is_ready_reported = true;
         if (store->ready != NULL) {
             store->ready(store->context);
         }

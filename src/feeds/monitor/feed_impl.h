@@ -168,7 +168,7 @@ int feed_route_choose(const struct feed_region *region, int64_t now_ns);
 /* A question left, a server of the region answered, a connection came or went. */
 void feed_route_asked(struct feed_region *region, int via, int64_t now_ns);
 void feed_route_answered(struct feed_region *region, int via);
-void feed_route_anew(struct nats_feed *feed, int via);
+void feed_route_reset(struct nats_feed *feed, int via);
 
 /* feed_place.c: any thread */
 
@@ -200,7 +200,7 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
 void feed_route_changed(struct nats_feed *feed);
 
 /* How to query the region has just become known: do not wait for the next tick. */
-void feed_ask_anew(struct feed_region *region);
+void feed_poll_now(struct feed_region *region);
 
 /* feed_consumers.c: loop thread */
 
@@ -232,7 +232,7 @@ void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now
 void feed_pace_cost(struct feed_region *region, uint64_t request_id, enum ask_kind kind,
                     int64_t cost_ns);
 void feed_pace_streams(struct feed_region *region, int64_t streams);
-void feed_pace_tell(struct feed_region *region, enum ask_kind kind);
+void feed_pace_emit(struct feed_region *region, enum ask_kind kind);
 void feed_rtt_add(struct feed_region *region, int64_t rtt_ns);
 int64_t feed_rtt_best(const struct feed_region *region);  /* 0 unknown */
 int64_t feed_rtt_worst(const struct feed_region *region); /* 0 unknown */

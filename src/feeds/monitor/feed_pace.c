@@ -52,7 +52,7 @@ static int64_t wanted_interval(const struct feed_region *region, enum ask_kind k
     return wanted_ns > least_ns ? wanted_ns : least_ns;
 }
 
-void feed_pace_tell(struct feed_region *region, enum ask_kind kind)
+void feed_pace_emit(struct feed_region *region, enum ask_kind kind)
 {
     struct feed_pace *pace = &region->pace[kind];
     struct nats_feed *feed = region->feed;
@@ -82,7 +82,7 @@ static void settle(struct feed_region *region, enum ask_kind kind)
     }
     pace->interval_ns = wanted_ns;
     pace->is_slowed = is_slowed;
-    feed_pace_tell(region, kind);
+    feed_pace_emit(region, kind);
 }
 
 /* A question's slowest reply is known when the next question's replies come. */

@@ -344,7 +344,7 @@ void feed_send_due(struct nats_feed *feed)
     }
 }
 
-void feed_ask_anew(struct feed_region *region)
+void feed_poll_now(struct feed_region *region)
 {
     int64_t now_ns = clock_mono_ns();
     region->pace[ASK_VARS].next_ns = now_ns;

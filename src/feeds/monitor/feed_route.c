@@ -85,7 +85,7 @@ void feed_route_answered(struct feed_region *region, int via)
     region->asked_ns[via] = 0;
 }
 
-void feed_route_anew(struct nats_feed *feed, int via)
+void feed_route_reset(struct nats_feed *feed, int via)
 {
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         feed->regions[i].asked_ns[via] = 0;

@@ -80,7 +80,7 @@ static void on_state(void *context, struct nats_link *link, const struct nats_li
     region->has_reply = false;
     region->fault = FAULT_NONE;
     tell_conn(region, status->reason[0] != '\0' ? status->reason : NULL);
-    feed_route_anew(feed, region->index);
+    feed_route_reset(feed, region->index);
     feed_route_changed(feed);
 }
 
@@ -175,7 +175,7 @@ static void learn_region(struct nats_feed *feed, const struct evt_server *server
     struct feed_region *region = index != FEED_NO_REGION ? &feed->regions[index] : NULL;
     if (region != NULL && !region->is_single && feed_place_single(region, name)) {
         region->is_single = true;
-        feed_ask_anew(region);
+        feed_poll_now(region);
     }
 }
 

@@ -133,7 +133,7 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
 void write_on_error(void *context, struct nats_link *link, const struct nats_error *error);
 
 /* Report a result with the connection's region and account; rtt_ns -1 none, texts NULL none. */
-void write_tell(const struct write_conn *conn, int slot, struct evt_write found);
+void write_emit(const struct write_conn *conn, int slot, struct evt_write found);
 
 /*
  * Is the connection's login known to be of the subject's account? Else the finding says nothing,

@@ -22,7 +22,7 @@
 
 /* ---- things to say ---- */
 
-void write_tell(const struct write_conn *conn, int slot, struct evt_write found)
+void write_emit(const struct write_conn *conn, int slot, struct evt_write found)
 {
     const struct write_probe *probe = conn->probe;
     bool is_own = strcmp(conn->account_key, probe->slots[slot].account_key) == 0;
@@ -130,7 +130,7 @@ static void take_denial(struct write_conn *conn, const struct nats_error *error)
             state->open_id = 0;
             state->answered_id = probe->last_id; /* what was sent until now is settled */
             state->denied_until_ns = clock_mono_ns() + DENIED_AGAIN_NS;
-            write_tell(
+            write_emit(
                 conn, s,
                 (struct evt_write){.result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});
             return;
@@ -204,7 +204,7 @@ static void take_answer(struct write_conn *conn, int slot, const struct nats_res
     conn->has_unsent = false;
     state->is_proven = state->is_proven || found.stream != NULL;
     if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, slot, "no responders")) {
-        write_tell(conn, slot, found);
+        write_emit(conn, slot, found);
     }
 }
 

@@ -145,7 +145,7 @@ void write_close_window(void *context, const struct nats_request *request)
                                      : "the connection broke before a response";
     conn->has_unsent = false;
     if (write_is_proven(conn, tag.slot, "no response")) {
-        write_tell(conn, tag.slot,
+        write_emit(conn, tag.slot,
                    (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
     }
 }

@@ -33,7 +33,7 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
-struct asker {
+struct poller {
     pthread_t thread;
     struct api *api;
     const char *body;
@@ -42,7 +42,7 @@ struct asker {
 
 static void *ask(void *context)
 {
-    struct asker *asker = context;
+    struct poller *asker = context;
     const struct api_request request = {
         .subject = "$JS.API.STREAM.NAMES", .body = asker->body, .is_shared = true};
     struct api_reply reply = {0};
@@ -59,11 +59,11 @@ static void *ask(void *context)
 static void each_answer_is_to_the_same_question_and_newer_than_it(void **state)
 {
     struct api *api = NULL;
-    struct asker askers[THREADS];
+    struct poller askers[THREADS];
     (void)state;
     assert_int_equal(api_open(&api, &(struct api_options){.run = "test"}, NULL), ST_OK);
     for (int i = 0; i < THREADS; i++) {
-        askers[i] = (struct asker){.api = api, .body = i % 2 == 0 ? "a" : "b"};
+        askers[i] = (struct poller){.api = api, .body = i % 2 == 0 ? "a" : "b"};
         assert_int_equal(pthread_create(&askers[i].thread, NULL, ask, &askers[i]), 0);
     }
     for (int i = 0; i < THREADS; i++) {

@@ -96,7 +96,7 @@ static void a_new_connection_is_not_silent(void **state)
 {
     (void)state;
     assert_int_equal(ask_at(T0), 0);
-    feed_route_anew(feed, 0);
+    feed_route_reset(feed, 0);
     assert_int_equal(ask_at(T0 + 3 * NS_PER_S), 0);
     for (int i = 0; i < 3; i++) {
         atomic_store(&feed->regions[i].link.is_up, false);
