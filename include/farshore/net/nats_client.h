@@ -81,11 +81,11 @@ struct nats_link {
 
 /* An asynchronous error of a link. */
 struct nats_error {
-    enum nats_trouble kind;
+    enum nats_fault kind;
     char text[NATS_TEXT_BYTES];
     char denied_subject[NATS_TEXT_BYTES]; /* the login may not publish to it; else "" */
     bool is_inbox_denied;                 /* no reply can reach this link */
-    int64_t dropped;                      /* messages, of NATS_TROUBLE_SLOW */
+    int64_t dropped;                      /* messages, of NATS_FAULT_SLOW */
 };
 
 /* The subject of a link's delivery inbox. It has as many tokens as link->inbox, and so the same permissions. */

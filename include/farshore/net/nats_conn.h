@@ -29,7 +29,7 @@
 #define NATS_BODY_BYTES 512     /* a longer body costs memory of its own */
 #define NATS_BODY_MOST_BYTES ((size_t)1 << 20) /* with its NUL; a server may allow less */
 #define NATS_HEADERS_BYTES 128 /* names and values of a message's headers, with their NULs */
-#define NATS_STATUS_NOBODY 503 /* nobody listens to the subject of the request */
+#define NATS_STATUS_NO_RESPONDERS 503 /* nobody listens to the subject of the request */
 
 struct nats_conn;
 
@@ -80,10 +80,10 @@ struct nats_conn_report {
     int64_t max_payload;   /* of the server, in bytes, when connected */
 };
 
-enum nats_trouble {
-    NATS_TROUBLE_SLOW,       /* a subscription's queue was full: count messages lost since */
-    NATS_TROUBLE_PERMISSION, /* the server refuses a subject; said once a subject by the server */
-    NATS_TROUBLE_OTHER,
+enum nats_fault {
+    NATS_FAULT_SLOW,       /* a subscription's queue was full: count messages lost since */
+    NATS_FAULT_PERMISSION, /* the server refuses a subject; said once a subject by the server */
+    NATS_FAULT_OTHER,
 };
 
 struct nats_conn_handler {
@@ -91,7 +91,7 @@ struct nats_conn_handler {
     void (*on_state)(void *context, const struct nats_conn_report *report);
     /* subscription: index in the options. The message is valid during the call. */
     void (*on_message)(void *context, size_t subscription, const struct nats_message *message);
-    void (*on_trouble)(void *context, enum nats_trouble kind, const char *text, int64_t count);
+    void (*on_trouble)(void *context, enum nats_fault kind, const char *text, int64_t count);
     /* The message with this reply subject left, or was taken and never will. NULL: who cares. */
     void (*on_sent)(void *context, const char *reply);
     void (*on_unsent)(void *context, const char *reply);

@@ -28,7 +28,7 @@
 struct nats_queue;
 
 enum nats_event_kind {
-    NATS_EVENT_REPLY,   /* also a status of the server, such as NATS_STATUS_NOBODY */
+    NATS_EVENT_REPLY,   /* also a status of the server, such as NATS_STATUS_NO_RESPONDERS */
     NATS_EVENT_SENT,    /* of NATS_REPLIES_NONE */
     NATS_EVENT_UNSENT,  /* the request changed nothing */
     NATS_EVENT_DENIED,  /* the login may not publish to its subject: it changed nothing */

@@ -191,7 +191,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
     struct api_reply *reply = pending->reply;
     bool is_gathered = pending->request->is_gathered;
     bool is_better = !pending->has_reply || reply->outcome != OUTCOME_OK;
-    if (is_better && event->status == NATS_STATUS_NOBODY) {
+    if (is_better && event->status == NATS_STATUS_NO_RESPONDERS) {
         (void)snprintf(reply->text, sizeof(reply->text), "no responders for %.200s",
                        pending->request->subject);
     } else if (is_better) {

@@ -157,7 +157,7 @@ void account_on_error(void *context, struct nats_link *link, const struct nats_e
 {
     const struct account_feed *feed = context;
     struct account_link *own = link->context;
-    if (error->kind == NATS_TROUBLE_SLOW) {
+    if (error->kind == NATS_FAULT_SLOW) {
         account_put(feed, &(struct event){
                               .type = EVT_DROP,
                               .u.drop = {.where = "account API queue", .count = error->dropped}});

@@ -55,10 +55,10 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
         link->is_connz_denied = true;
     } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0) { /* nor does it need this */
         link->survey->open_rehearsal_reads -= link->survey->open_rehearsal_reads > 0 ? 1 : 0;
-    } else if (error->kind == NATS_TROUBLE_PERMISSION && !link->is_forbidden) {
+    } else if (error->kind == NATS_FAULT_PERMISSION && !link->is_forbidden) {
         link->is_forbidden = true;
         text_copy(link->reason, sizeof(link->reason), error->text);
-    } else if (error->kind == NATS_TROUBLE_SLOW) {
+    } else if (error->kind == NATS_FAULT_SLOW) {
         link->survey->has_lost = true;
     }
 }

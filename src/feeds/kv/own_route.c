@@ -64,7 +64,7 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
 static void on_error(void *context, struct nats_link *nats, const struct nats_error *error)
 {
     struct own_route_link *link = nats->context;
-    if (error->kind != NATS_TROUBLE_PERMISSION) {
+    if (error->kind != NATS_FAULT_PERMISSION) {
         return;
     }
     if (link == &link->route->links[0]) {

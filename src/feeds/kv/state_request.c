@@ -229,7 +229,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
                          : 0;
     } else if (message->status != 0) {
         answer.result = message->status == NOT_FOUND            ? STATE_ABSENT
-                        : message->status == NATS_STATUS_NOBODY ? STATE_NO_BUCKET
+                        : message->status == NATS_STATUS_NO_RESPONDERS ? STATE_NO_BUCKET
                                                                 : STATE_FAILED;
     } else {
         struct event_sink sink = bridge_writer_sink(reply->writer);

@@ -213,7 +213,7 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
 {
     struct feed_region *region = link->context;
     char where[SOURCE_BYTES];
-    if (error->kind == NATS_TROUBLE_SLOW) {
+    if (error->kind == NATS_FAULT_SLOW) {
         (void)snprintf(where, sizeof(where), "nats %s queue", region->name);
         give(context, &(struct event){.type = EVT_DROP,
                                       .u.drop = {.where = where, .count = error->dropped}});

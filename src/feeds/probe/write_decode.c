@@ -67,7 +67,7 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
 {
     memset(out, 0, sizeof(*out));
     out->result = WRITE_ERROR;
-    if (status == NATS_STATUS_NOBODY) {
+    if (status == NATS_STATUS_NO_RESPONDERS) {
         out->result = WRITE_NO_RESPONDERS;
     } else if (status != 0) {
         (void)snprintf(out->text, sizeof(out->text), "the server returned status %d", status);

@@ -143,7 +143,7 @@ void write_on_error(void *context, struct nats_link *link, const struct nats_err
     const struct write_probe *probe = context;
     struct write_conn *conn = link->context;
     char where[SOURCE_BYTES];
-    if (error->kind == NATS_TROUBLE_SLOW) {
+    if (error->kind == NATS_FAULT_SLOW) {
         (void)snprintf(where, sizeof(where), "write probe %s queue", conn->name);
         probe->sink.put(
             probe->sink.context,

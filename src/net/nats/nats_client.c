@@ -488,12 +488,12 @@ static bool is_foreign_denial(const struct nats_link *link, const char *text)
     return true;
 }
 
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
 {
     struct nats_link *link = context;
     struct nats_error error = {.kind = kind, .dropped = count};
     text_copy(error.text, sizeof(error.text), text);
-    if (kind == NATS_TROUBLE_PERMISSION) {
+    if (kind == NATS_FAULT_PERMISSION) {
         nats_error_parse(&error, link->inbox);
     }
     pthread_mutex_lock(&link->client->mutex);

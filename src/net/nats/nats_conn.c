@@ -269,15 +269,15 @@ static void on_error(natsConnection *handle, natsSubscription *subscription, nat
     char clean[REASON_BYTES];
     const char *text = NULL;
     int64_t count = 0;
-    enum nats_trouble kind = NATS_TROUBLE_OTHER;
+    enum nats_fault kind = NATS_FAULT_OTHER;
     if (conn == NULL || atomic_load(&conn->is_stopping)) {
         return;
     }
     if (status == NATS_SLOW_CONSUMER && subscription != NULL) {
-        kind = NATS_TROUBLE_SLOW;
+        kind = NATS_FAULT_SLOW;
         count = conn_take_drops(conn, subscription);
     } else if (status == NATS_NOT_PERMITTED) {
-        kind = NATS_TROUBLE_PERMISSION;
+        kind = NATS_FAULT_PERMISSION;
         natsStatus last = NATS_OK;
         text = nats_GetLastError(&last); /* this thread's, for this call; not the connection's */
     }
@@ -481,7 +481,7 @@ static void report_send_failure(struct nats_conn *conn, natsStatus status)
     }
     (void)snprintf(text, sizeof(text), "a message could not be sent: %s",
                    natsStatus_GetText(status));
-    conn->handler.on_trouble(conn->handler.context, NATS_TROUBLE_OTHER, text, 0);
+    conn->handler.on_trouble(conn->handler.context, NATS_FAULT_OTHER, text, 0);
     conn_call_end(conn);
 }
 

@@ -65,7 +65,7 @@ static void on_state(void *context, const struct nats_conn_report *report)
     pthread_rwlock_unlock(&share->lock);
 }
 
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
 {
     struct nats_share *share = context;
     pthread_rwlock_rdlock(&share->lock);

@@ -74,7 +74,7 @@ void fake_set_state(size_t conn, enum conn_state state)
 void fake_deny(size_t conn, const char *text)
 {
     const struct nats_conn_handler *handler = &fake_nats.conns[conn].handler;
-    handler->on_trouble(handler->context, NATS_TROUBLE_PERMISSION, text, 0);
+    handler->on_trouble(handler->context, NATS_FAULT_PERMISSION, text, 0);
 }
 
 void fake_set_sent(size_t message, bool is_sent)
@@ -91,7 +91,7 @@ void fake_deliver(size_t conn, size_t subscription, const char *subject, const c
                                          .data = body,
                                          .length = strlen(body),
                                          .mono_ns = clock_mono_ns(),
-                                         .status = body[0] == '\0' ? NATS_STATUS_NOBODY : 0};
+                                         .status = body[0] == '\0' ? NATS_STATUS_NO_RESPONDERS : 0};
     handler->on_message(handler->context, subscription, &message);
 }
 

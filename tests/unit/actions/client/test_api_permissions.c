@@ -27,7 +27,7 @@ static void violate(const char *what, const char *subject)
 {
     char text[400];
     (void)snprintf(text, sizeof(text), "Permissions Violation for %s to \"%s\"", what, subject);
-    test.handler.on_trouble(test.handler.context, NATS_TROUBLE_PERMISSION, text, 0);
+    test.handler.on_trouble(test.handler.context, NATS_FAULT_PERMISSION, text, 0);
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */

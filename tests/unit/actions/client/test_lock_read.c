@@ -32,7 +32,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     bool is_info = strstr(request->subject, "STREAM.INFO") != NULL;
     *reply = (struct api_reply){.outcome = OUTCOME_REFUSED,
                                 .code = is_info ? info_code : 0,
-                                .status = is_info ? 0 : NATS_STATUS_NOBODY};
+                                .status = is_info ? 0 : NATS_STATUS_NO_RESPONDERS};
     return ST_OK;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */

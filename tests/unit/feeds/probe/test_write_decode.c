@@ -84,7 +84,7 @@ static void what_is_no_streams_answer_is_an_error(void **state)
 static void a_status_is_the_servers_word(void **state)
 {
     (void)state;
-    write_decode("", 0, NATS_STATUS_NOBODY, &answer);
+    write_decode("", 0, NATS_STATUS_NO_RESPONDERS, &answer);
     assert_int_equal(answer.result, WRITE_NO_RESPONDERS);
     write_decode("", 0, 408, &answer);
     assert_int_equal(answer.result, WRITE_ERROR);

@@ -54,7 +54,7 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     (void)message;
 }
 
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
 {
     (void)context;
     (void)kind;
