@@ -421,7 +421,7 @@ static void on_status(struct set_draft *draft, size_t index, const struct record
 {
     struct record_set about = *set;
     about.detail = detail;
-    draft_tell(draft, index, &about);
+    draft_describe(draft, index, &about);
     for (size_t i = 0; i < set->value_count; i++) {
         draft_put(draft, index, set->values[i], strlen(set->values[i]));
     }

@@ -118,7 +118,7 @@ void draft_put(struct set_draft *draft, size_t set, const char *value, size_t le
     strbuf_put_bytes(&draft->texts, "", 1);
 }
 
-void draft_tell(struct set_draft *draft, size_t set, const struct record_set *about)
+void draft_describe(struct set_draft *draft, size_t set, const struct record_set *about)
 {
     if (set < draft->count) {
         struct draft_set *reported = &draft->sets[set];

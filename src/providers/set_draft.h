@@ -3,7 +3,7 @@
  *
  *   struct set_draft draft;
  *   draft_begin(&draft, wanted, count);
- *   … draft_put(&draft, draft_find(&draft, name, type), value, length); draft_tell(&draft, set, &about); …
+ *   … draft_put(&draft, draft_find(&draft, name, type), value, length); draft_describe(&draft, set, &about); …
  *   return draft_end(&draft, out, err);
  *
  * An allocation that fails is said by draft_end().
@@ -41,7 +41,7 @@ size_t draft_find(const struct set_draft *draft, const char *name, const char *t
 void draft_put(struct set_draft *draft, size_t set, const char *value, size_t length);
 
 /* ttl_s, note, how, detail, status, is_proxied, is_flattened, is_private and switch_id of a set; the rest of about is not looked at. note is cleaned. */
-void draft_tell(struct set_draft *draft, size_t set, const struct record_set *about);
+void draft_describe(struct set_draft *draft, size_t set, const struct record_set *about);
 
 /* Sort, and hand over. Frees the draft. ST_OK or ST_NO_MEMORY. */
 enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, struct err *err);

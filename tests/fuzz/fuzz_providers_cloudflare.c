@@ -52,9 +52,9 @@ static void read_result(const struct strbuf *result, const char *type)
     draft_begin(&draft, &wanted, 1);
     enum fs_status status =
         cloudflare_find_balancer(result, wanted.name, &balancer, &bytes)
-            ? cloudflare_tell_balancer(&draft, 0, &wanted, &zone, json_span(balancer, bytes),
+            ? cloudflare_describe_balancer(&draft, 0, &wanted, &zone, json_span(balancer, bytes),
                                        result, NULL)
-            : cloudflare_tell_records(&draft, 0, &wanted, &zone, json_span_buf(result), NULL);
+            : cloudflare_describe_records(&draft, 0, &wanted, &zone, json_span_buf(result), NULL);
     if (status != ST_OK) {
         draft_drop(&draft);
     } else if (draft_end(&draft, &sets, NULL) == ST_OK) {

@@ -56,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         FS_ASSERT(answer.content <= answer.checkers);
         expect_plain(&answer.sets);
         draft_begin(&draft, &wanted, 1);
-        if (route53_tell(&draft, 0, &wanted, &answer.sets, NULL, NULL) != ST_OK) {
+        if (route53_describe(&draft, 0, &wanted, &answer.sets, NULL, NULL) != ST_OK) {
             draft_drop(&draft);
         } else if (draft_end(&draft, &sets, NULL) == ST_OK) {
             change(&sets.sets[0], &new_values[0]);

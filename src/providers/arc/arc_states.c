@@ -66,7 +66,7 @@ enum fs_status arc_sets_of(const struct arc_setup *setup, uint32_t states,
         .ttl_s = -1, .how = HOW_ROUTING_CONTROL, .detail = detail.text};
     draft_begin(&draft, wanted, count);
     for (size_t i = 0; i < count; i++) {
-        draft_tell(&draft, i, &about);
+        draft_describe(&draft, i, &about);
         if (states == 0) {
             draft_put(&draft, i, ALL_OFF, strlen(ALL_OFF));
         }

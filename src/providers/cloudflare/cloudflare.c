@@ -130,12 +130,12 @@ static enum fs_status read_one(struct provider *provider, struct reading *readin
         status = read_pools(provider, reading, reply, err);
         return status != ST_OK
                    ? status
-                   : cloudflare_tell_balancer(draft, set, wanted, &reading->zone,
+                   : cloudflare_describe_balancer(draft, set, wanted, &reading->zone,
                                               json_span(balancer, bytes), &reading->pools, err);
     }
     status = read_records(provider, reading, wanted, draft->count, reply, err);
     return status != ST_OK ? status
-                           : cloudflare_tell_records(draft, set, wanted, &reading->zone,
+                           : cloudflare_describe_records(draft, set, wanted, &reading->zone,
                                                      json_span_buf(&reading->records), err);
 }
 

@@ -72,7 +72,7 @@ bool cloudflare_has_zone_id(const char *zone);
 /* ---- cloudflare_records.c: pure ---- */
 
 /* Of a list of records those that are of a set, into the draft. ST_TIMEOUT: something among them is no record. */
-enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
+enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                        const struct record_set *wanted,
                                        const struct cloudflare_zone *zone, struct json_span array,
                                        struct err *err);
@@ -94,7 +94,7 @@ bool cloudflare_find_balancer(const struct strbuf *list, const char *name, const
                               size_t *bytes);
 
 /* The set of a name with a balancer: what its first pool has. ST_UNSUPPORTED: the order of its pools moves nobody. */
-enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
+enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
                                         const struct record_set *wanted,
                                         const struct cloudflare_zone *zone,
                                         struct json_span balancer, const struct strbuf *pools,

@@ -207,7 +207,7 @@ static struct json_span first_pool(struct json_span balancer, struct json_span d
     return addresses;
 }
 
-enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
+enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
                                         const struct record_set *wanted,
                                         const struct cloudflare_zone *zone,
                                         struct json_span balancer, const struct strbuf *pools,
@@ -243,7 +243,7 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
     bool is_proxied = json_is_true(balancer, "proxied");
     bool is_flattened = !is_proxied && strcmp(wanted->type, "CNAME") == 0 &&
                         cloudflare_zone_flattens(zone, wanted->name, "");
-    draft_tell(draft, set,
+    draft_describe(draft, set,
                &(struct record_set){.ttl_s = ttl_s > 0 ? (int64_t)ttl_s : CLOUDFLARE_BALANCER_TTL_S,
                                     .how = "pool",
                                     .detail = detail.text,

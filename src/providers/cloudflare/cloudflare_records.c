@@ -122,14 +122,14 @@ static void on_status(struct set_draft *draft, size_t set, const struct cloudfla
         about.how = about.is_proxied ? "proxied" : "simple";
         about.detail = detail.text;
         about.status = status.text;
-        draft_tell(draft, set, &about);
+        draft_describe(draft, set, &about);
     }
     draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
     strbuf_destroy(&detail);
     strbuf_destroy(&status);
 }
 
-enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
+enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                        const struct record_set *wanted,
                                        const struct cloudflare_zone *zone, struct json_span array,
                                        struct err *err)

@@ -199,7 +199,7 @@ static const char *take_record(struct json_span record, const char *type, struct
     strbuf_init(&detail, alloc_heap());
     expected = take_detail(record, &detail);
     about.detail = detail.length > 0 ? detail.text : NULL;
-    draft_tell(draft, index, &about);
+    draft_describe(draft, index, &about);
     draft->has_failed = draft->has_failed || detail.has_failed;
     strbuf_destroy(&detail);
     return expected;

@@ -93,7 +93,7 @@ static void read_rrset(struct json_reader *in, void *target)
     take_comments(&rrset, note, sizeof(note), &json);
     json_close(&json, '}');
     draft->has_failed = draft->has_failed || detail.has_failed;
-    draft_tell(draft, set,
+    draft_describe(draft, set,
                &(struct record_set){.ttl_s = rrset.ttl_s,
                                     .note = note[0] != '\0' ? note : NULL,
                                     .detail = detail.text});

@@ -222,7 +222,7 @@ static void take_set(struct exchange *exchange, const struct record_set *wanted,
             ttl_s = ttl_s < 0 || record.ttl_s < ttl_s ? record.ttl_s : ttl_s;
         }
     }
-    draft_tell(draft, set, &(struct record_set){.ttl_s = ttl_s > 0 ? ttl_s : 0});
+    draft_describe(draft, set, &(struct record_set){.ttl_s = ttl_s > 0 ? ttl_s : 0});
 }
 
 static enum fs_status rfc2136_read(struct provider *provider, const struct record_set *wanted,

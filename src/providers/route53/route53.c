@@ -193,7 +193,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
             status = route53_read_switch(provider, &wanted[i], &sets, &last, &by, err);
         }
         if (status == ST_OK) {
-            status = route53_tell(&draft, i, &wanted[i], &sets, &by, err);
+            status = route53_describe(&draft, i, &wanted[i], &sets, &by, err);
         }
     }
     strbuf_destroy(&shown.sets);

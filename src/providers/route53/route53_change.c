@@ -265,7 +265,7 @@ static bool is_unwatched(const struct xml_part *set)
            !xml_find(set, "AliasTarget", &found) && !xml_find(set, "HealthCheckId", &found);
 }
 
-enum fs_status route53_check_told(const struct strbuf *sets, const struct route53_switch *by,
+enum fs_status route53_check_described(const struct strbuf *sets, const struct route53_switch *by,
                                   const struct record_set *after, struct err *err)
 {
     struct set_draft draft;
@@ -283,7 +283,7 @@ enum fs_status route53_check_told(const struct strbuf *sets, const struct route5
         }
     }
     draft_begin(&draft, after, 1);
-    enum fs_status status = route53_tell(&draft, 0, after, sets, by, err);
+    enum fs_status status = route53_describe(&draft, 0, after, sets, by, err);
     if (status != ST_OK) {
         draft_drop(&draft);
         return status;
@@ -336,7 +336,7 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
         enum fs_status status = route53_read_kept(after, &kept, err);
         strbuf_put(out, kept.sets.text);
         route53_answer_end(&kept);
-        return status == ST_OK ? route53_check_told(out, NULL, after, err) : status;
+        return status == ST_OK ? route53_check_described(out, NULL, after, err) : status;
     }
     while (route53_next_set(&rest, &set)) {
         enum fs_status status = check_kind(&set, after, err);
@@ -352,7 +352,7 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
         }
         put_new(out, after);
     }
-    return route53_check_told(out, NULL, after, err);
+    return route53_check_described(out, NULL, after, err);
 }
 
 static void put_actions(struct strbuf *out, const char *action, const struct strbuf *sets)

@@ -156,7 +156,7 @@ static const char *how_of(const struct xml_part *set)
                                                                              : names[routing];
 }
 
-enum fs_status route53_tell(struct set_draft *draft, size_t set, const struct record_set *wanted,
+enum fs_status route53_describe(struct set_draft *draft, size_t set, const struct record_set *wanted,
                             const struct strbuf *sets, const struct route53_switch *by,
                             struct err *err)
 {
@@ -206,7 +206,7 @@ enum fs_status route53_tell(struct set_draft *draft, size_t set, const struct re
     }
     json_close(&json, '}');
     about.detail = text.text;
-    draft_tell(draft, set, &about);
+    draft_describe(draft, set, &about);
     draft->has_failed = draft->has_failed || text.has_failed;
     strbuf_destroy(&text);
     return ST_OK;

@@ -124,11 +124,11 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
     enum fs_status status = route53_read_kept(&change->before, &kept, err);
     if (status == ST_OK) {
         by->is_inverted = false;
-        status = route53_check_told(&kept.sets, by, &change->after, NULL);
+        status = route53_check_described(&kept.sets, by, &change->after, NULL);
     }
     if (status == ST_INVALID) {
         by->is_inverted = true;
-        status = route53_check_told(&kept.sets, by, &change->after, err);
+        status = route53_check_described(&kept.sets, by, &change->after, err);
     }
     route53_answer_end(&kept);
     strbuf_put(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<UpdateHealthCheckRequest "

@@ -81,7 +81,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
     draft_begin(&draft, wanted, count);
     draft_put(&draft, 0, "192.0.2.10", 10);
     draft_put(&draft, 1, "2001:db8::1", 11); /* there is none when it is alone */
-    draft_tell(&draft, 0, &(struct record_set){.ttl_s = 30, .how = how, .status = "{}"});
+    draft_describe(&draft, 0, &(struct record_set){.ttl_s = 30, .how = how, .status = "{}"});
     return draft_end(&draft, out, err);
 }
 

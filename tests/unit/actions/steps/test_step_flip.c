@@ -109,7 +109,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
     }
     draft_begin(&draft, wanted, count);
     if (served.has[0] != '\0') {
-        draft_tell(&draft, 0, &(struct record_set){.ttl_s = 30, .detail = served.has});
+        draft_describe(&draft, 0, &(struct record_set){.ttl_s = 30, .detail = served.has});
     }
     if (served.value[0] != '\0') {
         draft_put(&draft, 0, served.value, strlen(served.value));
