@@ -40,34 +40,34 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
     return status;
 }
 
-enum fs_status squeeze_init(struct squeeze *squeeze, struct err *err)
+enum fs_status compress_init(struct compressor *compressor, struct err *err)
 {
-    squeeze->zstd = ZSTD_createCCtx();
-    squeeze->hash = EVP_MD_CTX_new();
-    strbuf_init(&squeeze->out, alloc_heap());
-    if (squeeze->zstd == NULL || squeeze->hash == NULL) {
+    compressor->zstd = ZSTD_createCCtx();
+    compressor->hash = EVP_MD_CTX_new();
+    strbuf_init(&compressor->out, alloc_heap());
+    if (compressor->zstd == NULL || compressor->hash == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    return set_up(squeeze->zstd, err);
+    return set_up(compressor->zstd, err);
 }
 
-void squeeze_destroy(struct squeeze *squeeze)
+void compress_destroy(struct compressor *compressor)
 {
-    ZSTD_freeCCtx(squeeze->zstd);
-    EVP_MD_CTX_free(squeeze->hash);
-    strbuf_destroy(&squeeze->out);
+    ZSTD_freeCCtx(compressor->zstd);
+    EVP_MD_CTX_free(compressor->hash);
+    strbuf_destroy(&compressor->out);
 }
 
-enum fs_status squeeze_begin(struct squeeze *squeeze, enum squeeze_effort effort, struct err *err)
+enum fs_status compress_begin(struct compressor *compressor, enum compress_effort effort, struct err *err)
 {
     static const struct {
         int strategy, search_log;
-    } efforts[] = {[SQUEEZE_SMALLEST] = {ZSTD_btlazy2, 7},
-                   [SQUEEZE_BALANCED] = {ZSTD_lazy2, 3},
-                   [SQUEEZE_FASTEST] = {ZSTD_dfast, 7}};
-    ZSTD_CCtx *zstd = squeeze->zstd;
-    strbuf_reset(&squeeze->out);
-    if (EVP_DigestInit_ex(squeeze->hash, EVP_sha256(), NULL) != 1) {
+    } efforts[] = {[COMPRESS_SMALLEST] = {ZSTD_btlazy2, 7},
+                   [COMPRESS_BALANCED] = {ZSTD_lazy2, 3},
+                   [COMPRESS_FASTEST] = {ZSTD_dfast, 7}};
+    ZSTD_CCtx *zstd = compressor->zstd;
+    strbuf_reset(&compressor->out);
+    if (EVP_DigestInit_ex(compressor->hash, EVP_sha256(), NULL) != 1) {
         return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     enum fs_status status = check(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err);
@@ -82,42 +82,42 @@ enum fs_status squeeze_begin(struct squeeze *squeeze, enum squeeze_effort effort
     return status;
 }
 
-static enum fs_status run(struct squeeze *squeeze, const char *text, size_t length,
+static enum fs_status run(struct compressor *compressor, const char *text, size_t length,
                           ZSTD_EndDirective how, struct err *err)
 {
     ZSTD_inBuffer in = {.src = text, .size = length, .pos = 0};
     for (;;) {
-        if (!strbuf_reserve(&squeeze->out, ZSTD_CStreamOutSize())) {
+        if (!strbuf_reserve(&compressor->out, ZSTD_CStreamOutSize())) {
             return err_set(err, ST_NO_MEMORY, "no memory");
         }
-        ZSTD_outBuffer out = {.dst = squeeze->out.text + squeeze->out.length,
-                              .size = squeeze->out.capacity - squeeze->out.length - 1,
+        ZSTD_outBuffer out = {.dst = compressor->out.text + compressor->out.length,
+                              .size = compressor->out.capacity - compressor->out.length - 1,
                               .pos = 0};
-        size_t left = ZSTD_compressStream2(squeeze->zstd, &out, &in, how);
+        size_t left = ZSTD_compressStream2(compressor->zstd, &out, &in, how);
         if (check(left, err) != ST_OK) {
             return ST_NO_MEMORY;
         }
-        squeeze->out.length += out.pos;
+        compressor->out.length += out.pos;
         if (how == ZSTD_e_continue ? in.pos == in.size : left == 0) {
             return ST_OK;
         }
     }
 }
 
-enum fs_status squeeze_put(struct squeeze *squeeze, const char *text, size_t length,
+enum fs_status compress_write(struct compressor *compressor, const char *text, size_t length,
                            struct err *err)
 {
-    return run(squeeze, text, length, ZSTD_e_continue, err);
+    return run(compressor, text, length, ZSTD_e_continue, err);
 }
 
-enum fs_status squeeze_flush(struct squeeze *squeeze, bool is_end, struct err *err)
+enum fs_status compress_flush(struct compressor *compressor, bool is_end, struct err *err)
 {
-    return run(squeeze, "", 0, is_end ? ZSTD_e_end : ZSTD_e_flush, err);
+    return run(compressor, "", 0, is_end ? ZSTD_e_end : ZSTD_e_flush, err);
 }
 
-bool squeeze_hash(struct squeeze *squeeze, const char *bytes, size_t count)
+bool compress_hash(struct compressor *compressor, const char *bytes, size_t count)
 {
-    return EVP_DigestUpdate(squeeze->hash, bytes, count) == 1;
+    return EVP_DigestUpdate(compressor->hash, bytes, count) == 1;
 }
 
 static void print_hex(const unsigned char *digest, char out[SHA256_TEXT_BYTES])
@@ -130,7 +130,7 @@ static void print_hex(const unsigned char *digest, char out[SHA256_TEXT_BYTES])
     out[64] = '\0';
 }
 
-bool squeeze_hash_whole(const char *bytes, size_t count, char out[SHA256_TEXT_BYTES])
+bool compress_hash_whole(const char *bytes, size_t count, char out[SHA256_TEXT_BYTES])
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     if (EVP_Digest(bytes, count, digest, NULL, EVP_sha256(), NULL) != 1) {
@@ -140,16 +140,16 @@ bool squeeze_hash_whole(const char *bytes, size_t count, char out[SHA256_TEXT_BY
     return true;
 }
 
-bool squeeze_hash_text(struct squeeze *squeeze, char out[SHA256_TEXT_BYTES])
+bool compress_hash_text(struct compressor *compressor, char out[SHA256_TEXT_BYTES])
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int count = 0;
-    if (EVP_DigestFinal_ex(squeeze->hash, digest, &count) != 1) {
+    if (EVP_DigestFinal_ex(compressor->hash, digest, &count) != 1) {
         return false;
     }
     print_hex(digest, out);
-    if (squeeze->out.capacity > KEPT_BYTES) {
-        strbuf_destroy(&squeeze->out);
+    if (compressor->out.capacity > KEPT_BYTES) {
+        strbuf_destroy(&compressor->out);
     }
     return true;
 }

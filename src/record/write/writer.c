@@ -56,13 +56,13 @@ static enum fs_status append(struct writer *writer, const char *bytes, size_t co
 /* Everything that was squeezed so far. */
 static enum fs_status flush(struct writer *writer, bool is_end, struct err *err)
 {
-    struct strbuf *out = &writer->squeeze.out;
-    enum fs_status status = squeeze_flush(&writer->squeeze, is_end, err);
+    struct strbuf *out = &writer->compressor.out;
+    enum fs_status status = compress_flush(&writer->compressor, is_end, err);
     if (status != ST_OK) {
         return status;
     }
     status = append(writer, out->text, out->length, err);
-    if (status == ST_OK && !squeeze_hash(&writer->squeeze, out->text, out->length)) {
+    if (status == ST_OK && !compress_hash(&writer->compressor, out->text, out->length)) {
         status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     strbuf_reset(out);
@@ -150,37 +150,37 @@ static bool is_behind(struct writer *writer, const struct message *message)
 }
 
 /* The frame before, which writer->frame still describes, predicts how much this one will bring. */
-static enum squeeze_effort choose_effort(struct writer *writer, const struct message *message)
+static enum compress_effort choose_effort(struct writer *writer, const struct message *message)
 {
     const struct writer_frame *before = &writer->frame;
     if (writer->is_hurried || is_behind(writer, message)) {
-        return SQUEEZE_FASTEST;
+        return COMPRESS_FASTEST;
     }
     bool is_busy =
         before->line_bytes >= MUCH_BYTES &&
         (uint64_t)message->reach.mono_ns - (uint64_t)before->first.mono_ns < (uint64_t)BUSY_NS;
-    return is_busy ? SQUEEZE_BALANCED : SQUEEZE_SMALLEST;
+    return is_busy ? COMPRESS_BALANCED : COMPRESS_SMALLEST;
 }
 
 /* A new frame in the open file, with the lines of its snapshot. */
 static enum fs_status writer_begin(struct writer *writer, const struct message *message,
                                    const char *state, struct err *err)
 {
-    enum squeeze_effort effort = choose_effort(writer, message);
+    enum compress_effort effort = choose_effort(writer, message);
     reset_frame(writer, message);
     put_head(writer, &writer->frame);
-    enum fs_status status = squeeze_begin(&writer->squeeze, effort, err);
+    enum fs_status status = compress_begin(&writer->compressor, effort, err);
     if (status == ST_OK) {
-        status = squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
+        status = compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
     }
     if (status == ST_OK) {
-        status = squeeze_put(&writer->squeeze, state, message->bytes, err);
+        status = compress_write(&writer->compressor, state, message->bytes, err);
     }
     if (status == ST_OK && writer->lost > 0) {
         struct json_out out = line_begin(writer, "lost");
         json_uint(&out, "events", writer->lost);
         line_end(&out);
-        status = squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
+        status = compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
     }
     if (status == ST_OK && writer->text.has_failed) {
         status = err_set(err, ST_NO_MEMORY, "no memory");
@@ -201,7 +201,7 @@ static enum fs_status writer_begin(struct writer *writer, const struct message *
 static enum fs_status writer_lines(struct writer *writer, const struct message *message,
                                    const char *lines, struct err *err)
 {
-    enum fs_status status = squeeze_put(&writer->squeeze, lines, message->bytes, err);
+    enum fs_status status = compress_write(&writer->compressor, lines, message->bytes, err);
     if (status == ST_OK) {
         status = flush(writer, false, err);
     }
@@ -272,7 +272,7 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
         .events = frame->events,
         .incidents_more = frame->incidents_more,
         .summary = json_span(summary_bytes > ENTRY_SUMMARY_BYTES ? NULL : summary, summary_bytes)};
-    if (!squeeze_hash_text(&writer->squeeze, entry.sha256)) {
+    if (!compress_hash_text(&writer->compressor, entry.sha256)) {
         return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     memcpy(writer->prev_sha256, entry.sha256, sizeof(entry.sha256));
@@ -298,7 +298,7 @@ static enum fs_status writer_end(struct writer *writer, const char *summary, siz
     json_uint(&out, "last_seq", writer->frame.last.seq);
     line_end(&out);
     enum fs_status status =
-        squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
+        compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
     if (status == ST_OK) {
         status = flush(writer, true, err);
     }
@@ -328,9 +328,9 @@ static enum fs_status writer_repair(struct writer *writer, struct err *err)
         writer->next_number = frame->number;
         return ST_OK;
     }
-    status = append(writer, SQUEEZE_LAST_BLOCK, SQUEEZE_LAST_BLOCK_BYTES, err);
+    status = append(writer, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES, err);
     if (status == ST_OK &&
-        !squeeze_hash(&writer->squeeze, SQUEEZE_LAST_BLOCK, SQUEEZE_LAST_BLOCK_BYTES)) {
+        !compress_hash(&writer->compressor, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES)) {
         status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     return status == ST_OK ? put_entry(writer, true, NULL, 0, err) : status;
@@ -498,7 +498,7 @@ static void take(struct writer *writer, const struct message *message, const cha
 static void name_config(struct writer *writer)
 {
     if (writer->config != NULL &&
-        !squeeze_hash_whole(writer->config, strlen(writer->config), writer->config_sha256)) {
+        !compress_hash_whole(writer->config, strlen(writer->config), writer->config_sha256)) {
         writer->config_sha256[0] = '\0';
     }
 }
@@ -551,7 +551,7 @@ void writer_destroy(struct writer *writer)
         return;
     }
     outfile_close(&writer->file);
-    squeeze_destroy(&writer->squeeze);
+    compress_destroy(&writer->compressor);
     strbuf_destroy(&writer->taken);
     strbuf_destroy(&writer->text);
     strbuf_destroy(&writer->frame.incident_text);
@@ -583,7 +583,7 @@ enum fs_status writer_start(const struct recorder_options *options, struct write
     writer->mode = copy(options->head.mode);
     writer->config = copy(options->head.config);
     make_head(&options->head, &writer->head);
-    enum fs_status status = squeeze_init(&writer->squeeze, err);
+    enum fs_status status = compress_init(&writer->compressor, err);
     if ((writer->folder == NULL && writer->path == NULL) || writer->mode == NULL ||
         writer->head.has_failed) {
         status = err_set(err, ST_NO_MEMORY, "no memory");

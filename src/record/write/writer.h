@@ -47,7 +47,7 @@ struct writer {
     struct recorder_limits limits;
     /* The thread's own. */
     struct outfile file;
-    struct squeeze squeeze;
+    struct compressor compressor;
     struct strbuf taken; /* from the relay */
     struct strbuf text;  /* a line that is being made */
     struct writer_frame frame;
