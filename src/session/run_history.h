@@ -51,6 +51,6 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
  * Publish on the bus which streams these runs promoted in the place of origins that no observer saw,
  * where the model does not know that yet (run_history_successors.c). Thread: the loop's.
  */
-void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus);
+void plan_past_publish_successors(const struct plan_past *past, struct bus *bus);
 
 #endif

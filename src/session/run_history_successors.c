@@ -124,7 +124,7 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
                                               .away_at_ns = is_seen ? 0 : logged->begun_at_ns}});
 }
 
-void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus)
+void plan_past_publish_successors(const struct plan_past *past, struct bus *bus)
 {
     for (size_t run = 0; run < past->run_count; run++) {
         for (size_t i = 0; i < past->runs[run]->step_count; i++) {

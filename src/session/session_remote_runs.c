@@ -23,7 +23,7 @@
 
 struct session_told {
     const struct feed_env *env;
-    struct told_filter filter;
+    struct remote_run_filter filter;
     struct run_watch *watch;
     struct logins *logins;
     bool is_view;
@@ -47,7 +47,7 @@ static bool is_known_run(const struct model *model, const struct evt_run *event)
            text_equal(row.operator_name, event->operator_name) && text_equal(row.host, event->host);
 }
 
-static void put_lock(const struct told_filter *filter, const struct event *event)
+static void put_lock(const struct remote_run_filter *filter, const struct event *event)
 {
     struct event copy = *event;
     struct run_view here;
@@ -62,9 +62,9 @@ static void put_lock(const struct told_filter *filter, const struct event *event
     filter->sink.put(filter->sink.context, &copy);
 }
 
-void told_filter_put(void *context, const struct event *event)
+void remote_run_filter_put(void *context, const struct event *event)
 {
-    struct told_filter *filter = context;
+    struct remote_run_filter *filter = context;
     bool is_news = true;
     if (event->type == EVT_LOCK) {
         put_lock(filter, event);
@@ -109,7 +109,7 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     *out = reported;
     reported->env = env;
     reported->is_view = region->nats.observe.count == 0;
-    reported->filter = (struct told_filter){.sink = env->sink, .model = env->model};
+    reported->filter = (struct remote_run_filter){.sink = env->sink, .model = env->model};
     const struct logins_options logins = {.loop = env->loop,
                                           .bridge = env->bridge,
                                           .config = env->config,
@@ -118,7 +118,7 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
                                           .done = login_done,
                                           .context = reported};
     enum fs_status status = run_watch_open(
-        &reported->watch, env->loop, &(struct event_sink){&reported->filter, told_filter_put}, err);
+        &reported->watch, env->loop, &(struct event_sink){&reported->filter, remote_run_filter_put}, err);
     return status == ST_OK ? logins_start(&reported->logins, &logins, err) : status;
 }
 

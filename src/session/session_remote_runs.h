@@ -11,13 +11,13 @@
 #include "farshore/core/model.h"
 
 /* What was read, on its way to the bus: only what is news, and nothing of our own run. */
-struct told_filter {
+struct remote_run_filter {
     struct event_sink sink;
     const struct model *model;
     bool is_passed_over; /* the run whose steps come now */
 };
 
 /* context is the filter. */
-void told_filter_put(void *context, const struct event *event);
+void remote_run_filter_put(void *context, const struct event *event);
 
 #endif

@@ -38,7 +38,7 @@ static void journals_read(void *context)
     struct session_heirs *successors = context;
     successors->has_read = true;
     successors->until_ns = model_mono_ns(successors->bus->model) + PUBLISH_NS;
-    plan_past_publish_heirs(&successors->past, successors->bus);
+    plan_past_publish_successors(&successors->past, successors->bus);
 }
 
 static enum fs_status open_successors(const struct feed_env *env, void **out, struct err *err)
@@ -78,7 +78,7 @@ static void tick_successors(void *context, const struct feed_env *env)
     if (!successors->has_begun) {
         begin(successors);
     } else if (successors->until_ns > model_mono_ns(successors->bus->model)) {
-        plan_past_publish_heirs(&successors->past, successors->bus);
+        plan_past_publish_successors(&successors->past, successors->bus);
     } else if (successors->until_ns != 0) {
         successors->until_ns = 0;
         plan_past_end(&successors->past);
@@ -97,7 +97,7 @@ static bool hurry_successors(void *context, const struct agreement *agreement,
     if (!successors->has_begun) {
         begin(successors);
     } else if (successors->until_ns != 0) {
-        plan_past_publish_heirs(&successors->past, successors->bus);
+        plan_past_publish_successors(&successors->past, successors->bus);
     }
     return successors->has_read || (successors->has_begun && successors->worker == NULL);
 }

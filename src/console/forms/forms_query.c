@@ -103,7 +103,7 @@ static void received(void *context)
     plan_destroy(hearing->plan);
     hearing->plan = NULL;
     take(hearing);
-    plan_past_publish_heirs(&hearing->here.past, session_bus(forms->host.session));
+    plan_past_publish_successors(&hearing->here.past, session_bus(forms->host.session));
     hearing->has_responded = hearing->made_mono_ns == forms->made_mono_ns;
     hearing->received_mono_ns = clock_mono_ns();
     if (!hearing->has_responded && forms->form == OPEN_FORM_PLAN) {

@@ -210,7 +210,7 @@ static bool publish_heirs(struct session *session)
     plan_past_cluster(session_model(session), cluster);
     if (cluster[0] != '\0' && state_folder("runs", folder, sizeof(folder))) {
         plan_past_read(folder, cluster, &past);
-        plan_past_publish_heirs(&past, session_bus(session));
+        plan_past_publish_successors(&past, session_bus(session));
         plan_past_end(&past);
     }
     return cluster[0] != '\0';

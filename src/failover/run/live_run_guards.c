@@ -260,7 +260,7 @@ static void hear_plan(struct live_run *live)
 static void publish_heirs(struct live_run *live, void *context)
 {
     (void)context;
-    plan_past_publish_heirs(&live->here.past, session_bus(live->order.session));
+    plan_past_publish_successors(&live->here.past, session_bus(live->order.session));
 }
 
 static void check_wait(struct live_run *live, void *context)

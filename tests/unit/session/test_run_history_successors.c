@@ -81,8 +81,8 @@ static unsigned published(const char *cluster, int64_t created_ns)
     assert_int_equal(
         bus_add_sink(&bus, (struct event_sink){.put = count_heir, .context = &count}, NULL), ST_OK);
     plan_past_read(folder, cluster, &past);
-    plan_past_publish_heirs(&past, &bus);
-    plan_past_publish_heirs(&past, &bus);
+    plan_past_publish_successors(&past, &bus);
+    plan_past_publish_successors(&past, &bus);
     plan_past_end(&past);
     return count;
 }

@@ -10,7 +10,7 @@
 #define ID "20261123T031244Z-failover-9f3a"
 
 static struct model *model;
-static struct told_filter filter;
+static struct remote_run_filter filter;
 static int64_t mono_ns;
 static int told; /* events that passed */
 
@@ -28,7 +28,7 @@ static int begin(void **state)
 {
     (void)state;
     model = model_create(alloc_heap(), NULL);
-    filter = (struct told_filter){.sink = {NULL, put}, .model = model};
+    filter = (struct remote_run_filter){.sink = {NULL, put}, .model = model};
     mono_ns = 1000 * NS_PER_S;
     told = 0;
     return model != NULL ? 0 : -1;
@@ -59,9 +59,9 @@ static int read_run(enum act_state state, enum act_step_state first, int64_t age
 {
     struct event event = run(state, false, age_ns);
     int before = told;
-    told_filter_put(&filter, &event);
+    remote_run_filter_put(&filter, &event);
     for (int i = 0; i < 2; i++) {
-        told_filter_put(&filter, &(struct event){.type = EVT_STEP,
+        remote_run_filter_put(&filter, &(struct event){.type = EVT_STEP,
                                                  .u.step = {.run = ID,
                                                             .id = i == 0 ? "fence.A" : "promote.A",
                                                             .index = i,
@@ -73,7 +73,7 @@ static int read_run(enum act_state state, enum act_step_state first, int64_t age
 static int read_lock(int64_t age_ns)
 {
     int before = told;
-    told_filter_put(&filter, &(struct event){.type = EVT_LOCK,
+    remote_run_filter_put(&filter, &(struct event){.type = EVT_LOCK,
                                              .u.lock = {.state = LOCK_OTHERS,
                                                         .operator_name = "ana",
                                                         .host = "bastion-2",
