@@ -147,7 +147,7 @@ static bool may_suspend(void *context)
 {
     struct console *console = context;
     if (forms_is_running(console->forms)) {
-        ui_say(console->ui, SEV_WARN,
+        ui_show_message(console->ui, SEV_WARN,
                "cannot suspend during a run. Press q twice to close the screen and let the run "
                "finish");
         return false;

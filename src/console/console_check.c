@@ -53,7 +53,7 @@ static void survey_done(void *context)
     ready_facts_end(&job->facts);
     show(console, NULL);
     if (job->status != ST_OK) {
-        ui_say(console->ui, SEV_WARN, job->err.text);
+        ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
     console->wants_draw = true;
     console->is_urgent = true;
@@ -81,7 +81,7 @@ void console_check(struct console *console)
             forget_survey(job);
             ready_facts_end(&job->facts);
         }
-        ui_say(console->ui, SEV_WARN, job->err.text);
+        ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
     show(console, job->is_running ? "querying the servers; this takes a few seconds" : NULL);
 }

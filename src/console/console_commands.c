@@ -99,7 +99,7 @@ static void report(struct console *console, const char *what, enum fs_status sta
     }
     session_note(console->session, SEV_WARN, what, text);
     if (console->ui != NULL) {
-        ui_say(console->ui, SEV_WARN, text);
+        ui_show_message(console->ui, SEV_WARN, text);
     }
 }
 
@@ -159,7 +159,7 @@ static void say_status(struct console *console)
         status_judge(session_model(console->session),
                      console->options->config->objectives.lag_warn_ns, why, sizeof(why));
     snprintf(text, sizeof(text), "%s: %s", words[code], why);
-    ui_say(console->ui, severities[code], text);
+    ui_show_message(console->ui, severities[code], text);
 }
 
 static void run_fault(void *context)
@@ -181,7 +181,7 @@ static void fault_done(void *context)
         .type = EVT_FAULT,
         .u.fault = {.words = job->line, .outcome = clean, .is_ok = job->status == ST_OK}};
     bus_put(session_bus(console->session), &event);
-    ui_say(console->ui, job->status == ST_OK ? SEV_INFO : SEV_WARN, clean);
+    ui_show_message(console->ui, job->status == ST_OK ? SEV_INFO : SEV_WARN, clean);
     worker_join(job->worker);
     job->worker = NULL;
     job->is_running = false;
@@ -212,16 +212,16 @@ static void command_fault(struct console *console, const char *line)
     struct lab_job *job = &console->lab_job;
     struct err err = {0};
     if (console->options->lab_dir == NULL) {
-        ui_say(console->ui, SEV_WARN, "lab commands need a lab's configuration");
+        ui_show_message(console->ui, SEV_WARN, "lab commands need a lab's configuration");
         return;
     }
     if (job->is_running) {
-        ui_say(console->ui, SEV_WARN, "the previous lab fault is still being applied");
+        ui_show_message(console->ui, SEV_WARN, "the previous lab fault is still being applied");
         return;
     }
     memset(job, 0, sizeof(*job));
     if (!split_words(job, line)) {
-        ui_say(console->ui, SEV_WARN, "lab needs a fault, such as: lab kill rg1");
+        ui_show_message(console->ui, SEV_WARN, "lab needs a fault, such as: lab kill rg1");
         return;
     }
     const char *words = line + strcspn(line, " ");
@@ -232,7 +232,7 @@ static void command_fault(struct console *console, const char *line)
     job->is_running = true;
     if (worker_start(&job->worker, console->bridge, &work, &err) != ST_OK) {
         job->is_running = false;
-        ui_say(console->ui, SEV_WARN, err.text);
+        ui_show_message(console->ui, SEV_WARN, err.text);
     }
 }
 
@@ -258,7 +258,7 @@ void console_command(void *context, const char *line)
     } else if (strncmp(line, "reload", length) == 0) {
         console_load_assets(console);
     } else if (console->replay != NULL) {
-        ui_say(console->ui, SEV_WARN, "this command needs live data: return to live first");
+        ui_show_message(console->ui, SEV_WARN, "this command needs live data: return to live first");
     } else if (strncmp(line, "status", length) == 0) {
         say_status(console);
     } else if (strncmp(line, "check", length) == 0) {

@@ -40,9 +40,9 @@ void console_mark(void *context, const char *note)
     struct event event = {.type = EVT_MARK, .u.mark = {.text = note}};
     bus_put(session_bus(console->session), &event);
     if (session_keeps_record(console->session, why, sizeof(why))) {
-        ui_say(console->ui, SEV_INFO, "marked");
+        ui_show_message(console->ui, SEV_INFO, "marked");
     } else {
         (void)snprintf(text, sizeof(text), "marked in the event log only: %s", why);
-        ui_say(console->ui, SEV_WARN, text);
+        ui_show_message(console->ui, SEV_WARN, text);
     }
 }

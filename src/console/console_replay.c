@@ -36,7 +36,7 @@ void console_replay_show(struct console *console)
 static void say(void *context, enum severity severity, const char *text)
 {
     const struct console *console = context;
-    ui_say(console->ui, severity, text);
+    ui_show_message(console->ui, severity, text);
 }
 
 /* The past cannot be written to any more: the note says what it is about. */
@@ -73,7 +73,7 @@ static void begin(struct console *console)
     }
     if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
         console->is_opening = false; /* what is open by then waits for the next time */
-        ui_say(console->ui, SEV_WARN, "cannot look back during a run or while a form is open");
+        ui_show_message(console->ui, SEV_WARN, "cannot look back during a run or while a form is open");
         return;
     }
     if (!was_late) {
@@ -81,7 +81,7 @@ static void begin(struct console *console)
     }
     if (status == ST_OK && !replay_opening_is_done(console->opening, OPEN_MS)) {
         console->is_opening = true;
-        ui_say(console->ui, SEV_WARN, "opening the recording (slow disk); still showing live data");
+        ui_show_message(console->ui, SEV_WARN, "opening the recording (slow disk); still showing live data");
         return;
     }
     console->is_opening = false;
@@ -90,7 +90,7 @@ static void begin(struct console *console)
         console->opening = NULL;
     }
     if (status != ST_OK) {
-        ui_say(console->ui, SEV_WARN, err.text);
+        ui_show_message(console->ui, SEV_WARN, err.text);
     } else if (was_late) {
         replay_request(console->replay, &to_end); /* of now, not of then */
     }
@@ -127,7 +127,7 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
     }
     if (console->is_opening && replay_opening_is_done(console->opening, 0)) {
         console->is_opening = false;
-        ui_say(console->ui, SEV_INFO, "the recording is open now: look back again");
+        ui_show_message(console->ui, SEV_INFO, "the recording is open now: look back again");
         console->wants_draw = true;
     }
     wake_later(console);
@@ -146,7 +146,7 @@ void console_replay(void *context, const struct ui_replay_request *request)
         begin(console);
     } else if (request->action == UI_REPLAY_END) {
         console_replay_end(console);
-        ui_say(console->ui, SEV_INFO, "live again");
+        ui_show_message(console->ui, SEV_INFO, "live again");
     } else if (console->replay != NULL) {
         replay_request(console->replay, request);
     }

@@ -90,7 +90,7 @@ static void say(void *context, enum severity severity, const char *text)
 {
     struct replay_console *console = context;
     if (console->ui != NULL) {
-        ui_say(console->ui, severity, text);
+        ui_show_message(console->ui, severity, text);
     }
 }
 

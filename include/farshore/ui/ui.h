@@ -128,7 +128,7 @@ int ui_input_timeout_ms(const struct ui *ui);
 void ui_input_timeout(struct ui *ui, const struct model *model);
 
 /* A message in the last line until the next key; text into the terminal's clipboard, which says so. */
-void ui_say(struct ui *ui, enum severity severity, const char *text);
+void ui_show_message(struct ui *ui, enum severity severity, const char *text);
 void ui_copy(struct ui *ui, const char *text);
 
 /*

@@ -59,7 +59,7 @@ void forms_dismiss(struct forms *forms, enum severity severity, const char *why)
     forms->form = OPEN_FORM_NONE;
     ui_close_form(forms->host.ui);
     if (why[0] != '\0') {
-        ui_say(forms->host.ui, severity, why);
+        ui_show_message(forms->host.ui, severity, why);
     }
 }
 
@@ -239,11 +239,11 @@ static void disarm(struct forms *forms)
     bool is_armed = forms->arming.state == ARM_ON;
 
     if (forms->current.live != NULL) {
-        ui_say(forms->host.ui, SEV_WARN,
+        ui_show_message(forms->host.ui, SEV_WARN,
                is_armed ? "read-only again, but the run CONTINUES; stop it in :run"
                         : "this console is read-only, but its run CONTINUES; stop it in :run");
     } else {
-        ui_say(forms->host.ui, SEV_INFO,
+        ui_show_message(forms->host.ui, SEV_INFO,
                is_armed ? "read-only again" : "this console is read-only");
     }
     arm_stop(forms, "read-only again: disarmed");
@@ -295,7 +295,7 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
 {
     if (answer == FORM_CANCEL && forms->form == OPEN_FORM_RUN && forms->current.how != '\0') {
         run_open_form(forms, '\0');
-        ui_say(forms->host.ui, SEV_INFO, "nothing was sent");
+        ui_show_message(forms->host.ui, SEV_INFO, "nothing was sent");
     } else if (answer == FORM_CANCEL) {
         bool is_run = forms->form == OPEN_FORM_RUN;
         arm_cancel(forms);

@@ -152,7 +152,7 @@ static void on_decision_sent(void *context)
         run_open_form(forms, '\0');
     }
     session_note(forms->host.session, severity, "approval", text.text);
-    ui_say(forms->host.ui, severity, text.text);
+    ui_show_message(forms->host.ui, severity, text.text);
     strbuf_destroy(&text);
     forms->host.redraw(forms->host.context);
 }
@@ -180,7 +180,7 @@ bool approval_form_open(struct forms *forms, char key, const char *reason)
         return false;
     }
     if (approval->worker != NULL) {
-        ui_say(forms->host.ui, SEV_WARN, "the previous approval request is still in progress");
+        ui_show_message(forms->host.ui, SEV_WARN, "the previous approval request is still in progress");
         return true;
     }
     if (forms->arming.state != ARM_ON) {
@@ -212,7 +212,7 @@ static void take_reason(struct forms *forms, const char *typed)
     if (text_clean(decision->reason, sizeof(decision->reason), typed, strlen(typed)) >=
         sizeof(decision->reason)) {
         decision->reason[0] = '\0';
-        ui_say(forms->host.ui, SEV_WARN, "the reason is too long: it can have 255 bytes");
+        ui_show_message(forms->host.ui, SEV_WARN, "the reason is too long: it can have 255 bytes");
         return;
     }
     approval_form_fill(forms);
@@ -224,7 +224,7 @@ void approval_form_answer(struct forms *forms, const char *typed)
 {
     const char *obstacle = find_obstacle(forms);
     if (obstacle != NULL) {
-        ui_say(forms->host.ui, SEV_WARN, obstacle);
+        ui_show_message(forms->host.ui, SEV_WARN, obstacle);
         return;
     }
     if (forms->approval.decision.reason[0] == '\0') {

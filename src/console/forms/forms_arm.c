@@ -265,7 +265,7 @@ static void logins_opened(void *context)
         } else if (!approval_form_open(forms, forms->next_words[0], arming->reason)) {
             run_open_form(forms, forms->next_words[0]);
         }
-        ui_say(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
+        ui_show_message(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
     } else if (next != ACTION_NONE) {
         forms_open_plan(forms, next, forms->next_words);
     }
@@ -396,9 +396,9 @@ void arm_second(struct forms *forms)
             forms_dismiss(forms, SEV_WARN, "");
         }
         arm_stop(forms, "read-only again after 30 minutes");
-        ui_say(forms->host.ui, SEV_WARN,
+        ui_show_message(forms->host.ui, SEV_WARN,
                "read-only again after 30 minutes; :arm arms the console again");
     } else if (left_ns <= SOON_NS && left_ns > SOON_NS - NS_PER_S) {
-        ui_say(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; :arm renews");
+        ui_show_message(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; :arm renews");
     }
 }

@@ -161,7 +161,7 @@ void run_refresh(struct forms *forms)
 
     if (how != '\0' && asks_for_ns(forms) <= 0) {
         run_open_form(forms, '\0');
-        ui_say(forms->host.ui, SEV_WARN,
+        ui_show_message(forms->host.ui, SEV_WARN,
                "the confirmation phrase was not typed in time; nothing was sent");
         return;
     }
@@ -216,7 +216,7 @@ static void on_ended(void *context, const struct live_run_end *end)
         }
         ev_break(forms->host.loop, EVBREAK_ALL);
     } else {
-        ui_say(forms->host.ui, end->result == RESULT_DONE ? SEV_OK : SEV_WARN, text);
+        ui_show_message(forms->host.ui, end->result == RESULT_DONE ? SEV_OK : SEV_WARN, text);
     }
     live_run_free(live);
     forget(current);
@@ -296,7 +296,7 @@ bool forms_may_leave(struct forms *forms)
     if (!forms_is_running(forms) || is_second(&forms->current.leaving_mono_ns)) {
         return true;
     }
-    ui_say(forms->host.ui, SEV_WARN,
+    ui_show_message(forms->host.ui, SEV_WARN,
            "a run is in progress: quit again to leave the screen; the run continues");
     return false;
 }

@@ -117,7 +117,7 @@ static void say_ended(struct forms *forms)
     if (forms->form == OPEN_FORM_RUN) {
         run_open_form(forms, '\0');
     }
-    ui_say(forms->host.ui, SEV_INFO,
+    ui_show_message(forms->host.ui, SEV_INFO,
            logged->state == RUN_DONE ? "another console has finished this run; nothing was sent"
                                     : "another console has given up this run; nothing was sent");
 }
@@ -163,7 +163,7 @@ static void taken_up(void *context)
     worker_join(job->worker);
     job->worker = NULL;
     if (job->status != ST_OK) {
-        ui_say(forms->host.ui, SEV_WARN, job->err.text);
+        ui_show_message(forms->host.ui, SEV_WARN, job->err.text);
     } else if (job->logged->state != RUN_UNFINISHED) {
         say_ended(forms);
     } else if (job->how == RUN_KEY_TAKE_OVER) {
@@ -175,7 +175,7 @@ static void taken_up(void *context)
         say_given_up(forms);
     } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
                forms->current.live != NULL) {
-        ui_say(forms->host.ui, SEV_INFO, "nothing was sent"); /* its form was left meanwhile */
+        ui_show_message(forms->host.ui, SEV_INFO, "nothing was sent"); /* its form was left meanwhile */
     } else {
         go_on(forms);
     }
@@ -195,7 +195,7 @@ static void take_up(struct forms *forms, const char *run, char how, const char *
     struct err err = {0};
 
     if (job->worker != NULL) {
-        ui_say(forms->host.ui, SEV_INFO, "reading the run's journal");
+        ui_show_message(forms->host.ui, SEV_INFO, "reading the run's journal");
     } else if (how != 'x' && forms->arming.state != ARM_ON) {
         run_arm_first(forms, how);
     } else {
@@ -211,7 +211,7 @@ static void take_up(struct forms *forms, const char *run, char how, const char *
         }
         if (worker_start(&job->worker, forms->host.bridge, &work, &err) != ST_OK) {
             forget_last_word(job);
-            ui_say(forms->host.ui, SEV_WARN, err.text);
+            ui_show_message(forms->host.ui, SEV_WARN, err.text);
         }
     }
 }
@@ -289,7 +289,7 @@ void run_answer(struct forms *forms, const char *sentence)
     forms_refresh(forms); /* as things are now */
     if (how == '\0' || how != forms->current.how || strcmp(sentence, forms->shown.wanted) != 0 ||
         !name_run(forms, run)) {
-        ui_say(forms->host.ui, SEV_WARN,
+        ui_show_message(forms->host.ui, SEV_WARN,
                "the confirmation phrase does not match; nothing was sent");
     } else {
         take_up(forms, run, how, sentence);

@@ -140,7 +140,7 @@ static void insert(struct ui *ui, const char *text)
     size_t used = strlen(view->typed);
 
     if (used + strlen(text) >= sizeof(view->typed)) {
-        ui_say(ui, SEV_WARN, "the line is full");
+        ui_show_message(ui, SEV_WARN, "the line is full");
         return;
     }
     strcpy(view->typed + used, text);
@@ -200,11 +200,11 @@ static bool is_pasted(struct ui *ui, const char *key)
 
     if (ui->pace.is_burst && ui->form.wanted[0] != '\0') {
         ui->form_view.typed[0] = '\0';
-        ui_say(ui, SEV_WARN, "that looked like a paste: type the confirmation phrase");
+        ui_show_message(ui, SEV_WARN, "that looked like a paste: type the confirmation phrase");
         return true;
     }
     if (is_answer && (ui->pace.is_burst || ui->pace.is_quick)) {
-        ui_say(ui, SEV_WARN, "that key looked like part of a paste: press it again");
+        ui_show_message(ui, SEV_WARN, "that key looked like part of a paste: press it again");
         return true;
     }
     return false;
@@ -227,10 +227,10 @@ static void delete_last(char *typed, bool is_word)
 void form_paste(struct ui *ui, const char *text)
 {
     if (ui->form.label[0] == '\0') {
-        ui_say(ui, SEV_WARN, "pasted text is ignored in this form");
+        ui_show_message(ui, SEV_WARN, "pasted text is ignored in this form");
     } else if (ui->form.wanted[0] != '\0') {
         ui->form_view.typed[0] = '\0';
-        ui_say(ui, SEV_WARN, NO_PASTE);
+        ui_show_message(ui, SEV_WARN, NO_PASTE);
     } else {
         insert(ui, text);
     }
@@ -259,11 +259,11 @@ static void press(struct ui *ui)
     } else if (locked[0] != '\0' || !is_legible(ui)) {
         (void)snprintf(text, sizeof(text), "nothing was done: %.400s",
                        locked[0] != '\0' ? locked : "the window is too small for this form");
-        ui_say(ui, SEV_WARN, text);
+        ui_show_message(ui, SEV_WARN, text);
     } else if (!view->has_act_focus) {
         (void)snprintf(text, sizeof(text), "TAB to [ %s ], then ENTER; ESC closes the form",
                        ui->form.act);
-        ui_say(ui, SEV_INFO, text);
+        ui_show_message(ui, SEV_INFO, text);
     } else {
         answer(ui, FORM_ACT, view->typed);
     }
@@ -306,7 +306,7 @@ static void choose(struct ui *ui, const char *key)
     if (is_legible(ui)) {
         answer(ui, FORM_CHOICE, key);
     } else {
-        ui_say(ui, SEV_WARN, "nothing was done: the window is too small for this form");
+        ui_show_message(ui, SEV_WARN, "nothing was done: the window is too small for this form");
     }
 }
 
@@ -359,7 +359,7 @@ void form_key(struct ui *ui, const char *key)
         if (ui->form.label[0] != '\0') {
             insert(ui, text);
         } else {
-            ui_say(ui, SEV_INFO, "a form is open: ESC closes it");
+            ui_show_message(ui, SEV_INFO, "a form is open: ESC closes it");
         }
     }
 }

@@ -54,7 +54,7 @@ void prompt_insert(struct ui *ui, const char *text, size_t count)
     struct ui_prompt *prompt = &ui->state.prompt;
 
     if (prompt->count + count + 1 > sizeof(prompt->text)) {
-        ui_say(ui, SEV_WARN, "the line is full");
+        ui_show_message(ui, SEV_WARN, "the line is full");
         return;
     }
     memmove(prompt->text + prompt->cursor + count, prompt->text + prompt->cursor,
@@ -271,7 +271,7 @@ static void prompt_complete(struct ui *ui, bool is_back)
         prompt->complete_from = from;
         text_copy(prompt->complete_stem, sizeof(prompt->complete_stem), prompt->text + from);
         if (prompt_candidate(ui, 0) == NULL) {
-            ui_say(ui, SEV_INFO, "no completions");
+            ui_show_message(ui, SEV_INFO, "no completions");
             return;
         }
     }

@@ -54,7 +54,7 @@ static bool send_moment(struct ui *ui, enum ui_replay_action action, const char 
     struct moment moment;
 
     if (moment_parse(text, &range, &moment, &err) != ST_OK) {
-        ui_say(ui, SEV_WARN, err.text);
+        ui_show_message(ui, SEV_WARN, err.text);
         return false;
     }
     leave_live(ui);
@@ -127,9 +127,9 @@ static void zoom_timeline(struct ui *ui)
     int zoom = timeline_next_zoom(ui->replay_view.zoom, ui->replay.length_ns);
 
     if (!ui->is_replay) {
-        ui_say(ui, SEV_INFO, "the timeline appears only when you look back");
+        ui_show_message(ui, SEV_INFO, "the timeline appears only when you look back");
     } else if (zoom == ui->replay_view.zoom) {
-        ui_say(ui, SEV_INFO, "the timeline already shows the whole recording");
+        ui_show_message(ui, SEV_INFO, "the timeline already shows the whole recording");
     } else {
         ui->replay_view.zoom = zoom;
     }
@@ -140,7 +140,7 @@ void ui_replay_act(struct ui *ui, enum action action, const char *words)
     if (action == ACTION_MARK_NOTE) {
         ask(ui, PROMPT_MARK, words);
     } else if (ui->requests.replay == NULL) {
-        ui_say(ui, SEV_INFO, "cannot look back: this console is not recording");
+        ui_show_message(ui, SEV_INFO, "cannot look back: this console is not recording");
     } else if (action == ACTION_LOOK_BACK) {
         stop_or_go_on(ui);
     } else if (action == ACTION_GO_TO_TIME) {
@@ -248,7 +248,7 @@ void ui_replay_refuse(struct ui *ui, enum action action)
                        "%s is off: you are looking at the past; %s returns to live",
                        action_name(action), pretty);
     }
-    ui_say(ui, SEV_WARN, text);
+    ui_show_message(ui, SEV_WARN, text);
 }
 
 bool ui_replay_leave(struct ui *ui)

@@ -83,7 +83,7 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
     }
     ui->state.flash[0] = '\0';
     if (ui->state.prompt.kind == PROMPT_NONE && !ui->has_form) {
-        ui_say(ui, SEV_WARN, "paste ignored: press : to open a prompt, then paste");
+        ui_show_message(ui, SEV_WARN, "paste ignored: press : to open a prompt, then paste");
         return;
     }
     for (size_t i = 0; i < count && used + 1 < sizeof(plain); i++) {
@@ -92,7 +92,7 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
     }
     if (lost_bytes > 0 || used < count ||
         text_clean(clean, sizeof(clean), plain, used) >= sizeof(clean)) {
-        ui_say(ui, SEV_WARN, "paste ignored: too long for one line");
+        ui_show_message(ui, SEV_WARN, "paste ignored: too long for one line");
         return;
     }
     if (ui->has_form) {
@@ -104,7 +104,7 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
 
 static void on_stall(void *context, bool is_given_up)
 {
-    ui_say(context, SEV_WARN,
+    ui_show_message(context, SEV_WARN,
            is_given_up ? "paste ignored: its end never arrived"
                        : "waiting for the rest of a paste; ESC cancels it");
 }
@@ -322,7 +322,7 @@ void ui_input_timeout(struct ui *ui, const struct model *model)
     ui->model = NULL;
 }
 
-void ui_say(struct ui *ui, enum severity severity, const char *text)
+void ui_show_message(struct ui *ui, enum severity severity, const char *text)
 {
     ui->state.flash_severity = severity;
     text_copy(ui->state.flash, sizeof(ui->state.flash), text);

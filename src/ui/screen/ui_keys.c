@@ -152,7 +152,7 @@ static void select_by(struct ui *ui, long step)
     long row = (long)selected_row(&screen, focus);
 
     if (panel->no_rows_hint != NULL) {
-        ui_say(ui, SEV_INFO, panel->no_rows_hint);
+        ui_show_message(ui, SEV_INFO, panel->no_rows_hint);
         return;
     }
     if (count == 0) {
@@ -202,7 +202,7 @@ static void open_detail(struct ui *ui)
     if (panel->detail == NULL) {
         toggle_page(ui, panel->page);
     } else if (panel->count(&screen) == 0 && !selected->is_set) {
-        ui_say(ui, SEV_INFO, "no details: this panel has no rows");
+        ui_show_message(ui, SEV_INFO, "no details: this panel has no rows");
     } else {
         if (!selected->is_set) {
             panel->identify(&screen, 0, selected);
@@ -224,13 +224,13 @@ static void set_sort(struct ui *ui, const char *words)
             sort++;
         }
         if (sort == UI_SORTS) {
-            ui_say(ui, SEV_WARN, "sort by trouble, loss, lag or name");
+            ui_show_message(ui, SEV_WARN, "sort by trouble, loss, lag or name");
             return;
         }
         ui->state.sort = (enum ui_sort)sort;
     }
     (void)snprintf(text, sizeof(text), "streams sorted by %s", sort_name(ui->state.sort));
-    ui_say(ui, SEV_INFO, text);
+    ui_show_message(ui, SEV_INFO, text);
 }
 
 /* Trailing blanks away, then a line break. */
@@ -260,13 +260,13 @@ void ui_copy(struct ui *ui, const char *text)
     char said[64];
 
     if (ui->term == NULL) {
-        ui_say(ui, SEV_WARN, "cannot copy: there is no terminal");
+        ui_show_message(ui, SEV_WARN, "cannot copy: there is no terminal");
     } else if (term_yank(ui->term, text, &err) != ST_OK) {
-        ui_say(ui, SEV_WARN, err.text);
+        ui_show_message(ui, SEV_WARN, err.text);
     } else {
         (void)snprintf(said, sizeof(said), "%zu bytes sent to the terminal's clipboard",
                        strlen(text));
-        ui_say(ui, SEV_INFO, said);
+        ui_show_message(ui, SEV_INFO, said);
     }
 }
 
@@ -332,7 +332,7 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
     } else {
         (void)snprintf(text, sizeof(text), "%s is not available: this screen is read-only",
                        action_name(action));
-        ui_say(ui, SEV_WARN, text);
+        ui_show_message(ui, SEV_WARN, text);
     }
 }
 
@@ -382,7 +382,7 @@ static void say_unknown(struct ui *ui, const char *word)
     (void)snprintf(text, sizeof(text), "unknown command \"%.60s\"%s%s%s", word,
                    nearest == NULL ? "" : "; did you mean \"", nearest == NULL ? "" : nearest,
                    nearest == NULL ? "; press ? for a list" : "\"?");
-    ui_say(ui, SEV_WARN, text);
+    ui_show_message(ui, SEV_WARN, text);
 }
 
 void ui_run_line(struct ui *ui, const struct model *model, const char *line)
