@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 
@@ -87,7 +88,7 @@ static const char *secret_of(const char *variable, size_t *length)
     if (at != NULL && name_length >= 5 && strncasecmp(value - 6, "proxy", 5) == 0) {
         *length = (size_t)(at - value);
     }
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(marks); i++) {
         if (memmem(variable, name_length, marks[i], strlen(marks[i])) != NULL) {
             *length = strlen(value);
         }

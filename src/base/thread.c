@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <time.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
@@ -18,7 +19,7 @@ void thread_block_signals(sigset_t *before)
     static const int own_faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGSYS, SIGTRAP, SIGABRT};
     sigset_t others;
     sigfillset(&others);
-    for (size_t i = 0; i < sizeof(own_faults) / sizeof(own_faults[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(own_faults); i++) {
         sigdelset(&others, own_faults[i]);
     }
     pthread_sigmask(SIG_SETMASK, &others, before);

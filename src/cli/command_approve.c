@@ -12,6 +12,7 @@
 #include "commands.h"
 #include "connect/operator.h"
 #include "farshore/actions/approval.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/net/nats_lib.h"
@@ -67,7 +68,7 @@ static void put_waiting(const struct approval_value *request, struct json_out *j
     json_open(json, NULL, '{');
     approval_value_print(request, json_out_key(json, "request"));
     json_open(json, "phrases", '{');
-    for (size_t i = 0; i < sizeof(decisions) / sizeof(decisions[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(decisions); i++) {
         approval_phrase(request, decisions[i].state, phrase);
         json_text(json, decisions[i].key, phrase);
     }

@@ -292,11 +292,11 @@ static void tell_ends(struct keep *keep)
     }
     const struct config_region *region = session_lock_region(&keep->config);
     const struct shared_value value = {.api = operator_api(keep->link),
-                                     .permit = keep->permit,
-                                     .region = region != NULL ? region->name : NULL,
-                                     .key = SHARED_KEY_ENDS,
-                                     .make = print_ends,
-                                     .context = keep};
+                                       .permit = keep->permit,
+                                       .region = region != NULL ? region->name : NULL,
+                                       .key = SHARED_KEY_ENDS,
+                                       .make = print_ends,
+                                       .context = keep};
     enum fs_status status = shared_value_change(&value, &err);
     for (int i = 1; i < TRIES && status == ST_TIMEOUT && is_ended == 0; i++) {
         (void)nanosleep(&pause, NULL);

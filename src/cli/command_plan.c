@@ -83,8 +83,8 @@ static void *open_entry(void *context)
 }
 
 /* What the servers say of the plan; where no login can ask, why. */
-static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_live_facts *received,
-                 struct plan_facts *facts)
+static void hear(struct plan_command *cmd, const struct plan *plan,
+                 struct plan_live_facts *received, struct plan_facts *facts)
 {
     struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
     if (cmd->link != NULL) {
@@ -104,7 +104,8 @@ static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_live_f
     const struct plan_request *request = &cmd->asked->request;
     if (cmd->link != NULL) { /* they add streams, of which more is to be queried */
         ready_facts_begin(&received->texts, alloc_heap());
-        plan_fetch_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region, received);
+        plan_fetch_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region,
+                         received);
         facts->moves = received->moves;
     }
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
@@ -171,7 +172,8 @@ static int print_plan(struct plan_command *cmd)
     plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
     facts.is_dry = true;
     dns_records_recall(cmd->records, cmd->link != NULL ? operator_api(cmd->link) : NULL,
-                       cmd->config->lock.region, here.past.runs, here.past.run_count, &cmd->reported);
+                       cmd->config->lock.region, here.past.runs, here.past.run_count,
+                       &cmd->reported);
     dns_take_readings(&cmd->reported, &facts);
     struct plan *plan = make_heard_plan(cmd, &received, &facts);
     if (plan == NULL) {

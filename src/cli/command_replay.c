@@ -7,6 +7,7 @@
 
 #include "commands.h"
 #include "console/replay_console.h"
+#include "farshore/base/array.h"
 
 struct replay_args {
     const char *at, *speed;
@@ -37,7 +38,7 @@ static int speed_of(const char *text)
                   {"8", 800},   {"16", 1600}, {"32", 3200}, {"64", 6400}};
 
     text += text[0] == 'x' ? 1 : 0;
-    for (size_t i = 0; i < sizeof(speeds) / sizeof(speeds[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(speeds); i++) {
         if (strcmp(text, speeds[i].text) == 0) {
             return speeds[i].pct;
         }

@@ -17,6 +17,7 @@
 #include <ev.h>
 
 #include "commands.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
@@ -69,7 +70,8 @@ static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
     if (region != SIZE_MAX) {
         view_return(session_model(returner->live.session), region, &view);
     }
-    if (age_ns >= most_ns || (age_ns >= least_ns && view.streams > 0 && view.reported == view.alive)) {
+    if (age_ns >= most_ns ||
+        (age_ns >= least_ns && view.streams > 0 && view.reported == view.alive)) {
         ev_break(loop, EVBREAK_ALL);
     }
 }
@@ -241,7 +243,7 @@ static int check_options(const struct options *options)
                                  options->reason};
     bool is_any = options->waive.count + options->stream_names.count + options->skip.count > 0 ||
                   options->reread;
-    for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(given); i++) {
         is_any = is_any || given[i] != NULL;
     }
     return is_any ? usage_error("return takes --region, --json and --for, and no other option") : 0;

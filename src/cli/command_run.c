@@ -257,7 +257,8 @@ static void on_looked(void *context)
         .options = cmd->options,
         .asked = cmd->asked,
         .logged = cmd->logged,
-        .hooks = {.context = cmd, .on_progress = on_told, .waiting = on_waiting, .ended = on_ended}};
+        .hooks = {
+            .context = cmd, .on_progress = on_told, .waiting = on_waiting, .ended = on_ended}};
     if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
         say_refused(cmd, err.text);

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/suggest.h"
 
 #define USAGE_COLUMN 45
@@ -46,7 +47,7 @@ COMMANDS
 const struct command *const command_list[] = {COMMANDS NULL};
 #undef COMMAND
 
-#define COMMAND_COUNT (sizeof(command_list) / sizeof(command_list[0]) - 1)
+#define COMMAND_COUNT (ARRAY_COUNT(command_list) - 1)
 
 const struct command *command_find(const char *name)
 {

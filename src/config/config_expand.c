@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "config_walk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
@@ -50,7 +51,7 @@ static bool append(struct config_walk *walk, const struct config_key *key, const
 static bool is_named_like_secret(const char *name)
 {
     static const char *const endings[] = {"PASSWORD", "PASS", "SECRET", "TOKEN", "KEY", "SEED"};
-    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(endings); i++) {
         size_t length = strlen(endings[i]);
         if (strlen(name) >= length && strcasecmp(name + strlen(name) - length, endings[i]) == 0) {
             return true;
@@ -131,7 +132,7 @@ static void warn_if_literal(struct config_walk *walk, const yaml_node_t *node,
 {
     static const char *const quotes[] = {"“", "”", "‘", "’", "„", "«"};
     bool is_nats_name = key->item == KIND_STREAM; /* $G is an account */
-    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(quotes); i++) {
         if (node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
             strncmp(out->written, quotes[i], strlen(quotes[i])) == 0) {
             PROBLEM(CONFIG_WARNING,

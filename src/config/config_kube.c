@@ -11,6 +11,7 @@
 #include "config.h"
 #include "config_schema.h"
 #include "config_walk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -95,7 +96,7 @@ enum fs_status config_fill_kube(struct config *config)
             return ST_NO_MEMORY;
         }
         memcpy(kube->steps.rows, default_steps, sizeof(default_steps));
-        kube->steps.count = sizeof(default_steps) / sizeof(default_steps[0]);
+        kube->steps.count = ARRAY_COUNT(default_steps);
     }
     return ST_OK;
 }

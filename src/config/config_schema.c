@@ -8,21 +8,21 @@
  */
 #include "config_schema.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define AT(type, member) offsetof(struct type, member)
 
 static const char *const provider_words[] = {"powerdns",   "rfc2136", "route53",
                                              "cloudflare", "exec",    "arc"};
-const struct name_table config_provider_types = {provider_words, COUNT(provider_words)};
+const struct name_table config_provider_types = {provider_words, ARRAY_COUNT(provider_words)};
 
 static const char *const record_words[] = {"A", "AAAA", "CNAME"};
-const struct name_table config_record_types = {record_words, COUNT(record_words)};
+const struct name_table config_record_types = {record_words, ARRAY_COUNT(record_words)};
 
 /* Roles that a file may give; the enumeration's fourth word means "not configured". */
 static const char *const role_words[] = {"primary", "standby", "arbiter"};
-static const struct name_table roles = {role_words, COUNT(role_words)};
+static const struct name_table roles = {role_words, ARRAY_COUNT(role_words)};
 
 #define FROM(key, member, from, text)                                                              \
     {                                                                                              \
@@ -58,13 +58,13 @@ static const struct config_key login_keys[] = {
      .offset = AT(config_login, is_anonymous),
      .help = "true: connect without credentials"},
 };
-static const struct config_map view_map = {"view", login_keys, COUNT(login_keys),
+static const struct config_map view_map = {"view", login_keys, ARRAY_COUNT(login_keys),
                                            sizeof(struct config_login)};
-static const struct config_map observe_map = {"observe", login_keys, COUNT(login_keys),
+static const struct config_map observe_map = {"observe", login_keys, ARRAY_COUNT(login_keys),
                                               sizeof(struct config_login)};
-static const struct config_map sys_map = {"sys", login_keys, COUNT(login_keys),
+static const struct config_map sys_map = {"sys", login_keys, ARRAY_COUNT(login_keys),
                                           sizeof(struct config_login)};
-static const struct config_map app_map = {"app", login_keys, COUNT(login_keys),
+static const struct config_map app_map = {"app", login_keys, ARRAY_COUNT(login_keys),
                                           sizeof(struct config_login)};
 
 static const struct config_key operator_keys[] = {
@@ -79,8 +79,8 @@ static const struct config_key operator_keys[] = {
      .map = &app_map,
      .help = "login of each account that has streams: one, or a list"},
 };
-static const struct config_map operator_map = {"operator", operator_keys, COUNT(operator_keys),
-                                               sizeof(struct config_operator)};
+static const struct config_map operator_map = {
+    "operator", operator_keys, ARRAY_COUNT(operator_keys), sizeof(struct config_operator)};
 
 static const struct config_key tls_keys[] = {
     {.name = "ca",
@@ -100,7 +100,7 @@ static const struct config_key tls_keys[] = {
      .offset = AT(config_tls, is_first),
      .help = "true: the servers expect the TLS handshake first"},
 };
-static const struct config_map tls_map = {"tls", tls_keys, COUNT(tls_keys),
+static const struct config_map tls_map = {"tls", tls_keys, ARRAY_COUNT(tls_keys),
                                           sizeof(struct config_tls)};
 
 static const struct config_key nats_keys[] = {
@@ -136,13 +136,13 @@ static const struct config_key nats_keys[] = {
      .map = &operator_map,
      .help = "logins that can make changes; check and plan use them only to read"},
 };
-static const struct config_map nats_map = {"nats", nats_keys, COUNT(nats_keys),
+static const struct config_map nats_map = {"nats", nats_keys, ARRAY_COUNT(nats_keys),
                                            sizeof(struct config_nats)};
 
 /* The keys after `urls` and `context`, which belong to one region. */
 #define REGION_ONLY_KEYS 2
 static const struct config_map shared_nats_map = {"nats", nats_keys + REGION_ONLY_KEYS,
-                                                  COUNT(nats_keys) - REGION_ONLY_KEYS,
+                                                  ARRAY_COUNT(nats_keys) - REGION_ONLY_KEYS,
                                                   sizeof(struct config_nats)};
 
 #define TIMING(type, key, member, low, high, text)                                                 \
@@ -194,7 +194,7 @@ static const struct config_key probe_keys[] = {
      .offset = AT(config_probe, is_third_party),
      .help = "true: an outside service reports on the region; its response is no sign of life"},
 };
-static const struct config_map probe_map = {"probes", probe_keys, COUNT(probe_keys),
+static const struct config_map probe_map = {"probes", probe_keys, ARRAY_COUNT(probe_keys),
                                             sizeof(struct config_probe)};
 
 static const struct config_key region_keys[] = {
@@ -229,7 +229,7 @@ static const struct config_key region_keys[] = {
      .map = &probe_map,
      .help = "HTTP and TCP health checks of the region, at most 16"},
 };
-static const struct config_map region_map = {"regions", region_keys, COUNT(region_keys),
+static const struct config_map region_map = {"regions", region_keys, ARRAY_COUNT(region_keys),
                                              sizeof(struct config_region)};
 
 static const struct config_key control_keys[] = {
@@ -250,7 +250,7 @@ static const struct config_key control_keys[] = {
      .help = "a URL instead; any HTTP status counts as a response"},
     TIMINGS(config_control),
 };
-static const struct config_map control_map = {"controls", control_keys, COUNT(control_keys),
+static const struct config_map control_map = {"controls", control_keys, ARRAY_COUNT(control_keys),
                                               sizeof(struct config_control)};
 
 static const struct config_key verdict_keys[] = {
@@ -265,7 +265,7 @@ static const struct config_key verdict_keys[] = {
      .least = NS_PER_S,
      .help = "how long a region must be healthy before it is OK again (120s)"},
 };
-static const struct config_map verdict_map = {"verdict", verdict_keys, COUNT(verdict_keys),
+static const struct config_map verdict_map = {"verdict", verdict_keys, ARRAY_COUNT(verdict_keys),
                                               sizeof(struct config_verdict)};
 
 #define OBJECTIVE(key, member, text)                                                               \
@@ -287,7 +287,7 @@ static const struct config_key objective_keys[] = {
              "suffix"},
 };
 static const struct config_map objectives_map = {
-    "objectives", objective_keys, COUNT(objective_keys), sizeof(struct config_objectives)};
+    "objectives", objective_keys, ARRAY_COUNT(objective_keys), sizeof(struct config_objectives)};
 
 #define STEPS(type)                                                                                \
     {                                                                                              \
@@ -297,9 +297,9 @@ static const struct config_map objectives_map = {
     }
 
 static const struct config_key move_keys[] = {STEPS(config_move)};
-static const struct config_map switchover_map = {"switchover", move_keys, COUNT(move_keys),
+static const struct config_map switchover_map = {"switchover", move_keys, ARRAY_COUNT(move_keys),
                                                  sizeof(struct config_move)};
-static const struct config_map failback_map = {"failback", move_keys, COUNT(move_keys),
+static const struct config_map failback_map = {"failback", move_keys, ARRAY_COUNT(move_keys),
                                                sizeof(struct config_move)};
 
 static const struct config_key failover_keys[] = {
@@ -316,8 +316,8 @@ static const struct config_key failover_keys[] = {
              "matches any suffix"},
     STEPS(config_failover),
 };
-static const struct config_map failover_map = {"failover", failover_keys, COUNT(failover_keys),
-                                               sizeof(struct config_failover)};
+static const struct config_map failover_map = {
+    "failover", failover_keys, ARRAY_COUNT(failover_keys), sizeof(struct config_failover)};
 
 static const struct config_key lock_keys[] = {
     {.name = "region",
@@ -326,7 +326,7 @@ static const struct config_key lock_keys[] = {
      .offset = AT(config_lock, region),
      .help = "region of the lock and state buckets (the standby)"},
 };
-static const struct config_map lock_map = {"lock", lock_keys, COUNT(lock_keys),
+static const struct config_map lock_map = {"lock", lock_keys, ARRAY_COUNT(lock_keys),
                                            sizeof(struct config_lock)};
 
 static const struct config_key verify_keys[] = {
@@ -335,7 +335,7 @@ static const struct config_key verify_keys[] = {
      .offset = AT(config_verify, publish_subject),
      .help = "accepted, and has no effect"},
 };
-static const struct config_map verify_map = {"verify", verify_keys, COUNT(verify_keys),
+static const struct config_map verify_map = {"verify", verify_keys, ARRAY_COUNT(verify_keys),
                                              sizeof(struct config_verify)};
 
 static const struct config_key recording_keys[] = {
@@ -354,8 +354,8 @@ static const struct config_key recording_keys[] = {
      .least = 16 << 20,
      .help = "limit of their total size; the oldest are deleted first (4GiB)"},
 };
-static const struct config_map recording_map = {"recording", recording_keys, COUNT(recording_keys),
-                                                sizeof(struct config_recording)};
+static const struct config_map recording_map = {
+    "recording", recording_keys, ARRAY_COUNT(recording_keys), sizeof(struct config_recording)};
 
 static const struct config_key endpoint_keys[] = {
     {.name = "url",
@@ -369,8 +369,8 @@ static const struct config_key endpoint_keys[] = {
      .offset = AT(config_endpoint, aws_region),
      .help = "the endpoint's AWS region"},
 };
-static const struct config_map endpoint_map = {"endpoints", endpoint_keys, COUNT(endpoint_keys),
-                                               sizeof(struct config_endpoint)};
+static const struct config_map endpoint_map = {
+    "endpoints", endpoint_keys, ARRAY_COUNT(endpoint_keys), sizeof(struct config_endpoint)};
 
 static const struct config_key routing_control_keys[] = {
     {.name = "region",
@@ -385,7 +385,7 @@ static const struct config_key routing_control_keys[] = {
      .help = "ARN of the routing control"},
 };
 static const struct config_map routing_control_map = {"routing_controls", routing_control_keys,
-                                                      COUNT(routing_control_keys),
+                                                      ARRAY_COUNT(routing_control_keys),
                                                       sizeof(struct config_routing_control)};
 
 #define PROVIDER_FROM(key, member, from, text)                                                     \
@@ -501,8 +501,8 @@ static const struct config_key provider_keys[] = {
      .offset = AT(config_provider, aws_region),
      .help = "AWS region for STS; it also selects GovCloud or China"},
 };
-static const struct config_map provider_map = {"providers", provider_keys, COUNT(provider_keys),
-                                               sizeof(struct config_provider)};
+static const struct config_map provider_map = {
+    "providers", provider_keys, ARRAY_COUNT(provider_keys), sizeof(struct config_provider)};
 
 static const struct config_key record_keys[] = {
     {.name = "name",
@@ -528,7 +528,7 @@ static const struct config_key record_keys[] = {
      .offset = AT(config_record, targets),
      .help = "the values for each region; a flip writes no others"},
 };
-static const struct config_map record_map = {"records", record_keys, COUNT(record_keys),
+static const struct config_map record_map = {"records", record_keys, ARRAY_COUNT(record_keys),
                                              sizeof(struct config_record)};
 
 static const struct config_key dns_keys[] = {
@@ -548,7 +548,7 @@ static const struct config_key dns_keys[] = {
      .map = &record_map,
      .help = "the records that a flip may change"},
 };
-static const struct config_map dns_map = {"dns", dns_keys, COUNT(dns_keys),
+static const struct config_map dns_map = {"dns", dns_keys, ARRAY_COUNT(dns_keys),
                                           sizeof(struct config_dns)};
 
 static const struct config_key cluster_keys[] = {
@@ -571,7 +571,7 @@ static const struct config_key cluster_keys[] = {
      .offset = AT(config_kube_cluster, kubeconfig),
      .help = "this cluster's kubeconfig, instead of the section's"},
 };
-static const struct config_map cluster_map = {"clusters", cluster_keys, COUNT(cluster_keys),
+static const struct config_map cluster_map = {"clusters", cluster_keys, ARRAY_COUNT(cluster_keys),
                                               sizeof(struct config_kube_cluster)};
 
 static const struct config_key replicas_keys[] = {
@@ -588,8 +588,8 @@ static const struct config_key replicas_keys[] = {
      .most = 100000,
      .help = "its replicas in the region that takes over"},
 };
-static const struct config_map replicas_map = {"replicas", replicas_keys, COUNT(replicas_keys),
-                                               sizeof(struct config_kube_replicas)};
+static const struct config_map replicas_map = {
+    "replicas", replicas_keys, ARRAY_COUNT(replicas_keys), sizeof(struct config_kube_replicas)};
 
 static const struct config_key velero_keys[] = {
     {.name = "namespace",
@@ -606,7 +606,7 @@ static const struct config_key velero_keys[] = {
      .least = NS_PER_S,
      .help = "greatest age of the last good backup (25h)"},
 };
-static const struct config_map velero_map = {"velero", velero_keys, COUNT(velero_keys),
+static const struct config_map velero_map = {"velero", velero_keys, ARRAY_COUNT(velero_keys),
                                              sizeof(struct config_velero)};
 
 static const struct config_key argocd_keys[] = {
@@ -620,7 +620,7 @@ static const struct config_key argocd_keys[] = {
      .item = KIND_KUBE_NAME,
      .help = "the Applications to watch and act on (all)"},
 };
-static const struct config_map argocd_map = {"argocd", argocd_keys, COUNT(argocd_keys),
+static const struct config_map argocd_map = {"argocd", argocd_keys, ARRAY_COUNT(argocd_keys),
                                              sizeof(struct config_argocd)};
 
 static const struct config_key kubernetes_keys[] = {
@@ -684,16 +684,16 @@ static const struct config_key kubernetes_keys[] = {
      .help = "how long a step waits for its result, such as Ready pods (5m)"},
 };
 static const struct config_map kubernetes_map = {
-    "kubernetes", kubernetes_keys, COUNT(kubernetes_keys), sizeof(struct config_kubernetes)};
+    "kubernetes", kubernetes_keys, ARRAY_COUNT(kubernetes_keys), sizeof(struct config_kubernetes)};
 
 static const char *const webhook_words[] = {"json", "slack", "pagerduty"};
-const struct name_table config_webhook_types = {webhook_words, COUNT(webhook_words)};
+const struct name_table config_webhook_types = {webhook_words, ARRAY_COUNT(webhook_words)};
 
 static const char *const severity_words[] = {"info", "warning", "critical"};
-const struct name_table config_webhook_severities = {severity_words, COUNT(severity_words)};
+const struct name_table config_webhook_severities = {severity_words, ARRAY_COUNT(severity_words)};
 
 static const char *const event_words[] = {"verdict", "blind", "run"};
-const struct name_table config_webhook_events = {event_words, COUNT(event_words)};
+const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
     {                                                                                              \
@@ -715,7 +715,7 @@ static const struct config_key webhook_header_keys[] = {
               "command that prints the value"),
 };
 static const struct config_map webhook_header_map = {"a webhook's header", webhook_header_keys,
-                                                     COUNT(webhook_header_keys),
+                                                     ARRAY_COUNT(webhook_header_keys),
                                                      sizeof(struct config_webhook_header)};
 
 static const struct config_key webhook_keys[] = {
@@ -769,7 +769,7 @@ static const struct config_key webhook_keys[] = {
      .offset = AT(config_webhook, ca_file),
      .help = "PEM file with the CAs to trust, instead of the system's"},
 };
-static const struct config_map webhook_map = {"a webhook", webhook_keys, COUNT(webhook_keys),
+static const struct config_map webhook_map = {"a webhook", webhook_keys, ARRAY_COUNT(webhook_keys),
                                               sizeof(struct config_webhook)};
 
 static const struct config_key notifications_keys[] = {
@@ -780,7 +780,7 @@ static const struct config_key notifications_keys[] = {
      .help = "the webhooks, at most 16"},
 };
 static const struct config_map notifications_map = {"notifications", notifications_keys,
-                                                    COUNT(notifications_keys),
+                                                    ARRAY_COUNT(notifications_keys),
                                                     sizeof(struct config_notifications)};
 
 static const struct config_key cost_keys[] = {
@@ -794,7 +794,7 @@ static const struct config_key cost_keys[] = {
      .offset = AT(config_cost, currency),
      .help = "a label for the price, such as USD"},
 };
-static const struct config_map cost_map = {"cost", cost_keys, COUNT(cost_keys),
+static const struct config_map cost_map = {"cost", cost_keys, ARRAY_COUNT(cost_keys),
                                            sizeof(struct config_cost)};
 
 #define SECTION(key, member, table, text)                                                          \
@@ -874,5 +874,5 @@ static const struct config_key top_keys[] = {
      .offset = AT(config, kubernetes),
      .help = "the regions' Kubernetes clusters; ignored without `clusters`"},
 };
-const struct config_map config_schema = {"the file", top_keys, COUNT(top_keys),
+const struct config_map config_schema = {"the file", top_keys, ARRAY_COUNT(top_keys),
                                          sizeof(struct config)};

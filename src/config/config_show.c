@@ -12,6 +12,7 @@
 
 #include "config.h"
 #include "config_schema.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/net/nats_secret.h"
@@ -29,7 +30,7 @@ static bool is_plain(const char *text)
     static const char rest[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-$";
     static const char *const words[] = {"null", "true", "false", "yes", "no", "on", "off"};
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
         if (strcmp(words[i], text) == 0) {
             return false;
         }
@@ -70,7 +71,7 @@ static void put_size(struct strbuf *out, int64_t bytes)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
     size_t i = 0;
-    while (i + 1 < sizeof(units) / sizeof(units[0]) && bytes % 1024 == 0) {
+    while (i + 1 < ARRAY_COUNT(units) && bytes % 1024 == 0) {
         bytes /= 1024;
         i++;
     }

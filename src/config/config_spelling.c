@@ -10,10 +10,10 @@
 
 #include "config.h"
 #include "config_walk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define DIGITS "0123456789"
 #define NUMBER_BYTES 40
 #define COMMA "a comma can be a decimal point or a thousands separator; write 1.5 or 1500"
@@ -123,7 +123,7 @@ static int64_t duration_unit_ns(const char *word, size_t length)
                  {"h hr hrs hour hours", 60 * NS_PER_MINUTE},
                  {"d day days", 24 * 60 * NS_PER_MINUTE},
                  {"w week weeks", 7 * 24 * 60 * NS_PER_MINUTE}};
-    for (size_t i = 0; i < COUNT(units); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(units); i++) {
         if (is_among(word, length, units[i].words)) {
             return units[i].ns;
         }

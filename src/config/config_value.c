@@ -14,6 +14,7 @@
 
 #include "config.h"
 #include "config_schema.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
@@ -267,7 +268,7 @@ static const char *workload_problem(const char *text, size_t length)
 static const char *kube_step_problem(const char *text)
 {
     static const char *const steps[] = {"freeze", "restore", "sync", "scale", "secrets"};
-    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
         if (strcmp(text, steps[i]) == 0) {
             return NULL;
         }

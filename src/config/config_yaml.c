@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "config_walk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 /* What a node amounts to with its aliases written out. Each node counts its text and one byte. */
@@ -347,7 +348,7 @@ bool config_yaml_check_tag(struct config_walk *walk, const yaml_node_t *node,
     const char *tag = (const char *)node->tag;
     bool is_standard = strncmp(tag, prefix, strlen(prefix)) == 0;
     tag += is_standard ? strlen(prefix) : 0;
-    for (size_t i = 0; is_standard && i < sizeof(harmless) / sizeof(harmless[0]); i++) {
+    for (size_t i = 0; is_standard && i < ARRAY_COUNT(harmless); i++) {
         if (strcmp(tag, harmless[i]) == 0) {
             return true;
         }

@@ -52,7 +52,8 @@ static size_t gather_changes(const struct dns_records *records, const struct dns
     for (size_t i = 0; i < reported->count; i++) {
         const struct plan_record *row = &reported->rows[i];
         for (size_t k = 0; k < row->target_count; k++, received++) {
-            if (strcmp(row->provider, provider) != 0 || !is_to_hear(row, &row->targets[k], received)) {
+            if (strcmp(row->provider, provider) != 0 ||
+                !is_to_hear(row, &row->targets[k], received)) {
                 continue;
             }
             changes[count] = change_to(row, &row->targets[k]);

@@ -300,10 +300,11 @@ static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
     for (size_t i = 0; i < out->count; i++) {
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
             out->rows[i] = is_reported ? asking->rows[i] : out->rows[i];
-            out->results[i] = is_reported ? asking->results[i]
-                                      : (struct dns_read_result){
-                                            .status = asking != NULL ? ST_TIMEOUT : ST_NO_MEMORY};
-            out->rows[i].why = is_reported          ? out->rows[i].why
+            out->results[i] =
+                is_reported ? asking->results[i]
+                            : (struct dns_read_result){.status = asking != NULL ? ST_TIMEOUT
+                                                                                : ST_NO_MEMORY};
+            out->rows[i].why = is_reported      ? out->rows[i].why
                                : asking != NULL ? "the provider did not respond in time"
                                                 : "out of memory";
         }

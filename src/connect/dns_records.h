@@ -73,7 +73,8 @@ void dns_records_doubt(struct dns_records *records, struct dns_readings *reporte
  * runs  this machine's journals, newest first. Nothing is borrowed from them.
  */
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_state *const *runs, size_t run_count, struct dns_readings *reported);
+                        struct journal_state *const *runs, size_t run_count,
+                        struct dns_readings *reported);
 
 /* Into the facts, which borrow it, with its present age. */
 void dns_take_readings(struct dns_readings *reported, struct plan_facts *facts);

@@ -30,8 +30,8 @@ struct dns_records {
     const struct config *config;
     struct run_provider *providers; /* in the configuration's order; NULL: it cannot be used */
     struct entry *entries;
-    struct plan_record *rows; /* without what is read */
-    struct received *received;      /* one for each target of each row */
+    struct plan_record *rows;  /* without what is read */
+    struct received *received; /* one for each target of each row */
     size_t received_count;
     size_t count; /* of providers */
 };

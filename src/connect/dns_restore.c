@@ -273,7 +273,8 @@ void dns_restores_free(struct dns_restores *restores)
 }
 
 void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
-                        struct journal_state *const *runs, size_t run_count, struct dns_readings *reported)
+                        struct journal_state *const *runs, size_t run_count,
+                        struct dns_readings *reported)
 {
     size_t count = 0;
     for (size_t i = 0; i < reported->count; i++) {
@@ -282,7 +283,8 @@ void dns_records_recall(struct dns_records *records, struct api *api, const char
     if (count == 0 || reported->restores != NULL) {
         return;
     }
-    reported->restores = calloc(1, sizeof(*reported->restores) + count * sizeof(struct plan_restore));
+    reported->restores =
+        calloc(1, sizeof(*reported->restores) + count * sizeof(struct plan_restore));
     if (reported->restores == NULL) {
         return;
     }

@@ -147,9 +147,10 @@ static bool may_suspend(void *context)
 {
     struct console *console = context;
     if (forms_is_running(console->forms)) {
-        ui_show_message(console->ui, SEV_WARN,
-               "cannot suspend during a run. Press q twice to close the screen and let the run "
-               "finish");
+        ui_show_message(
+            console->ui, SEV_WARN,
+            "cannot suspend during a run. Press q twice to close the screen and let the run "
+            "finish");
         return false;
     }
     return true;

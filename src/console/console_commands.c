@@ -258,7 +258,8 @@ void console_command(void *context, const char *line)
     } else if (strncmp(line, "reload", length) == 0) {
         console_load_assets(console);
     } else if (console->replay != NULL) {
-        ui_show_message(console->ui, SEV_WARN, "this command needs live data: return to live first");
+        ui_show_message(console->ui, SEV_WARN,
+                        "this command needs live data: return to live first");
     } else if (strncmp(line, "status", length) == 0) {
         say_status(console);
     } else if (strncmp(line, "check", length) == 0) {

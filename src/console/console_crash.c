@@ -12,11 +12,12 @@
 #include <stddef.h>
 
 #include "console_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/ui/term.h"
 
 static const int crash_numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT, SIGSYS};
-#define CRASHES (sizeof(crash_numbers) / sizeof(crash_numbers[0]))
+#define CRASHES ARRAY_COUNT(crash_numbers)
 
 static void on_crash(int number, siginfo_t *info, void *context);
 

@@ -70,7 +70,7 @@ struct console {
     struct replay_opening *opening; /* a recording whose disk lets us wait; NULL none */
     bool is_opening;                /* and it is not told yet that it is open */
     ev_timer replay_timer;          /* while time runs there, or something is searched */
-    struct strbuf screen, reported;     /* what ui_save() wrote: now, and in the last EVT_SCREEN */
+    struct strbuf screen, reported; /* what ui_save() wrote: now, and in the last EVT_SCREEN */
     struct bridge *bridge;          /* brings results of jobs back */
     struct lab_job lab_job;
     struct check_job check_job;

@@ -73,7 +73,8 @@ static void begin(struct console *console)
     }
     if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
         console->is_opening = false; /* what is open by then waits for the next time */
-        ui_show_message(console->ui, SEV_WARN, "cannot look back during a run or while a form is open");
+        ui_show_message(console->ui, SEV_WARN,
+                        "cannot look back during a run or while a form is open");
         return;
     }
     if (!was_late) {
@@ -81,7 +82,8 @@ static void begin(struct console *console)
     }
     if (status == ST_OK && !replay_opening_is_done(console->opening, OPEN_MS)) {
         console->is_opening = true;
-        ui_show_message(console->ui, SEV_WARN, "opening the recording (slow disk); still showing live data");
+        ui_show_message(console->ui, SEV_WARN,
+                        "opening the recording (slow disk); still showing live data");
         return;
     }
     console->is_opening = false;

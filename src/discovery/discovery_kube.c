@@ -16,6 +16,7 @@
 #include "config/config_schema.h"
 #include "config/secret.h"
 #include "discovery.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
@@ -145,7 +146,7 @@ static bool is_platform_namespace(const char *name)
         "velero",        "argocd",        "external-secrets",  "external-dns", "cert-manager",
         "ingress-nginx", "istio-ingress", "karpenter",         "monitoring",   "tigera-operator",
         "nats",          "farshore",      "local-path-storage"};
-    for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(patterns); i++) {
         if (fnmatch(patterns[i], name, 0) == 0) {
             return true;
         }

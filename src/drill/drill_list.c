@@ -3,6 +3,8 @@
  */
 #include "drill_list.h"
 
+#include "farshore/base/array.h"
+
 /* clang-format off */
 #define DRILLS(DRILL) \
     DRILL(drill_region_loss) \
@@ -20,4 +22,4 @@ DRILLS(DECLARE)
 #define ADDRESS(kind) &(kind),
 const struct drill_kind *const drill_list[] = {DRILLS(ADDRESS) NULL};
 
-_Static_assert(sizeof(drill_list) / sizeof(drill_list[0]) <= DRILL_KINDS, "too many drills");
+_Static_assert(ARRAY_COUNT(drill_list) <= DRILL_KINDS, "too many drills");

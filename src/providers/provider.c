@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -38,7 +39,7 @@ static const struct provider_driver *const drivers[] = {
 
 const struct provider_driver *provider_at(size_t index)
 {
-    return index < sizeof(drivers) / sizeof(drivers[0]) ? drivers[index] : NULL;
+    return index < ARRAY_COUNT(drivers) ? drivers[index] : NULL;
 }
 
 const struct provider_driver *provider_find(const char *type)
@@ -82,7 +83,7 @@ static bool copy_options(struct provider_options *copy)
     is_fine = copy_list(&copy->switches, &copy->switch_count) && is_fine;
     is_fine = copy_list(&copy->command, &copy->command_count) && is_fine;
     is_fine = copy_text(&copy->directory) && is_fine;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         is_fine = copy_text(texts[i]) && is_fine;
     }
     is_fine = copy_text(&copy->aws_profile) && is_fine;
@@ -150,7 +151,7 @@ void provider_close(struct provider *provider)
         struct provider_options *options = &provider->options;
         const char *texts[] = {options->name, options->type,     options->url,
                                options->zone, options->key_name, options->ca_file};
-        for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
             free_text(texts[i]);
         }
         free_text(options->aws_profile);
@@ -220,7 +221,7 @@ enum fs_status provider_fetch(const struct provider *provider, const struct prov
 void provider_credentials_wipe(struct provider_credentials *credentials)
 {
     struct strbuf *parts[] = {&credentials->key_id, &credentials->secret, &credentials->token};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         strbuf_destroy(parts[i]);
         strbuf_init(parts[i], alloc_wiped());
     }
@@ -293,7 +294,7 @@ static enum fs_status await_backoff(const struct provider *provider, int64_t end
 static enum fs_status check_type(const struct record_set *set, struct err *err)
 {
     static const char *const types[] = {"A", "AAAA", "CNAME"};
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
         if (strcmp(set->type, types[i]) == 0) {
             return ST_OK;
         }
@@ -417,7 +418,7 @@ static enum fs_status check_change(const struct provider_driver *driver,
 }
 
 static void on_status(struct set_draft *draft, size_t index, const struct record_set *set,
-                 const char *detail)
+                      const char *detail)
 {
     struct record_set about = *set;
     about.detail = detail;
@@ -468,7 +469,8 @@ static enum fs_status clean_sets(const struct record_change *changes, size_t cou
         const struct record_change *change = &changes[i];
         const char *detail = change->after.detail;
         on_status(&draft, 2 * i, &change->before, change->before.detail);
-        on_status(&draft, 2 * i + 1, &change->after, detail != NULL ? detail : change->before.detail);
+        on_status(&draft, 2 * i + 1, &change->after,
+                  detail != NULL ? detail : change->before.detail);
     }
     return draft_end(&draft, out, err);
 }

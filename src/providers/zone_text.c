@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
+
 /* n name, 2 and 4 numbers of so many bytes, t texts until the end. */
 static const struct {
     uint16_t type;
@@ -104,10 +106,10 @@ void zone_text_put(struct strbuf *out, const struct wire_reader *in,
                    const struct wire_record *record)
 {
     size_t row = 0;
-    while (row < sizeof(forms) / sizeof(forms[0]) && forms[row].type != record->type) {
+    while (row < ARRAY_COUNT(forms) && forms[row].type != record->type) {
         row++;
     }
-    bool is_known = row < sizeof(forms) / sizeof(forms[0]);
+    bool is_known = row < ARRAY_COUNT(forms);
     strbuf_printf(out, "%s %u IN ", record->name, record->ttl_s);
     if (is_known) {
         strbuf_put(out, forms[row].word);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "assets.h"
+#include "farshore/base/array.h"
 #include "farshore/ui/saved.h"
 
 const struct ui_command console_commands[] = {
@@ -16,7 +17,7 @@ const struct ui_command console_commands[] = {
     {"check", "check whether a failover would work now"},
     {"lab", "lab FAULT…: inject or heal a fault: kill rg1, heal rg1-rg2"},
 };
-const size_t console_command_count = sizeof(console_commands) / sizeof(console_commands[0]);
+const size_t console_command_count = ARRAY_COUNT(console_commands);
 
 enum fs_status recorded_screen_open(struct recorded_screen *screen, struct err *err)
 {

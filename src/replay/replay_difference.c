@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -28,7 +29,7 @@
 
 /* Two texts that say the same are no difference. */
 static void on_status(struct replay_list *out, enum severity severity, const char *label,
-                 const char *before, const char *after)
+                      const char *before, const char *after)
 {
     if (strcmp(before, after) != 0) {
         (void)replay_list_add(out, 0, 0, severity, "%-*s %s -> %s", LABEL_COLS, label, before,
@@ -72,8 +73,8 @@ static void tell_regions(const struct model *before, const struct model *after,
         bool is_there = find_region(before, now.name, &then);
         (void)snprintf(label, sizeof(label), "region %s", now.name);
         on_status(out, severity_of_verdict(now.verdict), label,
-             is_there ? name_of(&names_verdict, then.verdict) : "not seen",
-             name_of(&names_verdict, now.verdict));
+                  is_there ? name_of(&names_verdict, then.verdict) : "not seen",
+                  name_of(&names_verdict, now.verdict));
         if (is_there) {
             (void)snprintf(label, sizeof(label), "  clients in %s", now.name);
             count_text(&then.clients, left);
@@ -142,7 +143,7 @@ static void tell_whole(const struct model *before, const struct model *after,
     char left[VALUE_BYTES];
     char right[VALUE_BYTES];
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         rows[i].print(before, left);
         rows[i].print(after, right);
         on_status(out, SEV_OK, rows[i].label, left, right);
@@ -169,7 +170,7 @@ static void tell_servers(const struct model *before, const struct model *after,
         }
         (void)snprintf(label, sizeof(label), "server %s", now.name);
         on_status(out, severity_of_server(now.state), label, was,
-             name_of(&names_server_state, now.state));
+                  name_of(&names_server_state, now.state));
     }
 }
 
@@ -191,7 +192,8 @@ static void tell_links(const struct model *before, const struct model *after,
         }
         (void)snprintf(label, sizeof(label), "%s %s -> %s",
                        name_of(&names_link_kind, view_link_kind(after, i)), now.from, now.to);
-        on_status(out, severity_of_link(now.state), label, was, name_of(&names_link_state, now.state));
+        on_status(out, severity_of_link(now.state), label, was,
+                  name_of(&names_link_state, now.state));
     }
 }
 
@@ -283,8 +285,8 @@ static void tell_kubernetes(const struct model *before, const struct model *afte
 
     if (kube_overview_read(before, &then) && kube_overview_read(after, &now)) {
         on_status(out, now.severity, "Kubernetes standby",
-             name_of(&names_kube_readiness, then.readiness),
-             name_of(&names_kube_readiness, now.readiness));
+                  name_of(&names_kube_readiness, then.readiness),
+                  name_of(&names_kube_readiness, now.readiness));
         tell_cluster(before, &then, after, &now, KUBE_PRIMARY, out);
         tell_cluster(before, &then, after, &now, KUBE_STANDBY, out);
     }

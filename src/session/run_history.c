@@ -124,8 +124,8 @@ static bool has_moved(const struct journal_state *logged)
 {
     bool has_sent = logged->state != RUN_STOPPED;
     for (size_t i = 0; i < logged->step_count && !has_sent; i++) {
-        has_sent =
-            logged->steps[i].plan.kind != DO_SETUP && logged->steps[i].sent > logged->steps[i].refused;
+        has_sent = logged->steps[i].plan.kind != DO_SETUP &&
+                   logged->steps[i].sent > logged->steps[i].refused;
     }
     return has_sent && !verb_name_has(logged->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
 }

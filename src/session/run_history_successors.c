@@ -99,11 +99,12 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
     const char *account = view_account_name(bus->model, plan_step_key(step));
     uint64_t successor_seq = 0;
     bool is_unseen = read_seq(step, PLAN_SUCCESSOR_SEQ, &successor_seq);
-    bool is_seen =
-        read_seq(step, PLAN_MIRROR_SEQ, &successor_seq) &&
-        plan_has_origin(bus->model, account, origin_of(step), logged->head.from, logged->begun_at_ns);
+    bool is_seen = read_seq(step, PLAN_MIRROR_SEQ, &successor_seq) &&
+                   plan_has_origin(bus->model, account, origin_of(step), logged->head.from,
+                                   logged->begun_at_ns);
     if ((!is_unseen && !is_seen) ||
-        !plan_lacks_successor(bus->model, account, origin_of(step), step->stream, logged->last_at_ns) ||
+        !plan_lacks_successor(bus->model, account, origin_of(step), step->stream,
+                              logged->last_at_ns) ||
         is_superseded(past, run, step) || is_name_reclaimed(logged, step)) {
         return;
     }

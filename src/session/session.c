@@ -18,6 +18,7 @@
 #include "config/config.h"
 #include "config/version.h"
 #include "farshore/base/alloc.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
@@ -40,7 +41,7 @@ static const struct session_feed *const feeds[] = {
     SESSION_FEEDS
 #undef FEED
 };
-#define FEEDS (sizeof(feeds) / sizeof(feeds[0]))
+#define FEEDS ARRAY_COUNT(feeds)
 
 struct session {
     struct session_options options;

@@ -40,7 +40,7 @@ static void on_status(const struct plan_record *record, struct event_sink out)
                          .kind = record->type,
                          .role = DNS_ROLE_PROVIDER,
                          .server = record->provider,
-                         .outcome = !is_reported                  ? DNS_ANSWER_ERROR
+                         .outcome = !is_reported              ? DNS_ANSWER_ERROR
                                     : record->value_count > 0 ? DNS_ANSWER_OK
                                                               : DNS_ANSWER_NODATA,
                          .values = is_reported ? values.text : NULL,

@@ -108,8 +108,8 @@ static bool read_one(struct session_past *past, const char *path)
 {
     struct player *player = NULL;
     bool is_reported = player_open(path, &player, NULL) == ST_OK &&
-                   player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
-                   on_status(past, player);
+                       player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
+                       on_status(past, player);
     player_close(player);
     return is_reported;
 }

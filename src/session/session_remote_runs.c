@@ -102,7 +102,7 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     if (region == NULL) {
         return ST_OK;
     }
-    struct session_told *reported = calloc(1, sizeof(*on_progress));
+    struct session_told *reported = calloc(1, sizeof(*reported));
     if (reported == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
@@ -113,12 +113,13 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     const struct logins_options logins = {.loop = env->loop,
                                           .bridge = env->bridge,
                                           .config = env->config,
-                                          .which =
-                                              reported->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
+                                          .which = reported->is_view ? LOGINS_VIEW
+                                                                     : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
                                           .context = reported};
-    enum fs_status status = run_watch_open(
-        &reported->watch, env->loop, &(struct event_sink){&reported->filter, remote_run_filter_put}, err);
+    enum fs_status status =
+        run_watch_open(&reported->watch, env->loop,
+                       &(struct event_sink){&reported->filter, remote_run_filter_put}, err);
     return status == ST_OK ? logins_start(&reported->logins, &logins, err) : status;
 }
 

@@ -62,7 +62,8 @@ static void begin(struct session_heirs *successors)
     const struct worker_job job = {read_journals, journals_read, successors};
     plan_past_cluster(successors->bus->model, successors->cluster);
     successors->has_begun = successors->cluster[0] != '\0';
-    if (successors->has_begun && state_folder("runs", successors->folder, sizeof(successors->folder)) &&
+    if (successors->has_begun &&
+        state_folder("runs", successors->folder, sizeof(successors->folder)) &&
         worker_start(&successors->worker, successors->bridge, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "session", "cannot read the journals: %s", err.text);
     }

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
@@ -92,7 +93,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
         /* for object stores only: the mirror keeps the chunks of replaced objects */
         {"max_bytes", "-1"}};
     size_t unused = !stream_is_bucket(origin->name) ? 3 : stream_is_kv(origin->name) ? 1 : 0;
-    size_t edit_count = sizeof(edits) / sizeof(edits[0]) - unused;
+    size_t edit_count = ARRAY_COUNT(edits) - unused;
     enum fs_status status = name.has_failed || placement.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : as_mirror(origin, &mirror, err);

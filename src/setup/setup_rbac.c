@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "config/config_schema.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define RBAC_GROUP "rbac.authorization.k8s.io"
@@ -117,7 +118,7 @@ static void put_role(const struct writer *writer, const char *namespace)
     const char *kind = namespace != NULL ? "Role" : "ClusterRole";
     struct strbuf lines;
     strbuf_init(&lines, alloc_heap());
-    for (const struct rule *rule = rules; rule < rules + sizeof(rules) / sizeof(rules[0]); rule++) {
+    for (const struct rule *rule = rules; rule < rules + ARRAY_COUNT(rules); rule++) {
         bool belongs = rule->scope == WORKLOADS
                            ? is_listed(&writer->kube->namespaces, namespace)
                            : text_equal(namespace_of(writer->kube, rule->scope), namespace);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "setup_advice.h"
 #include "setup_permissions.h"
 
@@ -139,7 +140,7 @@ static void put_nsc_wallboard(const struct advice_ctx *ctx)
     const char *account = ctx->first->name;
     strbuf_put(out, "# Let the wallboard, which has only the view user, read the lock, the "
                     "current run\n# and the observer's state.\n");
-    for (size_t i = 0; i < sizeof(mappings) / sizeof(mappings[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(mappings); i++) {
         put_nsc(out, "add mapping", account);
         strbuf_printf(out, " --from '%s' --to '%s'\n", mappings[i][0], mappings[i][1]);
     }
@@ -211,7 +212,7 @@ static void put_conf_wallboard(const struct advice_ctx *ctx)
         strbuf_put(ctx->out, "] } ]\n");
     }
     strbuf_put(ctx->out, "    mappings: {\n");
-    for (size_t i = 0; i < sizeof(mappings) / sizeof(mappings[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(mappings); i++) {
         strbuf_printf(ctx->out, "      \"%s\": \"%s\"\n", mappings[i][0], mappings[i][1]);
     }
     strbuf_put(ctx->out, "    }\n");

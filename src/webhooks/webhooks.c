@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "config/config.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -182,7 +183,7 @@ void webhooks_prometheus(struct webhooks *webhooks, struct strbuf *out)
         {"farshore_webhook_rejected_total", "counter", "Notifications that the webhook rejected"},
         {"farshore_webhook_dropped_total", "counter", "Notifications dropped from the queue"},
     };
-    for (size_t m = 0; m < sizeof(metrics) / sizeof(metrics[0]); m++) {
+    for (size_t m = 0; m < ARRAY_COUNT(metrics); m++) {
         strbuf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", metrics[m].name, metrics[m].help,
                       metrics[m].name, metrics[m].type);
         for (size_t i = 0; i < webhooks->count; i++) {

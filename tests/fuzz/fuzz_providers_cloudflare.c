@@ -53,7 +53,7 @@ static void read_result(const struct strbuf *result, const char *type)
     enum fs_status status =
         cloudflare_find_balancer(result, wanted.name, &balancer, &bytes)
             ? cloudflare_describe_balancer(&draft, 0, &wanted, &zone, json_span(balancer, bytes),
-                                       result, NULL)
+                                           result, NULL)
             : cloudflare_describe_records(&draft, 0, &wanted, &zone, json_span_buf(result), NULL);
     if (status != ST_OK) {
         draft_drop(&draft);

@@ -139,8 +139,8 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
  * Returns  as api_change(); ST_INVALID for any other subject.
  */
 enum fs_status api_publish(struct api *api, const struct permit *permit,
-                        const struct api_request *request, struct api_reply *reply,
-                        struct err *err);
+                           const struct api_request *request, struct api_reply *reply,
+                           struct err *err);
 
 /* What a server's err_code means and what can be done; NULL for one that is not known. */
 const char *api_error_text(int64_t code);

@@ -43,7 +43,7 @@ struct run_hooks {
     /* The same for a step that is about to delete an origin whose region is silent: is it dead? */
     enum fs_status (*judge_death)(void *context, size_t step, struct err *err);
     void (*on_progress)(void *context, const struct run_news *news); /* NULL: nobody listens */
-    void (*reached)(void *context, const char *point);        /* as in struct api_right */
+    void (*reached)(void *context, const char *point);               /* as in struct api_right */
     /*
      * Do all servers of the zone answer each change's `after`? ST_OK; ST_AGAIN: not yet; ST_UNSUPPORTED: nobody
      * asks them. text says how many do. NULL: nobody asks.
@@ -110,7 +110,7 @@ struct run_options {
     size_t parallel_moves; /* of those, streams that the servers move at a time; 0 is 1 */
     struct run_moves moves;
     const struct journal_state
-        *logged;                     /* an interrupted run's, of the same steps; NULL: a new one */
+        *logged;                    /* an interrupted run's, of the same steps; NULL: a new one */
     const atomic_bool *is_stopping; /* set: stop after the steps in progress; NULL never */
     int64_t
         max_wait_ns; /* how long a run that has sent something waits for guards that time mends */

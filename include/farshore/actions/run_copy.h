@@ -61,6 +61,6 @@ enum fs_status run_copy_end(struct run_copy *copy, struct err *err);
  *          without a permit, ST_INVALID, ST_NO_MEMORY.
  */
 enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
-                                  struct err *err);
+                                   struct err *err);
 
 #endif

@@ -17,7 +17,7 @@ enum shared_key {
     SHARED_KEY_ENDS, /* "ends": where returned streams ended */
     SHARED_KEY_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
     SHARED_KEY_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
-    SHARED_KEY_MOVES,    /* "moves": the streams whose moves are unfinished */
+    SHARED_KEY_MOVES, /* "moves": the streams whose moves are unfinished */
 };
 
 const char *shared_subject(enum shared_key key);

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
+#include "farshore/base/text.h"
 
 struct strbuf {
     const struct fs_alloc *alloc;
@@ -33,8 +34,9 @@ void strbuf_reset(struct strbuf *buf);
 bool strbuf_reserve(struct strbuf *buf, size_t more_bytes);
 
 void strbuf_put(struct strbuf *buf, const char *text);
-/* Several texts, one behind the other; NULL ends them. */
+/* Append each string of an array that ends with NULL. */
 void strbuf_put_parts(struct strbuf *buf, const char *const *parts);
+#define STRBUF_PUT(buf, ...) strbuf_put_parts((buf), TEXT_PARTS(__VA_ARGS__))
 void strbuf_put_bytes(struct strbuf *buf, const char *bytes, size_t count);
 void strbuf_put_char(struct strbuf *buf, char c);
 void strbuf_put_u64(struct strbuf *buf, uint64_t value);

@@ -44,11 +44,11 @@ struct evt_past_stream {
     int64_t config_age_ns; /* since a server last told the config; -1 never */
     const char *raw;       /* the config, byte for byte; NULL never seen */
     const char *before;    /* as it was before a fence moved its subjects; NULL: they are its own */
-    const char *successor;      /* the mirror that was promoted in its place; NULL none */
-    uint64_t successor_seq;     /* where that one ended then */
-    uint64_t end_seq;      /* where this one ended when it came back; 0 it was not away */
-    int64_t away_at_ns;    /* in the middle of that silence */
-    bool is_end_unsure;    /* it may have ended a little behind end_seq */
+    const char *successor; /* the mirror that was promoted in its place; NULL none */
+    uint64_t successor_seq;  /* where that one ended then */
+    uint64_t end_seq;        /* where this one ended when it came back; 0 it was not away */
+    int64_t away_at_ns;      /* in the middle of that silence */
+    bool is_end_unsure;      /* it may have ended a little behind end_seq */
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *moved_from;  /* the region that it left without a run; NULL none */
     int64_t moved_at_ns;     /* UTC */

@@ -92,12 +92,13 @@ struct guard_report {
  * step    index below plan->step_count, or GUARD_ALL. A step that only reads has few.
  * alloc   of the report's rows; given back by guard_report_end(). The report is filled anew.
  */
-void guard_evaluate(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
-                 size_t step, const struct fs_alloc *alloc, struct guard_report *out);
+void guard_evaluate(const struct model *model, const struct plan_facts *facts,
+                    const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                    struct guard_report *out);
 /* For a step that deletes an origin, once it has found the region silent: is that region dead? */
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
-                       const struct plan *plan, size_t step, const struct fs_alloc *alloc,
-                       struct guard_report *out);
+                          const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                          struct guard_report *out);
 /* Do the guards of such a step read plan_facts.owners of its stream? */
 bool guard_needs_owners(enum plan_kind kind);
 

@@ -88,8 +88,8 @@ struct plan_stream {
     const char *account, *account_key, *origin;
     const char *name;   /* in ids: "AGENTESE", or "APP/AGENTESE" where there are several accounts */
     const char *mirror; /* in the region `to`; NULL none */
-    const char *successor;   /* that takes the writes in the end: mostly the mirror */
-    const char *subjects; /* that clients write to: a JSON array; NULL unknown */
+    const char *successor; /* that takes the writes in the end: mostly the mirror */
+    const char *subjects;  /* that clients write to: a JSON array; NULL unknown */
     enum plan_recipe recipe;
     struct loss_view loss;
     int64_t holes;    /* that the mirror lacks in between, beside its loss; -1 not told */
@@ -214,6 +214,6 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
  *          stream's loss is unknown and the verb promotes, delete-origins when the plan does that.
  */
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
-                   struct strbuf *out);
+                 struct strbuf *out);
 
 #endif

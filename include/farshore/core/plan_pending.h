@@ -28,7 +28,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
  * ended_ns  of the run; UTC.
  */
 bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
-                     const char *successor, int64_t ended_ns);
+                          const char *successor, int64_t ended_ns);
 
 /* The value of a promotion whose dead origin an observer had seen: the mirror's last sequence. */
 #define PLAN_MIRROR_SEQ "mirror_seq"

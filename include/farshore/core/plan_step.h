@@ -66,7 +66,8 @@ struct plan_value {
 #define PLAN_VALUES_MOST 6
 #define PLAN_READER "reader"      /* the value of a CONSUMER that REMOVE took from its stream */
 #define PLAN_READERS_OF "readers" /* and of that REMOVE: the names of all of them */
-#define PLAN_SUCCESSOR_SEQ "heir_seq"  /* of COPY and REMOVE: the last message that the successor had */
+#define PLAN_SUCCESSOR_SEQ                                                                         \
+    "heir_seq" /* of COPY and REMOVE: the last message that the successor had */
 #define PLAN_AWAY                                                                                  \
     "away_at" /* of a FENCE in a region that lives: UTC in ns, while it was away; 0 unknown */
 #define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */

@@ -100,7 +100,7 @@ struct dns_wanted {
 /* Servers of the zones, each once, however many records it has. */
 struct dns_servers_view {
     uint32_t all;       /* that are known */
-    uint32_t reported;      /* that answer now */
+    uint32_t reported;  /* that answer now */
     uint32_t agree;     /* of those: all that they answer is what is wanted */
     bool has_flattened; /* a server returns addresses for a wanted CNAME, which proves nothing */
 };

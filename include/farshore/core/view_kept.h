@@ -21,8 +21,8 @@ struct kept_config {
     const char *raw;
     int64_t age_ns;     /* since a server last told it */
     const char *before; /* as it was before a fence; NULL: its subjects are its own, or unknown */
-    const char *successor;   /* the stream that was promoted in its place; NULL none */
-    uint64_t successor_seq;  /* the last message that this one had of it */
+    const char *successor;  /* the stream that was promoted in its place; NULL none */
+    uint64_t successor_seq; /* the last message that this one had of it */
 };
 
 /* False: never seen. */

@@ -17,13 +17,13 @@
 /* Why a mirror is over its limits. */
 enum mirror_limit {
     LIMIT_KEPT,
-    LIMIT_STATE,    /* it copies nothing, or is not known */
-    LIMIT_MESSAGES, /* metadata: lag-critical */
-    LIMIT_SEEN,     /* metadata: seen-critical */
-    LIMIT_TIME,     /* objectives.lag_warn */
-    LIMIT_BAD,      /* its metadata cannot be read as limits */
-    LIMIT_UNDETERMINED,   /* behind since before we looked: whether that is too far is not known */
-    LIMIT_BREAK,    /* its origin was thrown back or made anew: what it holds is not its */
+    LIMIT_STATE,        /* it copies nothing, or is not known */
+    LIMIT_MESSAGES,     /* metadata: lag-critical */
+    LIMIT_SEEN,         /* metadata: seen-critical */
+    LIMIT_TIME,         /* objectives.lag_warn */
+    LIMIT_BAD,          /* its metadata cannot be read as limits */
+    LIMIT_UNDETERMINED, /* behind since before we looked: whether that is too far is not known */
+    LIMIT_BREAK,        /* its origin was thrown back or made anew: what it holds is not its */
 };
 
 /* Messages of an origin that its mirror has passed, and yet does not hold. */

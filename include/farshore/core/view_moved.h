@@ -17,13 +17,13 @@
 #include "farshore/core/names.h"
 
 enum moved_state {
-    MOVED_NOTHING,  /* its streams are where they were */
-    MOVED_AWAY,     /* it is silent */
-    MOVED_UNREPORTED,   /* it lives; not each of its servers has said what it holds */
-    MOVED_SPLIT,    /* a server has subjects that another stream took over: split brain */
-    MOVED_UNSERVED, /* it lives, fenced, and nothing was promoted: nobody takes the writes */
-    MOVED_FENCED,   /* each of its servers shows the fence */
-    MOVED_STALE,    /* a server still lists a stream that was deleted and created again elsewhere */
+    MOVED_NOTHING,    /* its streams are where they were */
+    MOVED_AWAY,       /* it is silent */
+    MOVED_UNREPORTED, /* it lives; not each of its servers has said what it holds */
+    MOVED_SPLIT,      /* a server has subjects that another stream took over: split brain */
+    MOVED_UNSERVED,   /* it lives, fenced, and nothing was promoted: nobody takes the writes */
+    MOVED_FENCED,     /* each of its servers shows the fence */
+    MOVED_STALE, /* a server still lists a stream that was deleted and created again elsewhere */
 };
 extern const struct name_table names_moved_state; /* "SPLIT BRAIN" */
 
@@ -33,7 +33,7 @@ struct moved_view {
     uint32_t streams;                /* that others took over */
     uint32_t servers, fenced, split; /* that answer; that show the fence; that have old subjects */
     const char *server;              /* one of the split ones; NULL none */
-    const char *stream, *successor;       /* one of the streams, and who took over; NULL none */
+    const char *stream, *successor;  /* one of the streams, and who took over; NULL none */
     int64_t strays;                  /* written to it since its return; -1 unknown */
     int64_t tail;                    /* that it had and its heirs have not; -1 unknown */
     uint32_t
@@ -69,7 +69,7 @@ void view_moved_server(const struct model *model, size_t index, struct moved_ser
 struct moved_stream_view {
     const char *region, *account, *stream, *successor;
     int64_t successor_seq; /* the last message that the heir had of it */
-    int64_t end_seq;  /* its own last one when it was back; -1 unknown, or not back */
+    int64_t end_seq;       /* its own last one when it was back; -1 unknown, or not back */
     int64_t last_seq;
     int64_t strays; /* behind end_seq; -1 unknown */
     int64_t tail;   /* between the two ends; -1 unknown, also where it ended is not sure */

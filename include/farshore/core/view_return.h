@@ -30,9 +30,9 @@ struct return_view {
     enum return_moment moment;
     const char *region;
     const char *successor_region; /* where its streams are now; NULL: not seen */
-    const char *run_host;    /* of RETURN_UNKNOWN: where that run was made; NULL unknown */
+    const char *run_host;         /* of RETURN_UNKNOWN: where that run was made; NULL unknown */
     uint32_t servers, alive;
-    uint32_t reported;                /* of them: that listed their streams since */
+    uint32_t reported;            /* of them: that listed their streams since */
     uint32_t shown;               /* of those: that show the fence of what they hold */
     uint32_t streams, everywhere; /* that moved; of them the fenced ones that each server holds */
     uint32_t deleted;             /* of them: that kept their names, so that servers erase them */
@@ -49,7 +49,7 @@ struct return_server_view {
     bool is_alive;
     enum tri has_gateway;  /* to another region */
     enum tri is_current;   /* with the meta group, by its leader's word */
-    bool is_reported;          /* it listed its streams since it is back */
+    bool is_reported;      /* it listed its streams since it is back */
     uint32_t fenced, open; /* of its streams; a deleted one that it lists is open */
     bool is_stuck;         /* healthy, and it does not take the fence: restart it */
 };

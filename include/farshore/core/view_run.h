@@ -38,8 +38,9 @@ struct run_view {
     enum act_state state;
     int64_t begun_ns, begun_at_ns; /* since it began, and when (UTC) */
     int64_t for_ns, since_at_ns;   /* in this state */
-    int64_t contact_ns;              /* since anything was heard of it; 0 of RUN_HERE */
-    int64_t reported_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
+    int64_t contact_ns;            /* since anything was heard of it; 0 of RUN_HERE */
+    int64_t
+        reported_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
     bool is_lost;     /* it was RUNNING when it was last heard, RUN_LOST_NS or RUN_QUIET_NS ago */
     bool is_overdue;  /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     const char *text; /* how it ended, or why it stopped; NULL none */

@@ -28,7 +28,7 @@
 #define NATS_SUBJECT_BYTES 1024 /* longest subject that nats_conn_publish() takes, with its NUL */
 #define NATS_BODY_BYTES 512     /* a longer body costs memory of its own */
 #define NATS_BODY_MOST_BYTES ((size_t)1 << 20) /* with its NUL; a server may allow less */
-#define NATS_HEADERS_BYTES 128 /* names and values of a message's headers, with their NULs */
+#define NATS_HEADERS_BYTES 128        /* names and values of a message's headers, with their NULs */
 #define NATS_STATUS_NO_RESPONDERS 503 /* nobody listens to the subject of the request */
 
 struct nats_conn;

@@ -31,8 +31,9 @@ enum fs_status approval_key_read(const struct approval_key *key, struct approval
                                  struct err *err)
 {
     struct api_reply reply = {0};
-    const struct api_request request = {
-        .region = api_route_to(key->api, key->region), .subject = DIRECT_GET, .wait_ns = RESPONSE_NS};
+    const struct api_request request = {.region = api_route_to(key->api, key->region),
+                                        .subject = DIRECT_GET,
+                                        .wait_ns = RESPONSE_NS};
     *out = (struct approval_entry){0};
     enum fs_status status = api_read(key->api, &request, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "approval_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -18,7 +19,7 @@
 
 /* Most specific first. */
 static const char *const name_variables[] = {"FARSHORE_OPERATOR", "SUDO_USER"};
-#define NAME_VARIABLES (sizeof(name_variables) / sizeof(name_variables[0]))
+#define NAME_VARIABLES ARRAY_COUNT(name_variables)
 
 /* False when there is no name. */
 static bool clean_name(const char *name, char out[APPROVAL_NAME_BYTES])
@@ -69,7 +70,8 @@ void approval_list_operators(const struct run_options *options, const struct jou
 /* A journal that cannot take this takes no intent either, so the run stops at its first change. */
 static void journal_operators(const struct run_options *options, size_t index)
 {
-    const struct journal_step *step = options->logged != NULL ? &options->logged->steps[index] : NULL;
+    const struct journal_step *step =
+        options->logged != NULL ? &options->logged->steps[index] : NULL;
     struct approval_operators operators;
     struct strbuf text;
     if (step != NULL && step->state == STEP_DONE) {

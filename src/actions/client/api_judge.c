@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "api_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/core/json_decode.h"
 
 static const struct {
@@ -117,7 +118,7 @@ static const struct {
 
 const char *api_error_text(int64_t code)
 {
-    for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(sentences); i++) {
         if (sentences[i].code == code) {
             return sentences[i].sentence;
         }
@@ -173,7 +174,7 @@ bool api_is_reading(const char *subject)
         "$SYS.REQ.USER.INFO",     "$SYS.REQ.SERVER.PING",    "$SYS.REQ.SERVER.PING.",
         "$SYS.REQ.ACCOUNT.PING.",
     };
-    for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(questions); i++) {
         size_t length = strlen(questions[i]);
         bool is_prefix = questions[i][length - 1] == '.';
         if (strncmp(subject, questions[i], length) == 0 &&

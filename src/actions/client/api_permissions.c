@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "api_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
@@ -136,7 +137,7 @@ static bool needs_body(const char *subject)
     static const char *const patterns[] = {
         "$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*", "$JS.API.STREAM.RESTORE.*",
         "$JS.API.CONSUMER.CREATE.*.*", "$JS.API.CONSUMER.DURABLE.CREATE.*.*"};
-    for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(patterns); i++) {
         if (permission_covers(patterns[i], subject)) {
             return true;
         }

@@ -171,7 +171,7 @@ size_t bulk_most(const struct bulk *bulk)
 }
 
 enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
-                        struct api_reply *reply, struct err *err)
+                            struct api_reply *reply, struct err *err)
 {
     if (strncmp(request->subject, "$JS.API.STREAM.SNAPSHOT.", 24) != 0 ||
         !json_is_text(json_span_text(request->body), "deliver_subject", bulk_inbox(bulk))) {

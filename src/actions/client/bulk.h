@@ -40,7 +40,7 @@ const char *bulk_inbox(const struct bulk *bulk);
  * ST_INVALID, and nothing was sent, unless that is this bulk.
  */
 enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
-                        struct api_reply *reply, struct err *err);
+                            struct api_reply *reply, struct err *err);
 
 /* What a region's servers take as one message, in bytes; 0 while it is not connected. */
 size_t bulk_payload(struct api *api, const char *region);

@@ -20,6 +20,7 @@
 #include <time.h>
 
 #include "api_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -313,7 +314,7 @@ static bool leaves_fences(const char *run)
 {
     static const char *const verbs[] = {"-failover-",  "-fence-",  "-reopen-", "-promote-",
                                         "-consumers-", "-rescue-", "-setup-",  "-canary-"};
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(verbs); i++) {
         if (strstr(run, verbs[i]) != NULL) {
             return true;
         }

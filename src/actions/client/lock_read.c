@@ -69,8 +69,9 @@ enum fs_status lock_read(struct api *api, const char *region, const char *run,
     } else if (reply.status == 404) { /* the bucket is there, the key never was */
         out->state = LOCK_FREE;
     } else {
-        bool is_gone = (reply.status == NATS_STATUS_NO_RESPONDERS || reply.outcome == OUTCOME_UNKNOWN) &&
-                       is_missing(api, region);
+        bool is_gone =
+            (reply.status == NATS_STATUS_NO_RESPONDERS || reply.outcome == OUTCOME_UNKNOWN) &&
+            is_missing(api, region);
         out->state = is_gone ? LOCK_MISSING : LOCK_SILENT;
         text_copy(out->why, sizeof(out->why), reply.text);
     }

@@ -225,8 +225,9 @@ static enum fs_status send_create(const struct own_streams_options *options,
                    own_stream_table[which].stream);
     strbuf_init(&body, alloc_heap());
     own_stream_config(which, options->region, options->servers, max_bytes, &body);
-    const struct api_request request = {
-        .region = api_route_to(options->api, options->region), .subject = subject, .body = body.text};
+    const struct api_request request = {.region = api_route_to(options->api, options->region),
+                                        .subject = subject,
+                                        .body = body.text};
     status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                              : api_send(options->api, &request, reply, err);
     strbuf_destroy(&body);

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "api_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
@@ -28,9 +29,10 @@ static const struct {
     [SHARED_KEY_RUN] = {SUBJECT "run", ASKED "run"},
     [SHARED_KEY_ENDS] = {SUBJECT "ends", ASKED "ends"},
     [SHARED_KEY_MOVES] = {SUBJECT "moves", ASKED "moves"},
-    [SHARED_KEY_DNS] = {JOURNAL_SUBJECT_PREFIX "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." JOURNAL_SUBJECT_PREFIX "dns"},
+    [SHARED_KEY_DNS] = {JOURNAL_SUBJECT_PREFIX "dns",
+                        "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." JOURNAL_SUBJECT_PREFIX "dns"},
     [SHARED_KEY_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
-                       "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval"}};
+                             "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.approval"}};
 
 const char *shared_subject(enum shared_key key)
 {
@@ -42,7 +44,7 @@ const char *shared_subject(enum shared_key key)
 static bool may_be_told(const char *subject)
 {
     size_t length = strlen(JOURNAL_SUBJECT_PREFIX);
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         if (strcmp(subject, keys[i].subject) == 0) {
             return true;
         }
@@ -52,7 +54,8 @@ static bool may_be_told(const char *subject)
 }
 
 enum fs_status api_publish(struct api *api, const struct permit *permit,
-                        const struct api_request *request, struct api_reply *reply, struct err *err)
+                           const struct api_request *request, struct api_reply *reply,
+                           struct err *err)
 {
     if (!may_be_told(request->subject)) {
         return err_set(err, ST_INVALID, "%s is not a subject for farshore's shared state",

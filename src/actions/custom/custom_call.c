@@ -142,5 +142,7 @@ enum step_check custom_call_verify(const struct custom_call *call, char text[ERR
                    : status == VERIFY_NOT_DONE ? "reports that the step is not done"
                                                : "cannot tell whether the step is done",
                    result);
-    return status == 0 ? STEP_CHECK_YES : status == VERIFY_NOT_DONE ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
+    return status == 0                 ? STEP_CHECK_YES
+           : status == VERIFY_NOT_DONE ? STEP_CHECK_NO
+                                       : STEP_CHECK_NO_RESPONSE;
 }

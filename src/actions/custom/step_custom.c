@@ -89,8 +89,8 @@ static enum step_check check_custom(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
-    enum step_check checked =
-        ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict) : STEP_CHECK_NO_RESPONSE;
+    enum step_check checked = ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict)
+                                                          : STEP_CHECK_NO_RESPONSE;
     if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text), verdict);
         return STEP_CHECK_YES;

@@ -14,7 +14,8 @@
 #include "run_graph.h"
 #include "run_kube.h"
 
-#define CHECK_TIMEOUT_NS (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
+#define CHECK_TIMEOUT_NS                                                                           \
+    (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
 
 /* Consumer steps that failed, and that the run went on without. */
 struct run_postponed {
@@ -108,13 +109,14 @@ void run_describe_failure(const struct step_ctx *ctx, const struct journal_answe
                           const struct err *err, char out[ERR_TEXT_BYTES]);
 
 /* Notify the hook that a step begins; with an outcome: that it has ended. */
-void run_notify_step(const struct executor *exec, size_t index, const struct journal_answer *outcome);
+void run_notify_step(const struct executor *exec, size_t index,
+                     const struct journal_answer *outcome);
 /* Notify the hook that a step was taken back. */
 void run_notify_undone(const struct executor *exec, size_t index);
 
 /* Look until it is so, or for_ns are over. With is_told any answer will do. */
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
-                             bool is_reported);
+                         bool is_reported);
 
 /* A step's body with the values that were read. */
 enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);

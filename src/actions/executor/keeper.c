@@ -197,7 +197,8 @@ static bool ask_for_rest(struct keeping *keeping)
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
         struct step_ctx ctx = {.api = api_of(keeping, fence), .step = fence, .body = fence->body};
-        enum step_check checked = keeping->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
+        enum step_check checked =
+            keeping->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
         if (checked == STEP_CHECK_NO_RESPONSE) {
             return false;
         }
@@ -252,8 +253,8 @@ static enum fs_status send_fence(const struct keeping *keeping, size_t index)
     strbuf_init(&body, alloc_heap());
     right.step = fence->id;
     bool is_fresh = reported->length > 0 && !reported->has_failed &&
-                    plan_renew_subjects(reported->text, reported->length, fence->body, strlen(fence->body),
-                                        &body, NULL) == ST_OK;
+                    plan_renew_subjects(reported->text, reported->length, fence->body,
+                                        strlen(fence->body), &body, NULL) == ST_OK;
     const struct api_request request = {.region = fence->region,
                                         .subject = fence->subject,
                                         .body = is_fresh ? body.text : fence->body,
@@ -277,7 +278,8 @@ static bool fence_again(const struct keeping *keeping)
     for (size_t i = 0; i < options->fence_count; i++) {
         const struct plan_step *fence = &options->fences[i];
         bool is_reported = keeping->shown[i].fenced >= replicas_of(fence);
-        if (keeping->shown[i].is_gone || (keeping->shown[i].open == 0 && (is_reported || !is_fresh))) {
+        if (keeping->shown[i].is_gone ||
+            (keeping->shown[i].open == 0 && (is_reported || !is_fresh))) {
             continue;
         }
         if (!is_any && !has_quorum(keeping)) {
@@ -321,13 +323,13 @@ static size_t find_ends(struct keeping *keeping)
         const struct plan_step *fence = &options->fences[i];
         struct showing *shown = &keeping->shown[i];
         const struct stream_end_query ask = {.region = fence->region,
-                                           .account = fence->account,
-                                           .account_key = fence->account_key,
-                                           .stream = fence->stream,
-                                           .last_seq = shown->last_seq,
-                                           .away_ns = away_of(keeping, fence),
-                                           .is_over = is_count_over,
-                                           .context = keeping};
+                                             .account = fence->account,
+                                             .account_key = fence->account_key,
+                                             .stream = fence->stream,
+                                             .last_seq = shown->last_seq,
+                                             .away_ns = away_of(keeping, fence),
+                                             .is_over = is_count_over,
+                                             .context = keeping};
         struct evt_stream_end end;
         if (shown->is_gone || shown->is_end_told || ask.away_ns == 0 ||
             shown->last_ns < ask.away_ns) {

@@ -159,9 +159,9 @@ static enum left find_left(struct step_ctx *ctx)
                        memcmp(subjects.text + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
     api_reply_end(&reply);
     return checked == STEP_CHECK_NO    ? LEFT_NOTHING
-           : is_restored        ? LEFT_RESTORED
+           : is_restored               ? LEFT_RESTORED
            : checked == STEP_CHECK_YES ? LEFT_OTHER
-                                : LEFT_UNTOLD;
+                                       : LEFT_UNTOLD;
 }
 
 /* verb: "CREATE". Says in text why it was not made. */

@@ -63,7 +63,7 @@ struct run_copy {
 };
 
 static bool on_status(struct run_copy *copy, const char *subject, const char *body,
-                 const struct nats_header *header, struct err *err)
+                      const struct nats_header *header, struct err *err)
 {
     struct api_reply reply = {0};
     const char *region = api_route_to(copy->options.api, copy->options.region);
@@ -139,7 +139,8 @@ static bool copy_piece(struct run_copy *copy)
             .is_resumed) { /* the process before may still send other lines of these numbers */
         (void)snprintf(id + length, sizeof(id) - (size_t)length, "@%" PRId64, copy->begun_ns);
     }
-    if (!on_status(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id}, &err)) {
+    if (!on_status(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id},
+                   &err)) {
         copy->again_ns = clock_mono_ns() + AGAIN_NS;
         set_trouble(copy, err.text);
         return false;
@@ -219,8 +220,8 @@ static bool wait_for_news(struct run_copy *copy, bool is_idle)
     bool is_reported = copy->state == NULL && (copy->unsent == NULL || !copy->was_taken);
     int64_t late_ns = is_ending ? clock_mono_ns() - copy->end_ns : 0;
     /* One more look after the end was asked for: the last lines came right before. */
-    bool is_over = is_ending &&
-                   (late_ns >= (is_reported ? 0 : LAST_NS) || (is_idle && copy->was_ending && is_reported));
+    bool is_over = is_ending && (late_ns >= (is_reported ? 0 : LAST_NS) ||
+                                 (is_idle && copy->was_ending && is_reported));
     copy->was_ending = is_ending;
     pthread_mutex_unlock(&copy->mutex);
     return !is_over;
@@ -398,14 +399,14 @@ static bool put_last_word(void *context, const char *old, size_t old_bytes, stru
 }
 
 enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
-                                  struct err *err)
+                                   struct err *err)
 {
     struct last_word word = {options->run, text};
     const struct shared_value value = {.api = options->api,
-                                     .permit = options->permit,
-                                     .region = options->region,
-                                     .key = SHARED_KEY_RUN,
-                                     .make = put_last_word,
-                                     .context = &word};
+                                       .permit = options->permit,
+                                       .region = options->region,
+                                       .key = SHARED_KEY_RUN,
+                                       .make = put_last_word,
+                                       .context = &word};
     return shared_value_change(&value, err);
 }

@@ -47,7 +47,8 @@ static void reach(const struct executor *exec, const char *point)
     }
 }
 
-void run_notify_step(const struct executor *exec, size_t index, const struct journal_answer *outcome)
+void run_notify_step(const struct executor *exec, size_t index,
+                     const struct journal_answer *outcome)
 {
     const struct run_hooks *hooks = &exec->options->hooks;
     struct run_news news = {.step = index, .plan = &exec->options->steps[index]};
@@ -86,7 +87,7 @@ static void run_tell_progress(void *context, const char *text)
 }
 
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
-                             bool is_reported)
+                         bool is_reported)
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
     int64_t wait_ns = NS_PER_MS;
@@ -105,8 +106,8 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
         bool is_denied = checked == STEP_CHECK_NO_RESPONSE && api_was_denied(ctx->api, ctx->text);
-        if (checked == STEP_CHECK_YES || (is_reported && checked == STEP_CHECK_NO) || is_left || is_denied ||
-            ops->is_checked_once || clock_mono_ns() >= until_ns) {
+        if (checked == STEP_CHECK_YES || (is_reported && checked == STEP_CHECK_NO) || is_left ||
+            is_denied || ops->is_checked_once || clock_mono_ns() >= until_ns) {
             return checked;
         }
         const struct timespec time = {0, (long)wait_ns};
@@ -137,7 +138,8 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
         outcome->outcome = OUTCOME_REFUSED;
         ctx->is_late = status == ST_TIMEOUT; /* the lock's bucket, or a snapshot's parts */
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-    } else if (reply.code == API_LEADERLESS && ops->check != NULL && ops->check(ctx) == STEP_CHECK_YES) {
+    } else if (reply.code == API_LEADERLESS && ops->check != NULL &&
+               ops->check(ctx) == STEP_CHECK_YES) {
         outcome->outcome = OUTCOME_OK; /* by a leader that the server did not know */
         outcome->code = 0;
     } else if (reply.is_confirmed && ops->is_one_request) {
@@ -165,7 +167,8 @@ static void settle(struct executor *exec, struct step_ctx *ctx, const struct ste
     if (ops->check != NULL) {
         /* What is on its way gets the time to arrive before it is sent again. */
         bool is_waited_for = ctx->was_sent || is_seen_only;
-        checked = run_find(ctx, ops, is_seen_only ? ops->timeout_ns : CHECK_TIMEOUT_NS, !is_waited_for);
+        checked =
+            run_find(ctx, ops, is_seen_only ? ops->timeout_ns : CHECK_TIMEOUT_NS, !is_waited_for);
     }
     reach(exec, "look");
     if (checked == STEP_CHECK_YES) {

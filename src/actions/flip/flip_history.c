@@ -308,8 +308,11 @@ static bool take_shared(void *context, const char *old, size_t old_bytes, struct
 enum fs_status flip_history_fetch(struct flip_history *history, struct api *api, const char *region,
                                   struct err *err)
 {
-    const struct shared_value value = {
-        .api = api, .region = region, .key = SHARED_KEY_DNS, .make = take_shared, .context = history};
+    const struct shared_value value = {.api = api,
+                                       .region = region,
+                                       .key = SHARED_KEY_DNS,
+                                       .make = take_shared,
+                                       .context = history};
     return shared_value_read(&value, err);
 }
 
@@ -328,10 +331,10 @@ enum fs_status flip_history_share(const char *stored, struct api *api, const str
                                   const char *region, struct err *err)
 {
     const struct shared_value value = {.api = api,
-                                     .permit = permit,
-                                     .region = region,
-                                     .key = SHARED_KEY_DNS,
-                                     .make = add_to_shared,
-                                     .context = (void *)&stored};
+                                       .permit = permit,
+                                       .region = region,
+                                       .key = SHARED_KEY_DNS,
+                                       .make = add_to_shared,
+                                       .context = (void *)&stored};
     return shared_value_change(&value, err);
 }

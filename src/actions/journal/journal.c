@@ -48,9 +48,9 @@ struct journal {
     uint64_t number;      /* of the last request */
     char chain[JOURNAL_HASH_BYTES];
     struct strbuf line;
-    struct json_out json;        /* writes the line */
+    struct json_out json;         /* writes the line */
     struct journal_state *logged; /* that it goes on with; NULL: a new run's */
-    struct err trouble;          /* ST_OK: none */
+    struct err trouble;           /* ST_OK: none */
     bool has_ended;
     bool is_ours; /* the file is locked, and bytes is what stands in it */
 };

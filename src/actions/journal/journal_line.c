@@ -9,6 +9,8 @@
 
 #include <openssl/evp.h>
 
+#include "farshore/base/array.h"
+
 static const char *const outcomes[] = {"OK", "REFUSED", "UNKNOWN"};
 const struct name_table names_outcome = {outcomes, 3};
 static const char *const step_states[] = {"NOT STARTED", "UNSURE", "DONE"};
@@ -38,8 +40,7 @@ const struct journal_member journal_head_members[] = {
     HEAD("copy", copy),
     {"accepted", offsetof(struct journal_head, accepted), true},
 };
-const size_t journal_head_member_count =
-    sizeof(journal_head_members) / sizeof(journal_head_members[0]);
+const size_t journal_head_member_count = ARRAY_COUNT(journal_head_members);
 
 const struct journal_member journal_step_members[] = {
     STEP(id, false),          STEP(title, false),  STEP(account, false),     STEP(stream, false),
@@ -47,8 +48,7 @@ const struct journal_member journal_step_members[] = {
     STEP(expect, false),      STEP(undo, false),   STEP(undo_subject, true), STEP(undo_body, true),
     STEP(account_key, false),
 };
-const size_t journal_step_member_count =
-    sizeof(journal_step_members) / sizeof(journal_step_members[0]);
+const size_t journal_step_member_count = ARRAY_COUNT(journal_step_members);
 
 bool journal_hash(const char *before, const char *line, size_t length, char out[JOURNAL_HASH_BYTES])
 {

@@ -51,7 +51,8 @@ struct begin {
 static void read_head_text(struct json_reader *in, void *target)
 {
     struct journal_state *logged = ((struct begin *)target)->logged;
-    read_member(in, &logged->head, journal_head_members, journal_head_member_count, &logged->blocks);
+    read_member(in, &logged->head, journal_head_members, journal_head_member_count,
+                &logged->blocks);
 }
 
 static void read_step_text(struct json_reader *in, void *target)
@@ -244,7 +245,8 @@ static bool is_settled(const struct journal_step *step)
     return step->plan.kind == DO_PROVE && step->state == STEP_DONE;
 }
 
-static void take_line(struct journal_state *logged, struct reading *reading, const struct line *line)
+static void take_line(struct journal_state *logged, struct reading *reading,
+                      const struct line *line)
 {
     struct journal_step *step = find_step(logged, reading, line->step.text);
     struct open_request *asked = &reading->open[line->request % OPEN_MOST];

@@ -21,11 +21,11 @@ enum copy_fate {
 struct copy_index;
 
 struct copy_index_options {
-    const char *stream; /* the fenced one */
-    size_t expected;    /* messages; more may come */
-    uint64_t successor_seq;  /* the last message that the successor had of it */
-    bool keeps_newest;  /* the successor is a bucket: it keeps few messages a subject */
-    size_t most_bytes;  /* that one message may have there, with its headers; 0 any */
+    const char *stream;     /* the fenced one */
+    size_t expected;        /* messages; more may come */
+    uint64_t successor_seq; /* the last message that the successor had of it */
+    bool keeps_newest;      /* the successor is a bucket: it keeps few messages a subject */
+    size_t most_bytes;      /* that one message may have there, with its headers; 0 any */
 };
 
 /* NULL: no memory. */

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -30,12 +31,12 @@ static bool is_left_out(const char *name)
 {
     static const char *const names[] = {"Nats-Stream-Source", "Nats-Rollup", "Nats-Msg-Size"};
     static const char *const families[] = {"Nats-Expected-", "Nats-Batch-"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (strcasecmp(name, names[i]) == 0) {
             return true;
         }
     }
-    for (size_t i = 0; i < sizeof(families) / sizeof(families[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
         if (strncasecmp(name, families[i], strlen(families[i])) == 0) {
             return true;
         }
@@ -59,7 +60,8 @@ uint64_t copy_size(const struct stream_message *message)
 {
     const char *reported = stream_message_header(message, "Nats-Msg-Size");
     uint64_t size = 0;
-    return message->length == 0 && reported != NULL && number_parse_u64(reported, strlen(reported), &size)
+    return message->length == 0 && reported != NULL &&
+                   number_parse_u64(reported, strlen(reported), &size)
                ? size
                : message->length;
 }

@@ -177,7 +177,7 @@ static enum fs_status pass(struct copying *copying, const struct passing *passin
         *passing->read = status == ST_OK ? message.seq : *passing->read;
         copying->read++;
         copying_report_progress(copying, passing->what, message.seq - range->first + 1,
-                     range->last - range->first + 1);
+                                range->last - range->first + 1);
     }
     stream_reader_close(reader);
     *passing->read = status == ST_END ? range->last : *passing->read;
@@ -228,11 +228,11 @@ static enum fs_status take_heirs(struct copying *copying, const struct stream_me
 static enum fs_status compare_again(struct copying *copying, struct err *err)
 {
     uint64_t read = 0;
-    struct passing passing = {
-        .range = {.region = copying->options.successor_region, .stream = copying->options.successor},
-        .what = "messages without an id compared",
-        .take = take_heirs,
-        .read = &read};
+    struct passing passing = {.range = {.region = copying->options.successor_region,
+                                        .stream = copying->options.successor},
+                              .what = "messages without an id compared",
+                              .take = take_heirs,
+                              .read = &read};
     if (!copy_index_again(copying->index, &passing.range.first, &passing.range.last)) {
         return ST_OK;
     }
@@ -262,10 +262,11 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
         stored_message_query(options->api, copying->way, options->stream, last, &reply, &ours, err);
     if (status == ST_OK && ours.seq <= options->successor_seq) {
         status = stored_message_query(options->api, options->successor_region, options->successor,
-                                    options->successor_seq, &reply, &theirs, err);
+                                      options->successor_seq, &reply, &theirs, err);
     }
     int64_t skew_ns = theirs.seq == options->successor_seq ? 0 : SKEW_NS;
-    if (status == ST_OK && theirs.seq >= options->successor_seq && ours.at_ns > theirs.at_ns + skew_ns) {
+    if (status == ST_OK && theirs.seq >= options->successor_seq &&
+        ours.at_ns > theirs.at_ns + skew_ns) {
         *after_ns = theirs.at_ns;
     }
     api_reply_end(&reply);
@@ -276,8 +277,9 @@ static enum fs_status begin(struct copying *copying, const struct reported *own,
                             const struct reported *successors, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    uint64_t behind =
-        own->state.last_seq > options->successor_seq ? own->state.last_seq - options->successor_seq : 0;
+    uint64_t behind = own->state.last_seq > options->successor_seq
+                          ? own->state.last_seq - options->successor_seq
+                          : 0;
     enum fs_status status = find_overwritten(copying, &own->state, &copying->after_ns, err);
     if (status != ST_OK) {
         return status;
@@ -330,16 +332,16 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
     struct reported own = {0}, successors = {0};
-    copying->way =
-        bulk_payload(options->api, options->region) > 0 ? options->region : options->successor_region;
+    copying->way = bulk_payload(options->api, options->region) > 0 ? options->region
+                                                                   : options->successor_region;
     enum fs_status status =
         ask(copying, copying->way, options->stream, options->reads_queues, &own, err);
     status = status == ST_OK ? ask(copying, options->successor_region, options->successor,
                                    options->is_tail_mirror, &successors, err)
                              : status;
     if (status == ST_OK && successors.is_mirror) {
-        status =
-            err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it", options->successor);
+        status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
+                         options->successor);
     }
     if (own.state.messages > 0 && own.state.last_seq > copying->stream_read &&
         !(copying->is_fenced && own.is_fenced)) {
@@ -364,13 +366,13 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         .take = take_own,
         .read = &copying->stream_read};
     const struct passing successor = {.range = {.region = options->successor_region,
-                                           .stream = options->successor,
-                                           .first = copying->successor_read + 1,
-                                           .last = successors.state.last_seq,
-                                           .is_bare = true},
-                                 .what = "messages compared",
-                                 .take = take_heirs,
-                                 .read = &copying->successor_read};
+                                                .stream = options->successor,
+                                                .first = copying->successor_read + 1,
+                                                .last = successors.state.last_seq,
+                                                .is_bare = true},
+                                      .what = "messages compared",
+                                      .take = take_heirs,
+                                      .read = &copying->successor_read};
     struct copy_counts counts;
     status = pass(copying, &stream, err);
     copy_index_count(copying->index, &counts);

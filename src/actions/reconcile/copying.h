@@ -20,14 +20,14 @@
 
 struct copying_options {
     struct api *api;
-    const char *stream, *region;    /* the fenced one, and where it is */
+    const char *stream, *region;              /* the fenced one, and where it is */
     const char *successor, *successor_region; /* that took its place */
-    uint64_t successor_seq;              /* the last message that this one had of it */
+    uint64_t successor_seq;                   /* the last message that this one had of it */
     bool is_tail_mirror; /* `stream` is the held tail mirror of the one that was deleted */
     bool reads_queues;   /* `stream` may delete what was consumed: what it has left is copied */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*on_status)(void *context,
-                 const char *text); /* how far it is, each second; NULL nobody asks */
+                      const char *text); /* how far it is, each second; NULL nobody asks */
     void *context;
 };
 

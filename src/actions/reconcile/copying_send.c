@@ -260,8 +260,8 @@ static enum fs_status change(struct sending *sending, uint64_t first, struct err
     api_reach(right, "sent");
     bool is_done = status == ST_OK || status == ST_END;
     if (is_done) {
-        (void)snprintf(reported.text, sizeof(reported.text), "%" PRIu64 " messages were acknowledged",
-                       sending->copied - copied);
+        (void)snprintf(reported.text, sizeof(reported.text),
+                       "%" PRIu64 " messages were acknowledged", sending->copied - copied);
     }
     const struct journal_answer answer = {.outcome = is_done            ? OUTCOME_OK
                                                      : sending->out > 0 ? OUTCOME_UNKNOWN
@@ -300,8 +300,8 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sending->right = right;
     sending->all = counts.missing;
     strbuf_init(&sending->headers, alloc_heap());
-    enum fs_status status =
-        bulk_open_writer(options->api, options->successor_region, counts.missing, &sending->writer, err);
+    enum fs_status status = bulk_open_writer(options->api, options->successor_region,
+                                             counts.missing, &sending->writer, err);
     status =
         status == ST_OK ? stream_reader_open(&sending->reader, options->api, &range, err) : status;
     while (status == ST_OK && first != 0) {

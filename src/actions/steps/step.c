@@ -136,7 +136,7 @@ static enum step_check ask(struct step_ctx *ctx, const char *subject, const char
 }
 
 enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
-                         struct api_reply *reply)
+                           struct api_reply *reply)
 {
     return ask(ctx, subject, body, false, reply);
 }
@@ -152,13 +152,13 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
         json_text_if_any(&out, "subject", subject);
         json_uint(&out, "offset", offset);
         json_close(&out, '}');
-        bool is_answered = !body.has_failed &&
-                           ask(ctx, "$JS.API.STREAM.NAMES", body.text, true, &reply) == STEP_CHECK_YES;
+        bool is_answered = !body.has_failed && ask(ctx, "$JS.API.STREAM.NAMES", body.text, true,
+                                                   &reply) == STEP_CHECK_YES;
         struct json_span page = json_span_buf(&reply.body);
         uint64_t limit = json_u64(page, "limit");
-        checked = !is_answered || limit == 0                                 ? STEP_CHECK_NO_RESPONSE
-                : step_lists(json_get(page, "streams"), ctx->step->stream) ? STEP_CHECK_YES
-                                                                           : STEP_CHECK_NO;
+        checked = !is_answered || limit == 0 ? STEP_CHECK_NO_RESPONSE
+                  : step_lists(json_get(page, "streams"), ctx->step->stream) ? STEP_CHECK_YES
+                                                                             : STEP_CHECK_NO;
         total = json_u64(page, "total");
         offset += limit;
         api_reply_end(&reply);

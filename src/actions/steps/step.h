@@ -51,7 +51,7 @@ struct step_clone {
 
 /* What a flip knows of its provider, which is polled far less often than the step is checked. */
 struct step_flip {
-    enum step_check checked;     /* of the last poll; YES: the provider has propagated the change */
+    enum step_check checked;   /* of the last poll; YES: the provider has propagated the change */
     int64_t poll_ns, pause_ns; /* the next poll, and the pause before it; 0: at once */
     int64_t read_ns;           /* when the records were read last */
     int64_t led_ns;            /* when the provider first had the new values; 0 not yet */
@@ -72,7 +72,7 @@ struct step_ctx {
     bool was_sent;             /* a request of it left, now or before an interruption */
     bool is_answered;      /* a nudge: the leader has stepped down; a config: a limit was raised */
     struct api_reply seen; /* a promotion: STREAM.INFO of the look before its request */
-    bool was_checked;    /* a fence: once at least */
+    bool was_checked;      /* a fence: once at least */
     bool has_leader;       /* and the stream's own leader answered then */
     int64_t ask_ns;        /* how long a question of step_query() waits; 0 as long as any */
     struct step_drain drain; /* of DO_DRAIN */
@@ -144,7 +144,7 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
 /* Ask a question by the step's region and account. STEP_CHECK_YES: reply holds an answer without an
  * error; NO: refused; UNTOLD. Fills text unless YES. */
 enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
-                         struct api_reply *reply);
+                           struct api_reply *reply);
 
 /* Is the step's stream in the meta leader's list of all streams, or of those with this subject? Steps that ask at
  * the same time share the request. */
@@ -157,9 +157,11 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject);
 enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
 /* What a stream holds now. */
-enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struct stream_state *out);
+enum step_check step_query_state(struct step_ctx *ctx, const char *stream,
+                                 struct stream_state *out);
 /* STREAM.INFO of a stream. */
-enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
+enum step_check step_query_stream(struct step_ctx *ctx, const char *stream,
+                                  struct api_reply *reply);
 
 /* Wait until the servers have the record of the stream's move (core/move.h). */
 enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
@@ -202,8 +204,8 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 /* ---- step_promote.c ---- */
 
 /* The config of the step's stream as its leader reports it now; out points into reply. */
-enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
-                               struct err *err);
+enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply,
+                                 struct json_span *out, struct err *err);
 /* Send the step's request with that config, except for the members that renew (plan_renew(), ...) takes from the plan. */
 enum fs_status step_send_renewed(struct step_ctx *ctx,
                                  enum fs_status (*renew)(const char *, size_t, const char *, size_t,
@@ -249,7 +251,7 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
 /* What servers themselves know of the account's streams: one of them, or with NULL all that answer in time, a line
  * each. False: it could not be asked. */
 bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
-                      struct api_reply *reply);
+                        struct api_reply *reply);
 /* Write down what a fenced origin held when its successor had all of it: later steps hold on to it. */
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
                                  uint64_t successor_seq, struct err *err);

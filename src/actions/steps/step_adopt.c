@@ -19,6 +19,7 @@
 #include "actions/stream/consumer_skip.h"
 #include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -32,7 +33,6 @@
 #define MARK "farshore: being moved to its ack floor" /* its description meanwhile */
 #define SETTLE_NS (5 * NS_PER_S)
 #define AGAIN_NS (20 * NS_PER_MS)
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 struct adoption {
     struct step_ctx *ctx;
@@ -56,7 +56,8 @@ static enum step_check ask(struct step_ctx *ctx, const char *stream, const char 
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%.255s", stream, name);
     enum step_check checked = step_query(ctx, subject, NULL, reply);
-    return checked == STEP_CHECK_NO && reply->code != NO_CONSUMER ? STEP_CHECK_NO_RESPONSE : checked;
+    return checked == STEP_CHECK_NO && reply->code != NO_CONSUMER ? STEP_CHECK_NO_RESPONSE
+                                                                  : checked;
 }
 
 /* verb: such as "DELETE". ST_OK only if the servers did it. */
@@ -135,8 +136,9 @@ static enum fs_status put_closed(const struct adoption *adoption)
                                 {"max_batch", NULL},
                                 {"max_bytes", NULL},
                                 {"pause_until", NULL}};
-    return is_push(adoption) ? put(adoption, push, COUNT(push))
-                             : put(adoption, pull, COUNT(pull) - (must_unpause(adoption) ? 0 : 1));
+    return is_push(adoption)
+               ? put(adoption, push, ARRAY_COUNT(push))
+               : put(adoption, pull, ARRAY_COUNT(pull) - (must_unpause(adoption) ? 0 : 1));
 }
 
 static enum fs_status put_by_sequence(const struct adoption *adoption)
@@ -146,7 +148,7 @@ static enum fs_status put_by_sequence(const struct adoption *adoption)
     const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
                                  {"opt_start_time", NULL},
                                  {"opt_start_seq", start}};
-    return put(adoption, edits, COUNT(edits));
+    return put(adoption, edits, ARRAY_COUNT(edits));
 }
 
 /* ---- moving it ---- */
@@ -200,7 +202,8 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
     struct api_reply info = {0};
     enum step_check checked = ask(ctx, ctx->step->stream, adoption->name, &info);
     for (int64_t until_ns = clock_mono_ns() + SETTLE_NS;
-         (checked != STEP_CHECK_YES || json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
+         (checked != STEP_CHECK_YES ||
+          json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
          clock_mono_ns() < until_ns;) {
         (void)nanosleep(&pause, NULL);
         checked = ask(ctx, ctx->step->stream, adoption->name, &info);
@@ -256,7 +259,7 @@ static enum fs_status check_start_time(const struct adoption *adoption, uint64_t
         return ST_OK;
     }
     enum fs_status status = stored_message_query(ctx->api, ctx->step->region, ctx->step->stream,
-                                               adoption->floor + 1, &reply, &next, adoption->err);
+                                                 adoption->floor + 1, &reply, &next, adoption->err);
     api_reply_end(&reply);
     if (status != ST_OK) {
         return status == ST_END ? ST_OK : status;
@@ -337,7 +340,7 @@ static enum fs_status lower_floor(struct adoption *adoption)
     for (uint64_t from = high; held < high && (status == ST_OK || status == ST_END);
          from = held + (high - held + 1) / 2) {
         status = stored_message_query(ctx->api, ctx->step->region, adoption->interim, from, &reply,
-                                    &next, adoption->err);
+                                      &next, adoption->err);
         high = status == ST_END ? from - 1 : high;
         held = status != ST_OK ? held : next.seq < high ? next.seq : high;
     }
@@ -353,13 +356,14 @@ static enum fs_status read_facts(struct adoption *adoption)
     struct api_reply reply = {0};
     uint64_t done = 0;
     enum step_check checked = is_reader(ctx->step, adoption->name)
-                                ? STEP_CHECK_NO
-                                : ask(ctx, adoption->interim, adoption->name, &reply);
+                                  ? STEP_CHECK_NO
+                                  : ask(ctx, adoption->interim, adoption->name, &reply);
     if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
         done > adoption->floor) {
         adoption->floor = done;
     }
-    checked = checked != STEP_CHECK_NO_RESPONSE ? step_query_stream(ctx, ctx->step->stream, &reply) : checked;
+    checked = checked != STEP_CHECK_NO_RESPONSE ? step_query_stream(ctx, ctx->step->stream, &reply)
+                                                : checked;
     struct json_span info = json_span_buf(&reply.body);
     bool is_known =
         checked == STEP_CHECK_YES && stream_state_read(json_get(info, "state"), &adoption->state);
@@ -402,9 +406,10 @@ static enum fs_status adopt(struct adoption *adoption)
     bool is_begun = false;
     enum step_check checked = look_at(adoption->ctx, adoption->name, adoption->config, &is_begun);
     if (checked != STEP_CHECK_NO) {
-        return checked == STEP_CHECK_YES ? ST_OK
-                                  : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s",
-                                            adoption->name, adoption->ctx->text);
+        return checked == STEP_CHECK_YES
+                   ? ST_OK
+                   : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
+                             adoption->ctx->text);
     }
     enum fs_status status = read_facts(adoption);
     status = status == ST_OK && adoption->may_reuse ? lower_floor(adoption) : status;

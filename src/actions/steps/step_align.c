@@ -29,7 +29,8 @@ static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
     const struct timespec pause = {0, AGAIN_NS};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + COPIED_NS;
-    while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES || copy.last_seq < seq) &&
+    while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES ||
+            copy.last_seq < seq) &&
            clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
     }
@@ -85,7 +86,7 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
                        !applies_to(json_get(info, "config.republish"), parking);
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream,
-                           out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
+                             out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
     out->has_expired = status == ST_END && copy.last_seq < out->last_seq;
     out->has_marker =
         status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);

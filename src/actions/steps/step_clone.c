@@ -44,7 +44,8 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%s", step->expect, name);
     enum step_check checked = step_query(ctx, subject, NULL, &reply);
-    if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) && done >= *out) {
+    if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
+        done >= *out) {
         *out = done + 1;
     }
     api_reply_end(&reply);
@@ -196,7 +197,7 @@ static enum step_check look_cloned(struct step_ctx *ctx)
     enum step_check checked = step_query_stream(ctx, step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (checked == STEP_CHECK_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
-                               !stream_state_read(json_get(info, "state"), &clone))) {
+                                      !stream_state_read(json_get(info, "state"), &clone))) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "a stream with that name exists, but is not a mirror of %.255s",
                        step->expect);

@@ -75,7 +75,8 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
     enum fs_status status = ST_OK;
     if (known == NULL || !ctx->was_sent) {
         enum step_check checked = ask_old(ctx, &reply);
-        bool is_gone = checked == STEP_CHECK_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
+        bool is_gone =
+            checked == STEP_CHECK_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
         if (!is_gone &&
             (checked != STEP_CHECK_YES || !step_read_done(json_span_buf(&reply.body), &done))) {
             status = err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
@@ -212,7 +213,9 @@ static enum step_check look_consumer(struct step_ctx *ctx)
             text_copy(ctx->text, sizeof(ctx->text),
                       "the consumer was deleted by its owner: nothing to move");
         }
-        checked = checked == STEP_CHECK_NO_RESPONSE ? checked : is_gone ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked = checked == STEP_CHECK_NO_RESPONSE ? checked
+                  : is_gone                         ? STEP_CHECK_YES
+                                                    : STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && is_moved) {
         checked = ask_old(ctx, &reply) == STEP_CHECK_YES ? STEP_CHECK_NO : STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text),

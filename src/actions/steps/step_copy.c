@@ -139,7 +139,8 @@ static enum step_check look_tail(struct step_ctx *ctx)
     }
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return status == ST_REFUSED || status == ST_NOT_FOUND ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
+        return status == ST_REFUSED || status == ST_NOT_FOUND ? STEP_CHECK_NO
+                                                              : STEP_CHECK_NO_RESPONSE;
     }
     return STEP_CHECK_YES;
 }

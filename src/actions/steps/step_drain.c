@@ -44,7 +44,8 @@ static void take_config(void *context, const struct listed_config *row)
     struct asked_server *asked = context;
     if (listed_is_stream(row, asked->step->account_key, asked->step->account,
                          asked->step->stream)) {
-        asked->checked = config_is_fenced(row->config, row->length) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        asked->checked =
+            config_is_fenced(row->config, row->length) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
 }
 
@@ -62,7 +63,7 @@ static enum step_check judge_server(const struct step_ctx *ctx, const struct api
 }
 
 bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
-                      struct api_reply *reply)
+                        struct api_reply *reply)
 {
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
@@ -90,12 +91,14 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
 static enum step_check ask_server(struct step_ctx *ctx, const char *server)
 {
     struct api_reply reply = {0};
-    bool is_reported = step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
-    enum step_check checked = is_reported ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
+    bool is_reported =
+        step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
+    enum step_check checked =
+        is_reported ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
     if (checked != STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
                        checked == STEP_CHECK_NO ? "still has the old subjects"
-                                         : "has not reported the stream's subjects");
+                                                : "has not reported the stream's subjects");
     }
     api_reply_end(&reply);
     return checked;
@@ -252,8 +255,8 @@ enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
     if (status == ST_OK) {
-        status = stored_message_query(ctx->api, step->region, step->expect, ours.seq, &reply, &theirs,
-                                    &err);
+        status = stored_message_query(ctx->api, step->region, step->expect, ours.seq, &reply,
+                                      &theirs, &err);
     }
     api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
@@ -362,8 +365,9 @@ static enum step_check look_before(struct step_ctx *ctx)
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
-    bool is_reported = origin.state.first_seq == mirror.state.first_seq && mirror.state.messages > 0 &&
-                   (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
+    bool is_reported = origin.state.first_seq == mirror.state.first_seq &&
+                       mirror.state.messages > 0 &&
+                       (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
     int64_t more = holes(&origin.state) - holes(&mirror.state);
     if (is_reported && more != 0) {
         say_more(ctx, more);

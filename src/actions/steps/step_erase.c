@@ -121,7 +121,8 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply info = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
-    checked = checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
+    checked =
+        checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
     api_reply_end(&info);
     return checked == STEP_CHECK_YES
                ? ST_OK

@@ -22,15 +22,16 @@ static enum step_check look_at(struct step_ctx *ctx, struct json_span subject)
     strbuf_init(&body, alloc_heap());
     strbuf_printf(&body, "{\"subject\":%.*s}", (int)subject.length, subject.text);
     (void)json_get_text(subject, "", text, sizeof(text));
-    enum step_check checked =
-        body.has_failed ? STEP_CHECK_NO_RESPONSE : step_query(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
+    enum step_check checked = body.has_failed
+                                  ? STEP_CHECK_NO_RESPONSE
+                                  : step_query(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
     strbuf_destroy(&body);
     if (checked == STEP_CHECK_YES) {
         struct json_span names = json_get(json_span_buf(&reply.body), "streams");
         checked = step_lists(names, ctx->step->expect) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %.250s%s", ctx->step->expect,
-                       checked == STEP_CHECK_YES ? "has the subject" : "does not have the subject", text,
-                       checked == STEP_CHECK_YES ? "" : " yet");
+                       checked == STEP_CHECK_YES ? "has the subject" : "does not have the subject",
+                       text, checked == STEP_CHECK_YES ? "" : " yet");
     }
     api_reply_end(&reply);
     return checked;
@@ -76,7 +77,8 @@ static enum step_check look_fenced(struct step_ctx *ctx)
     checked = checked == STEP_CHECK_YES ? look_at_all(ctx, ctx->step->undo_body, false) : checked;
     if (checked != STEP_CHECK_NO_RESPONSE) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
-                       checked == STEP_CHECK_YES ? "no longer has its subjects" : "is not fenced yet");
+                       checked == STEP_CHECK_YES ? "no longer has its subjects"
+                                                 : "is not fenced yet");
     }
     return checked;
 }

@@ -467,7 +467,8 @@ static enum step_check look_flipped(struct step_ctx *ctx)
     if (clock_mono_ns() >= flip->poll_ns) {
         poll_provider(&flipping);
     }
-    enum step_check checked = flip->checked == STEP_CHECK_YES ? look_served(&flipping) : flip->checked;
+    enum step_check checked =
+        flip->checked == STEP_CHECK_YES ? look_served(&flipping) : flip->checked;
     /* A change that is there and spreads is waited for longer than an answer that never came. */
     ctx->progress += flip->is_written && clock_mono_ns() - flip->led_ns < SPREAD_MOST_NS ? 1 : 0;
     end(&flipping);

@@ -110,8 +110,8 @@ static enum fs_status judge(const struct plan_step *step, const char *what, uint
 
 /* Has the successor as many messages from first to last? */
 static enum fs_status compare_messages(struct step_ctx *ctx, const struct history *origin,
-                                       const struct history *successor, uint64_t first, uint64_t last,
-                                       struct err *err)
+                                       const struct history *successor, uint64_t first,
+                                       uint64_t last, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     uint64_t since = successor->state.last_seq > last ? successor->state.last_seq - last : 0;
@@ -144,7 +144,8 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
         return status;
     }
     if (successor.keeps_newest || successor.has_limit) {
-        status = judge(step, "subjects", successor.subjects, successor.is_full ? 0 : origin.subjects, err);
+        status = judge(step, "subjects", successor.subjects,
+                       successor.is_full ? 0 : origin.subjects, err);
     }
     return status == ST_OK && !successor.keeps_newest
                ? compare_messages(ctx, &origin, &successor, first, last, err)

@@ -48,7 +48,8 @@ static enum step_check judge_hearing(struct step_ctx *ctx, const struct hearing 
     bool has_responded = mirror->active_ns >= 0 && mirror->active_ns < HEARD_NS;
     bool is_growing = before > 0 && mirror->state.last_seq > before;
     ctx->progress = mirror->state.last_seq;
-    if (has_responded && (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
+    if (has_responded &&
+        (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
         uint64_t behind =
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is connected to %s, lag %" PRIu64,

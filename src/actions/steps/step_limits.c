@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -37,7 +38,7 @@ bool step_is_over_limit(const struct api_reply *reply)
     /* resources, streams, memory, storage, the size of one stream */
     static const int64_t codes[] = {10002, 10027, 10028, 10047, 10122};
     bool is_over = false;
-    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(codes); i++) {
         is_over = is_over || reply->code == codes[i];
     }
     return is_over && reply->outcome == OUTCOME_REFUSED;
@@ -252,8 +253,9 @@ static enum step_check check_retention(struct step_ctx *ctx)
     (void)json_get_text(json_span_text(ctx->body), "retention", wanted, sizeof(wanted));
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
-        checked = json_is_text(json_span_buf(&reply.body), "config.retention", wanted) ? STEP_CHECK_YES
-                                                                                     : STEP_CHECK_NO;
+        checked = json_is_text(json_span_buf(&reply.body), "config.retention", wanted)
+                      ? STEP_CHECK_YES
+                      : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "the stream's retention is %s%s",
                        checked == STEP_CHECK_YES ? "" : "not ", wanted);
     }

@@ -57,7 +57,8 @@ static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
-    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES && successor.first_seq < first_seq;
+    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+           successor.first_seq < first_seq;
 }
 
 /* Its successor is asked first: that one goes on taking writes. */
@@ -75,13 +76,14 @@ static enum step_check look_mirrored(struct step_ctx *ctx)
                   "the stream is not a mirror of the promoted stream");
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES) {
-        bool is_whole =
-            step_has_copied(ctx, step->expect, copy.last_seq, successor.last_seq) == STEP_CHECK_YES &&
-            (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
+        bool is_whole = step_has_copied(ctx, step->expect, copy.last_seq, successor.last_seq) ==
+                            STEP_CHECK_YES &&
+                        (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, successor.messages);
-        checked = is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked =
+            is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
     api_reply_end(&reply);
     return checked;

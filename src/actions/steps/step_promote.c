@@ -113,8 +113,8 @@ enum step_check step_check_promoted(struct step_ctx *ctx)
     return checked;
 }
 
-enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
-                               struct err *err)
+enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply,
+                                 struct json_span *out, struct err *err)
 {
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, reply);
     if (checked != STEP_CHECK_YES) {
@@ -162,7 +162,8 @@ enum fs_status step_update(struct step_ctx *ctx,
 static enum step_check look_and_keep(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
-    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->seen.body)) : checked;
+    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->seen.body))
+                                     : checked;
 }
 
 static void drop_seen(struct step_ctx *ctx)
@@ -266,7 +267,8 @@ static enum step_check look_owner(struct step_ctx *ctx)
         checked = STEP_CHECK_NO_RESPONSE;
     } else if (reply.outcome != OUTCOME_OK) {
         text_copy(ctx->text, sizeof(ctx->text), reply.text);
-        checked = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
+        checked = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? STEP_CHECK_NO_RESPONSE
+                                                                      : STEP_CHECK_NO;
     } else if (json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner))) {
         checked = strcmp(owner, step->expect) == 0 ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s accepts writes", owner);

@@ -315,7 +315,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         int64_t now_ns = clock_mono_ns();
         if (now_ns - watch->led_ns >= LEADERLESS_NS) {
             return checked == STEP_CHECK_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
-                                     : cancel_move(ctx, watch, source, err);
+                                            : cancel_move(ctx, watch, source, err);
         }
         bool is_stopping = ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
         if (is_stopping || now_ns - watch->progress_ns >= STALLED_NS) {
@@ -450,7 +450,8 @@ static enum step_check check_home(struct step_ctx *ctx)
         char wanted[PLAN_HOME_BYTES];
         bool is_set =
             json_get_text(plan_find_home(json_span_text(ctx->body)), "", wanted, sizeof(wanted));
-        checked = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? STEP_CHECK_YES
+                                                                             : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has %s " PLAN_HOME, ctx->step->stream,
                        has.length > 0 ? "the metadata" : "no metadata");
     }

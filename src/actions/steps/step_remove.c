@@ -31,11 +31,11 @@ static enum step_check look_removed(struct step_ctx *ctx)
     enum step_check checked = step_query_stream(ctx, step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
         checked = json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect)
-                    ? STEP_CHECK_YES
-                    : STEP_CHECK_NO;
+                      ? STEP_CHECK_YES
+                      : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
                   checked == STEP_CHECK_YES ? "the stream is already a mirror"
-                                     : "the stream still exists");
+                                            : "the stream still exists");
     } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
         checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the stream is deleted");
@@ -53,10 +53,11 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
     const struct plan_step *step = ctx->step;
     struct stream_state successor = {0};
     uint64_t by_server = 0;
-    enum step_check checked = step_query_state(ctx, step->stream, found) == STEP_CHECK_YES &&
-                                    step_query_state(ctx, step->expect, &successor) == STEP_CHECK_YES
-                                ? step_is_copied(ctx, successor.first_seq > 0 ? successor.first_seq : 1)
-                                : STEP_CHECK_NO_RESPONSE;
+    enum step_check checked =
+        step_query_state(ctx, step->stream, found) == STEP_CHECK_YES &&
+                step_query_state(ctx, step->expect, &successor) == STEP_CHECK_YES
+            ? step_is_copied(ctx, successor.first_seq > 0 ? successor.first_seq : 1)
+            : STEP_CHECK_NO_RESPONSE;
     if (checked == STEP_CHECK_YES && successor.last_seq < found->last_seq) {
         checked = step_is_untouched(ctx, successor.last_seq, found->last_seq, &by_server);
     }
@@ -130,8 +131,8 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, st
     }
     /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
     enum step_check checked = plan_step_value(step, PLAN_INTERIM) != NULL && successor_seq > 0
-                                ? step_is_copied(ctx, successor_seq)
-                                : STEP_CHECK_YES;
+                                  ? step_is_copied(ctx, successor_seq)
+                                  : STEP_CHECK_YES;
     return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
@@ -306,7 +307,8 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     struct stream_state found = {0};
     uint64_t successor_seq = 0;
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
-    checked = checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
+    checked =
+        checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
     api_reply_end(&info);
     enum fs_status status = checked == STEP_CHECK_YES
                                 ? ST_OK

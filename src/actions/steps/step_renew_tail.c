@@ -34,7 +34,7 @@ static enum step_check check_renewed(struct step_ctx *ctx)
         checked = is_renewed(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
                        checked == STEP_CHECK_YES ? "mirrors its origin in the same region"
-                                          : "was not replaced");
+                                                 : "was not replaced");
     }
     api_reply_end(&reply);
     return checked;

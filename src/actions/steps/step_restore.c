@@ -214,9 +214,10 @@ static bool is_left(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    bool is_it = step_is_restored_apart(ctx) &&
-                 (checked == STEP_CHECK_YES ? step_has_subjects(ctx, json_span_buf(&reply.body))
-                                     : checked == STEP_CHECK_NO && reply.code == API_NO_STREAM);
+    bool is_it =
+        step_is_restored_apart(ctx) &&
+        (checked == STEP_CHECK_YES ? step_has_subjects(ctx, json_span_buf(&reply.body))
+                                   : checked == STEP_CHECK_NO && reply.code == API_NO_STREAM);
     api_reply_end(&reply);
     return is_it;
 }

@@ -146,7 +146,8 @@ static enum fs_status delete_stream(struct trial *trial)
 {
     const struct timespec pause = {0, AGAIN_NS};
     const struct api_reply *reply = trial->reply;
-    if (!trial->exists && step_query_stream(trial->ctx, trial->name, trial->reply) == STEP_CHECK_NO &&
+    if (!trial->exists &&
+        step_query_stream(trial->ctx, trial->name, trial->reply) == STEP_CHECK_NO &&
         reply->code == API_NO_STREAM) {
         return ST_OK;
     }

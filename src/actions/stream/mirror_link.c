@@ -20,8 +20,8 @@
 #define MOST_NS (30 * NS_PER_S)
 
 struct link {
-    bool is_elected;  /* it has several replicas, and a leader */
-    bool is_current;  /* each of them could take over */
+    bool is_elected;    /* it has several replicas, and a leader */
+    bool is_current;    /* each of them could take over */
     int64_t contact_ns; /* monotonic, at the earliest; 0 never */
 };
 

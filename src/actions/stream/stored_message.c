@@ -32,8 +32,8 @@ static bool read_message(const struct strbuf *body, struct stored_message *out)
 }
 
 enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
-                                  uint64_t from, struct api_reply *reply,
-                                  struct stored_message *out, struct err *err)
+                                    uint64_t from, struct api_reply *reply,
+                                    struct stored_message *out, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
     char body[96];

@@ -21,8 +21,8 @@ struct stored_message {
  * Returns  ST_OK; ST_END: there is none; ST_TIMEOUT: nobody told, err says why.
  */
 enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
-                                  uint64_t from, struct api_reply *reply,
-                                  struct stored_message *out, struct err *err);
+                                    uint64_t from, struct api_reply *reply,
+                                    struct stored_message *out, struct err *err);
 
 /* The same with subject, headers and payload, which point into storage. Also ST_CORRUPT, ST_NO_MEMORY. */
 enum fs_status stored_message_fetch(struct api *api, const char *region, const char *stream,

@@ -22,10 +22,10 @@ enum fs_status stream_end_find(struct api *api, const struct stream_end_query *a
         struct stored_message message = {0};
         struct api_reply reply = {0};
         uint64_t middle = low + (high - low) / 2;
-        enum fs_status status =
-            ask->is_over(ask->context)
-                ? err_set(err, ST_TIMEOUT, "the search was stopped")
-                : stored_message_query(api, ask->region, ask->stream, middle, &reply, &message, err);
+        enum fs_status status = ask->is_over(ask->context)
+                                    ? err_set(err, ST_TIMEOUT, "the search was stopped")
+                                    : stored_message_query(api, ask->region, ask->stream, middle,
+                                                           &reply, &message, err);
         api_reply_end(&reply); /* its headers are not looked at */
         if (status == ST_END) {
             high = middle;

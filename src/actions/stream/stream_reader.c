@@ -21,6 +21,7 @@
 #include "ack_subject.h"
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -79,7 +80,7 @@ static void put_config(struct strbuf *body, const struct stream_range *range,
         json_uint(&json, "opt_start_seq", range->first > 0 ? range->first : 1);
     }
     static const char *const filters[] = {"filter_subject", "filter_subjects"};
-    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(filters); i++) {
         if (json_has(range->filters_of, filters[i])) {
             json_raw_span(&json, filters[i], json_get(range->filters_of, filters[i]));
         }
@@ -322,7 +323,7 @@ static bool is_end(const struct stream_reader *reader)
     struct stored_message message;
     struct api_reply reply = {0};
     enum fs_status status = stored_message_query(reader->api, reader->region, reader->stream, next,
-                                               &reply, &message, NULL);
+                                                 &reply, &message, NULL);
     api_reply_end(&reply);
     return status == ST_END || (status == ST_OK && message.seq > reader->last);
 }

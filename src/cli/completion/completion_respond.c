@@ -15,6 +15,7 @@
 #include "completion.h"
 #include "config/state_folder.h"
 #include "drill/drill_list.h"
+#include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/plan_origin.h"
@@ -22,7 +23,6 @@
 #include "replay/assets.h"
 #include "report/incident/export.h"
 
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define NAME_BYTES 256
 
 struct candidates {
@@ -234,7 +234,7 @@ static const struct value_source value_sources[] = {
 /* False when no source has that name. */
 static bool offer_values(struct candidates *found, const char *name)
 {
-    for (size_t i = 0; i < COUNT(value_sources); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(value_sources); i++) {
         const struct value_source *source = &value_sources[i];
         if (strcmp(source->name, name) != 0) {
             continue;
@@ -242,7 +242,7 @@ static bool offer_values(struct candidates *found, const char *name)
         if (source->offer != NULL) {
             source->offer(found);
         }
-        for (size_t k = 0; k < COUNT(source->words) && source->words[k] != NULL; k++) {
+        for (size_t k = 0; k < ARRAY_COUNT(source->words) && source->words[k] != NULL; k++) {
             offer(found, source->words[k], NULL);
         }
         found->paths = source->paths != NULL ? source->paths : found->paths;

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "config/config_schema.h"
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -182,7 +183,7 @@ static void put_scalar(struct writer *writer, const struct config_key *key)
 {
     static const char *const bool_words[] = {"true", "false", "yes", "no", "on",
                                              "off",  "y",     "n",   "1",  "0"};
-    static const struct name_table bools = {bool_words, sizeof(bool_words) / sizeof(bool_words[0])};
+    static const struct name_table bools = {bool_words, ARRAY_COUNT(bool_words)};
     struct json_out *json = &writer->json;
     if (key->kind == KIND_BOOL) {
         put_types(writer, "\"boolean\",\"string\",\"integer\"", !key->is_required);

@@ -12,6 +12,7 @@
 
 #include "config/config_schema.h"
 #include "config/config_walk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -192,7 +193,7 @@ static enum fs_status fill_steps(struct config *config)
 {
     struct config_steps *const all[] = {&config->failover.steps, &config->switchover.steps,
                                         &config->failback.steps};
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         struct config_step *rows = all[i]->list.rows;
         struct custom_step *planned = NULL;
         if (all[i]->list.count > 0 &&

@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "config/config_schema.h"
 #include "config_steps.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define ERROR(place, ...) config_problem_add(problems, CONFIG_ERROR, place, __VA_ARGS__)
@@ -18,7 +19,7 @@ static bool is_named_like_secret(const char *name)
 {
     static const char *const parts[] = {"authorization", "cookie",  "password", "secret",
                                         "token",         "api-key", "api_key",  "apikey"};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         size_t length = strlen(parts[i]);
         if (strlen(name) >= length && strcasecmp(name + strlen(name) - length, parts[i]) == 0) {
             return true;
@@ -98,7 +99,7 @@ static void check_command(const struct config_list *command, struct config_place
 static bool is_boolean(const char *text)
 {
     static const char *const words[] = {"true", "false", "yes", "no", "on", "off"};
-    for (size_t i = 0; text != NULL && i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; text != NULL && i < ARRAY_COUNT(words); i++) {
         if (strcasecmp(text, words[i]) == 0) {
             return true;
         }

@@ -9,6 +9,7 @@
 #include "config/config.h"
 #include "config/config_schema.h"
 #include "config_steps.h"
+#include "farshore/base/array.h"
 #include "farshore/core/custom_placeholders.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -48,7 +49,7 @@ static bool names_awk_or_jq(const char *text)
     static const char *const programs[] = {"awk", "gawk", "mawk", "jq", "yq"};
     while (*text != '\0') {
         size_t length = strcspn(text, " /|(;");
-        for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(programs); i++) {
             if (strlen(programs[i]) == length && strncmp(text, programs[i], length) == 0) {
                 return true;
             }
@@ -83,7 +84,7 @@ void config_check_placeholders(const struct config *config, const struct config_
     if (problems->errors > 0) {
         return; /* a list may be incomplete */
     }
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         check_text(config, step, texts[i], problems);
     }
     check_arguments(config, step, &step->command, problems);

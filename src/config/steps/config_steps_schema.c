@@ -4,10 +4,10 @@
  * See:   config_schema.c; docs/CUSTOM-STEPS.md
  */
 #include "config/config_schema.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/plan_custom.h"
 
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define AT(type, member) offsetof(struct type, member)
 #define FROM(type, key, member, from, text)                                                        \
     {                                                                                              \
@@ -15,7 +15,7 @@
     }
 
 static const char *const method_words[] = {"POST", "GET", "PUT", "PATCH", "DELETE"};
-const struct name_table config_http_methods = {method_words, COUNT(method_words)};
+const struct name_table config_http_methods = {method_words, ARRAY_COUNT(method_words)};
 
 static const struct config_key value_keys[] = {
     {.name = "name",
@@ -36,10 +36,10 @@ static const struct config_key value_keys[] = {
      .offset = AT(config_step_value, scheme),
      .help = "a word and a space before the secret value, such as Bearer"},
 };
-static const struct config_map header_map = {"headers", value_keys, COUNT(value_keys),
+static const struct config_map header_map = {"headers", value_keys, ARRAY_COUNT(value_keys),
                                              sizeof(struct config_step_value)};
 /* All keys but `scheme`. */
-static const struct config_map env_map = {"env", value_keys, COUNT(value_keys) - 1,
+static const struct config_map env_map = {"env", value_keys, ARRAY_COUNT(value_keys) - 1,
                                           sizeof(struct config_step_value)};
 
 static const struct config_key http_keys[] = {
@@ -78,7 +78,7 @@ static const struct config_key http_keys[] = {
      .offset = AT(config_step_http, ca_file),
      .help = "PEM file with the CAs to trust, instead of the system's"},
 };
-static const struct config_map http_map = {"http", http_keys, COUNT(http_keys),
+static const struct config_map http_map = {"http", http_keys, ARRAY_COUNT(http_keys),
                                            sizeof(struct config_step_http)};
 
 static const struct config_key step_keys[] = {
@@ -133,5 +133,5 @@ static const struct config_key step_keys[] = {
      .offset = AT(config_step, undo),
      .help = "how to undo the step by hand, for the plan (it cannot be undone)"},
 };
-const struct config_map config_step_map = {"steps", step_keys, COUNT(step_keys),
+const struct config_map config_step_map = {"steps", step_keys, ARRAY_COUNT(step_keys),
                                            sizeof(struct config_step)};

@@ -240,11 +240,12 @@ static void disarm(struct forms *forms)
 
     if (forms->current.live != NULL) {
         ui_show_message(forms->host.ui, SEV_WARN,
-               is_armed ? "read-only again, but the run CONTINUES; stop it in :run"
-                        : "this console is read-only, but its run CONTINUES; stop it in :run");
+                        is_armed
+                            ? "read-only again, but the run CONTINUES; stop it in :run"
+                            : "this console is read-only, but its run CONTINUES; stop it in :run");
     } else {
         ui_show_message(forms->host.ui, SEV_INFO,
-               is_armed ? "read-only again" : "this console is read-only");
+                        is_armed ? "read-only again" : "this console is read-only");
     }
     arm_stop(forms, "read-only again: disarmed");
 }

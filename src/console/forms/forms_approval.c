@@ -180,7 +180,8 @@ bool approval_form_open(struct forms *forms, char key, const char *reason)
         return false;
     }
     if (approval->worker != NULL) {
-        ui_show_message(forms->host.ui, SEV_WARN, "the previous approval request is still in progress");
+        ui_show_message(forms->host.ui, SEV_WARN,
+                        "the previous approval request is still in progress");
         return true;
     }
     if (forms->arming.state != ARM_ON) {

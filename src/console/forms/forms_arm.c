@@ -397,7 +397,7 @@ void arm_second(struct forms *forms)
         }
         arm_stop(forms, "read-only again after 30 minutes");
         ui_show_message(forms->host.ui, SEV_WARN,
-               "read-only again after 30 minutes; :arm arms the console again");
+                        "read-only again after 30 minutes; :arm arms the console again");
     } else if (left_ns <= SOON_NS && left_ns > SOON_NS - NS_PER_S) {
         ui_show_message(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; :arm renews");
     }

@@ -58,8 +58,8 @@ struct console_run {
     struct journal_state *logged; /* it goes on with; NULL */
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
-    char *reasons; /* that its form showed as waived; NULL: it is resumed */
-    bool is_reported;  /* its first step has begun: the model knows it */
+    char *reasons;    /* that its form showed as waived; NULL: it is resumed */
+    bool is_reported; /* its first step has begun: the model knows it */
     bool is_stopping;
     bool is_left;            /* without a screen by now */
     int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
@@ -148,12 +148,12 @@ struct hearing {
     struct plan_facts facts, next_facts;
     struct dns_records *records; /* the worker's, while there is one; opened by the first form */
     struct dns_readings reported, next_readings;
-    atomic_bool is_over;   /* the console ends: no provider is waited for */
-    bool wants_kube;       /* the worker asks the Kubernetes API servers, too */
-    bool wants_records;    /* the worker asks their providers, too */
-    int64_t made_mono_ns;  /* of the form that asked; another one has no use for it */
+    atomic_bool is_over;      /* the console ends: no provider is waited for */
+    bool wants_kube;          /* the worker asks the Kubernetes API servers, too */
+    bool wants_records;       /* the worker asks their providers, too */
+    int64_t made_mono_ns;     /* of the form that asked; another one has no use for it */
     int64_t received_mono_ns; /* the last answer */
-    bool has_responded;         /* once at least */
+    bool has_responded;       /* once at least */
 };
 
 struct forms {
@@ -225,7 +225,7 @@ void run_arm_first(struct forms *forms, char how); /* arm, then go on with that 
 void run_choose(struct forms *forms, char key);
 void run_answer(struct forms *forms, const char *sentence); /* to what was chosen */
 void run_stopped_finish(struct forms *forms);               /* waits for journals */
-void run_find_unfinished(struct forms *forms);          /* each second while it is wanted */
+void run_find_unfinished(struct forms *forms);              /* each second while it is wanted */
 
 /* forms_query.c: asks as long as a plan's form is open. */
 void hearing_go_on(struct forms *forms);

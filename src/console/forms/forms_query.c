@@ -30,12 +30,13 @@ static void hear(void *context)
         hearing->wants_kube ? plan_kube_begin(forms->host.config, hearing->plan) : NULL;
 
     plan_take_facts(&none, &nothing, clock_wall_ns(), &hearing->next_here, &hearing->next_facts);
-    plan_fetch(operator_api(forms->arming.link), hearing->plan, region != NULL ? region->name : NULL,
-              NULL, NULL, &hearing->next);
+    plan_fetch(operator_api(forms->arming.link), hearing->plan,
+               region != NULL ? region->name : NULL, NULL, NULL, &hearing->next);
     if (hearing->wants_records &&
         (hearing->records != NULL || dns_records_open(&hearing->records, forms->host.config,
                                                       &hearing->is_over, NULL) == ST_OK)) {
-        dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_readings);
+        dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb),
+                         &hearing->next_readings);
         dns_records_recall(hearing->records, operator_api(forms->arming.link),
                            region != NULL ? region->name : NULL, hearing->next_here.past.runs,
                            hearing->next_here.past.run_count, &hearing->next_readings);

@@ -162,7 +162,7 @@ void run_refresh(struct forms *forms)
     if (how != '\0' && asks_for_ns(forms) <= 0) {
         run_open_form(forms, '\0');
         ui_show_message(forms->host.ui, SEV_WARN,
-               "the confirmation phrase was not typed in time; nothing was sent");
+                        "the confirmation phrase was not typed in time; nothing was sent");
         return;
     }
     fill(forms);
@@ -297,7 +297,7 @@ bool forms_may_leave(struct forms *forms)
         return true;
     }
     ui_show_message(forms->host.ui, SEV_WARN,
-           "a run is in progress: quit again to leave the screen; the run continues");
+                    "a run is in progress: quit again to leave the screen; the run continues");
     return false;
 }
 

@@ -118,8 +118,9 @@ static void say_ended(struct forms *forms)
         run_open_form(forms, '\0');
     }
     ui_show_message(forms->host.ui, SEV_INFO,
-           logged->state == RUN_DONE ? "another console has finished this run; nothing was sent"
-                                    : "another console has given up this run; nothing was sent");
+                    logged->state == RUN_DONE
+                        ? "another console has finished this run; nothing was sent"
+                        : "another console has given up this run; nothing was sent");
 }
 
 /* The sentence of c and s was typed; r only reads. */
@@ -175,7 +176,8 @@ static void taken_up(void *context)
         say_given_up(forms);
     } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
                forms->current.live != NULL) {
-        ui_show_message(forms->host.ui, SEV_INFO, "nothing was sent"); /* its form was left meanwhile */
+        ui_show_message(forms->host.ui, SEV_INFO,
+                        "nothing was sent"); /* its form was left meanwhile */
     } else {
         go_on(forms);
     }
@@ -290,7 +292,7 @@ void run_answer(struct forms *forms, const char *sentence)
     if (how == '\0' || how != forms->current.how || strcmp(sentence, forms->shown.wanted) != 0 ||
         !name_run(forms, run)) {
         ui_show_message(forms->host.ui, SEV_WARN,
-               "the confirmation phrase does not match; nothing was sent");
+                        "the confirmation phrase does not match; nothing was sent");
     } else {
         take_up(forms, run, how, sentence);
     }

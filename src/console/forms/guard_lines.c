@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "report/plan/guard_groups.h"
 
@@ -25,7 +26,7 @@ static void put_for_console(const struct plan *plan, const char *text, struct st
                  {"--no-keep-names", "^N", false},
                  {"--keep-names", "^N", false},
                  {"farshore run --resume", ":run", false}};
-    const size_t count = sizeof(words) / sizeof(words[0]);
+    const size_t count = ARRAY_COUNT(words);
     while (text[0] != '\0') {
         size_t i = 0;
         while (i < count && strncmp(text, words[i].shell, strlen(words[i].shell)) != 0) {

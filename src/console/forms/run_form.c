@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/actions/run.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_phase.h"
@@ -518,7 +519,7 @@ void run_form_explain(struct ui_form *out)
 
     out->line_count = out->pinned;
     out->follow = 0;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         ui_form_add(out, SEV_INFO, rows[i].mark, "", -1, rows[i].text);
     }
 }

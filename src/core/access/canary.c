@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 
@@ -106,7 +107,7 @@ static bool is_stream_token(const char *token)
 
 bool canary_may_send(const char *subject, const char *body)
 {
-    for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         const char *token = after(subject, requests[i].prefix);
         if (token != NULL) {
             return is_stream_token(token) &&

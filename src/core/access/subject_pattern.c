@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/util/line.h"
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/step_subjects.h"
 
@@ -20,7 +21,7 @@ static const char *value_of(const char *placeholder, const struct subject_names 
     size_t i = 0;
     while (strncmp(placeholder, values[i].placeholder, strlen(values[i].placeholder)) != 0) {
         i++;
-        FS_ASSERT(i < sizeof(values) / sizeof(values[0]));
+        FS_ASSERT(i < ARRAY_COUNT(values));
     }
     return values[i].value;
 }

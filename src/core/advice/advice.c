@@ -7,6 +7,7 @@
 
 #include "core/util/line.h"
 #include "core/util/shell_word.h"
+#include "farshore/base/array.h"
 
 static const char *const step_words[] = {
     [STEP_NOTHING] = "nothing",
@@ -27,14 +28,13 @@ static const char *const step_words[] = {
     [STEP_FAILBACK] = "failback",
     [STEP_FINISH] = "finish",
 };
-const struct name_table names_step_kind = {step_words, sizeof(step_words) / sizeof(step_words[0])};
+const struct name_table names_step_kind = {step_words, ARRAY_COUNT(step_words)};
 
 static const char *const fence_words[] = {
     [FENCE_NOT_NEEDED] = "not needed", [FENCE_OPEN] = "open",     [FENCE_UNCERTAIN] = "uncertain",
     [FENCE_CLOSED] = "closed",         [FENCE_ALWAYS] = "always", [FENCE_UNKNOWN] = "unknown",
 };
-const struct name_table names_fence_window = {fence_words,
-                                              sizeof(fence_words) / sizeof(fence_words[0])};
+const struct name_table names_fence_window = {fence_words, ARRAY_COUNT(fence_words)};
 
 void step_command(const struct step_view *step, char out[ADVICE_BYTES])
 {

@@ -104,7 +104,7 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 }
 
 void step_text_blind(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+                     struct step_view *out)
 {
     (void)region;
     text(out,
@@ -115,7 +115,7 @@ void step_text_blind(const struct situation *now, const struct step_region *regi
 }
 
 void step_text_refilling(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)now;
     (void)region;
@@ -134,7 +134,7 @@ static struct total_loss_view region_loss(const struct situation *now,
 }
 
 void step_text_partition(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     text(out, "repair the gateways of ");
@@ -149,7 +149,7 @@ void step_text_partition(const struct situation *now, const struct step_region *
 }
 
 void step_text_unreachable(const struct situation *now, const struct step_region *region,
-                          struct step_view *out)
+                           struct step_view *out)
 {
     (void)now;
     text(out, "reconnect to ");
@@ -159,7 +159,7 @@ void step_text_unreachable(const struct situation *now, const struct step_region
 }
 
 void step_text_flapping(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     text(out, "wait until ");
@@ -169,7 +169,7 @@ void step_text_flapping(const struct situation *now, const struct step_region *r
 }
 
 void step_text_suspect(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     (void)now;
     if (region->was_apart) {
@@ -195,7 +195,7 @@ void step_text_suspect(const struct situation *now, const struct step_region *re
 }
 
 void step_text_no_target(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)now;
     text(out, "repair ");
@@ -218,7 +218,7 @@ static void say_peers(const struct situation *now, struct step_view *out)
 }
 
 void step_text_rescue(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                      struct step_view *out)
 {
     text(out, "rescue the JetStream quorum, then fail over from ");
     text(out, region->name);
@@ -229,7 +229,7 @@ void step_text_rescue(const struct situation *now, const struct step_region *reg
 }
 
 void step_text_no_quorum(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)region;
     if (now->is_account_only) {
@@ -245,7 +245,7 @@ void step_text_no_quorum(const struct situation *now, const struct step_region *
 }
 
 void step_text_no_leader(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)now;
     (void)region;
@@ -253,7 +253,7 @@ void step_text_no_leader(const struct situation *now, const struct step_region *
 }
 
 void step_text_fence(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+                     struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     /* Without any figure for the loss only the reversible step is recommended. */
@@ -279,7 +279,7 @@ void step_text_fence(const struct situation *now, const struct step_region *regi
 }
 
 void step_text_unknown_loss(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+                            struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     text(out, "check the loss on a console that was running before ");
@@ -290,7 +290,7 @@ void step_text_unknown_loss(const struct situation *now, const struct step_regio
 }
 
 void step_text_unconfigured(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+                            struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     if (loss.unknown - loss.partial == loss.mirrors) {
@@ -307,7 +307,7 @@ void step_text_unconfigured(const struct situation *now, const struct step_regio
 }
 
 void step_text_unknown_fence(const struct situation *now, const struct step_region *region,
-                            struct step_view *out)
+                             struct step_view *out)
 {
     (void)now;
     out->plan = "failover";
@@ -317,7 +317,7 @@ void step_text_unknown_fence(const struct situation *now, const struct step_regi
 }
 
 void step_text_promote(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     enum fence_window window = region->fence.window;
@@ -349,7 +349,7 @@ void step_text_promote(const struct situation *now, const struct step_region *re
 }
 
 void step_text_disabled(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     text(out, "free disk space on ");
@@ -361,7 +361,7 @@ void step_text_disabled(const struct situation *now, const struct step_region *r
 }
 
 void step_text_keeper(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                      struct step_view *out)
 {
     (void)now;
     text(out, "restart ");
@@ -373,7 +373,7 @@ void step_text_keeper(const struct situation *now, const struct step_region *reg
 }
 
 void step_text_link(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     text(out, "repair the gateway between ");
@@ -387,7 +387,7 @@ void step_text_link(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_asleep(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                      struct step_view *out)
 {
     (void)now;
     text(out, "reconnect mirror ");
@@ -398,7 +398,7 @@ void step_text_asleep(const struct situation *now, const struct step_region *reg
 }
 
 void step_text_sick(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     (void)region;
     text(out, "check mirror ");
@@ -408,7 +408,7 @@ void step_text_sick(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_stalled(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     text(out, "check mirror ");
@@ -419,7 +419,7 @@ void step_text_stalled(const struct situation *now, const struct step_region *re
 }
 
 void step_text_unreported(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                          struct step_view *out)
 {
     (void)now;
     text(out, "check mirror ");
@@ -428,7 +428,7 @@ void step_text_unreported(const struct situation *now, const struct step_region 
 }
 
 void step_text_late(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
     text(out, "watch mirror ");
@@ -439,7 +439,7 @@ void step_text_late(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_no_lock(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     if (now->lock_home == NULL) {
         text(out, region->verdict == VERDICT_DOWN ? "run `farshore plan failover`"
@@ -456,7 +456,7 @@ void step_text_no_lock(const struct situation *now, const struct step_region *re
 }
 
 void step_text_bare(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     text(out, "create a mirror of ");
     text_names(out, now->coverage.stream, now->coverage.bare);
@@ -470,7 +470,7 @@ void step_text_bare(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_clearing(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     int64_t left_s = (region->clear_left_ns + NS_PER_S - 1) / NS_PER_S;
@@ -483,7 +483,7 @@ void step_text_clearing(const struct situation *now, const struct step_region *r
 }
 
 void step_text_trouble(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     (void)now;
     text(out, "repair ");
@@ -494,7 +494,7 @@ void step_text_trouble(const struct situation *now, const struct step_region *re
 }
 
 void step_text_move(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     (void)now;
     text(out, "move the meta leader out of ");
@@ -507,7 +507,7 @@ void step_text_move(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_well(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     (void)now;
     (void)region;

@@ -12,124 +12,124 @@
 void step_text_acting(const struct situation *now, struct step_view *out);
 
 void step_text_blind(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
+                     struct step_view *out);
 void step_text_refilling(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_partition(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_unreachable(const struct situation *now, const struct step_region *region,
-                          struct step_view *out);
+                           struct step_view *out);
 void step_text_flapping(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+                        struct step_view *out);
 void step_text_suspect(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 void step_text_no_target(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_rescue(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
+                      struct step_view *out);
 void step_text_no_quorum(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_no_leader(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_unconfigured(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_fence(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_unknown_loss(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_unknown_fence(const struct situation *now, const struct step_region *region,
                             struct step_view *out);
+void step_text_fence(const struct situation *now, const struct step_region *region,
+                     struct step_view *out);
+void step_text_unknown_loss(const struct situation *now, const struct step_region *region,
+                            struct step_view *out);
+void step_text_unknown_fence(const struct situation *now, const struct step_region *region,
+                             struct step_view *out);
 void step_text_promote(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 void step_text_disabled(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+                        struct step_view *out);
 void step_text_keeper(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
+                      struct step_view *out);
 void step_text_link(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
+                    struct step_view *out);
 void step_text_asleep(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
+                      struct step_view *out);
 void step_text_sick(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
+                    struct step_view *out);
 void step_text_stalled(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_unreported(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_late(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_no_lock(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_bare(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_clearing(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
+void step_text_unreported(const struct situation *now, const struct step_region *region,
+                          struct step_view *out);
+void step_text_late(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_text_no_lock(const struct situation *now, const struct step_region *region,
+                       struct step_view *out);
+void step_text_bare(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_text_clearing(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
 void step_text_trouble(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 void step_text_move(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
+                    struct step_view *out);
 void step_text_well(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
+                    struct step_view *out);
 
 /* advice_text_moved.c */
 void step_text_served(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
+                      struct step_view *out);
 void step_text_away(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_starting(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_split(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
-void step_text_back(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_open(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_unfinished(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_unserved(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_parted(const struct situation *now, const struct step_region *region,
+void step_text_starting(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
+void step_text_split(const struct situation *now, const struct step_region *region,
                      struct step_view *out);
+void step_text_back(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_text_open(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_text_unfinished(const struct situation *now, const struct step_region *region,
+                          struct step_view *out);
+void step_text_unserved(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
+void step_text_parted(const struct situation *now, const struct step_region *region,
+                      struct step_view *out);
 
 /* advice_text_names.c */
 void step_text_reclaim(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
-                            struct step_view *out);
-void step_text_queue_stays(const struct situation *now, const struct step_region *region,
-                          struct step_view *out);
-void step_text_stale(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_held(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
-void step_text_failback(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
+void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
+                             struct step_view *out);
+void step_text_queue_stays(const struct situation *now, const struct step_region *region,
+                           struct step_view *out);
+void step_text_stale(const struct situation *now, const struct step_region *region,
+                     struct step_view *out);
+void step_text_held(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_text_failback(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
 void step_text_waiting(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 void step_text_misplaced(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_unplanned(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_unprotected(const struct situation *now, const struct step_region *region,
-                          struct step_view *out);
+                           struct step_view *out);
 
 /* advice_text_login.c */
 void step_text_login(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
+                     struct step_view *out);
 void step_text_no_login(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+                        struct step_view *out);
 void step_text_unjudged(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+                        struct step_view *out);
 
 /* advice_text_dns.c */
 void step_text_flip(const struct situation *now, const struct step_region *region,
-                   struct step_view *out);
+                    struct step_view *out);
 void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
+                            struct step_view *out);
 void step_text_spreading(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+                         struct step_view *out);
 void step_text_foreign(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 void step_text_nowhere(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+                       struct step_view *out);
 
 #endif

@@ -39,7 +39,7 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
 }
 
 void step_text_flip(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
     TEXT(out, "flip DNS to ");
@@ -57,7 +57,7 @@ void step_text_flip(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+                            struct step_view *out)
 {
     (void)region;
     TEXT(out, "do not flip DNS to ");
@@ -82,7 +82,7 @@ static void text_value(struct step_view *out, const char *values)
 }
 
 void step_text_foreign(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     (void)region;
     TEXT(out, "flip DNS to ");
@@ -96,7 +96,7 @@ void step_text_foreign(const struct situation *now, const struct step_region *re
 }
 
 void step_text_spreading(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     char left[DURATION_TEXT_BYTES];
     (void)region;
@@ -108,7 +108,7 @@ void step_text_spreading(const struct situation *now, const struct step_region *
 }
 
 void step_text_nowhere(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
     (void)region;
     TEXT(out, "restore the DNS record ");

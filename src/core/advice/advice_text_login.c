@@ -39,7 +39,7 @@ static void text_words(struct step_view *out, const char *words)
 }
 
 void step_text_login(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+                     struct step_view *out)
 {
     (void)now;
     text(out, "fix nats.view of ");
@@ -50,7 +50,7 @@ void step_text_login(const struct situation *now, const struct step_region *regi
 }
 
 void step_text_no_login(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     text(out, "fix the credentials of ");
@@ -61,7 +61,7 @@ void step_text_no_login(const struct situation *now, const struct step_region *r
 }
 
 void step_text_unjudged(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     bool is_region = region->verdict == VERDICT_UNKNOWN || region->verdict == VERDICT_BLIND;

@@ -24,7 +24,7 @@ static void cost_strays(struct step_view *out, const struct moved_view *moved)
 }
 
 void step_text_split(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+                     struct step_view *out)
 {
     (void)now;
     bool has_name = region->moved.server != NULL && region->moved.server[0] != '\0';
@@ -41,7 +41,7 @@ void step_text_split(const struct situation *now, const struct step_region *regi
 }
 
 void step_text_back(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
@@ -64,7 +64,7 @@ void step_text_back(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_served(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                      struct step_view *out)
 {
     (void)now;
     TEXT(out, "repair ");
@@ -80,7 +80,7 @@ void step_text_served(const struct situation *now, const struct step_region *reg
 }
 
 void step_text_away(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     char clock[DURATION_TEXT_BYTES];
     char since[24] = "";
@@ -114,7 +114,7 @@ void step_text_away(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_starting(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
     TEXT(out, "wait: ");
@@ -156,7 +156,7 @@ static bool say_open_run(const struct situation *now, struct step_view *out)
 }
 
 void step_text_open(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     (void)region;
     say_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
@@ -168,7 +168,7 @@ void step_text_open(const struct situation *now, const struct step_region *regio
 }
 
 void step_text_unfinished(const struct situation *now, const struct step_region *region,
-                         struct step_view *out)
+                          struct step_view *out)
 {
     const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
     const char *run = now->unfinished.run;
@@ -193,7 +193,7 @@ void step_text_unfinished(const struct situation *now, const struct step_region 
 }
 
 void step_text_unserved(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     if (say_open_run(now, out)) {
         COST(out, "until then writes to the streams that the run fenced are failing");
@@ -223,7 +223,7 @@ static void text_alone(struct step_view *out, const struct moved_view *moved)
 }
 
 void step_text_parted(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+                      struct step_view *out)
 {
     if (say_open_run(now, out)) {
         COST(out, "until then the move is incomplete");

@@ -7,22 +7,14 @@
 #include "advice_text.h"
 #include "core/util/line.h"
 
-static void add_parts(char out[ADVICE_BYTES], const char *const *parts)
-{
-    for (; *parts != NULL; parts++) {
-        line_add(out, ADVICE_BYTES, *parts);
-    }
-}
-#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
-
 /* "ORDERS and 2 more" */
 static void add_streams(char out[ADVICE_BYTES], struct stream_count streams)
 {
-    ADD(out, streams.first != NULL ? streams.first : "?");
+    LINE_ADD(out, ADVICE_BYTES, streams.first != NULL ? streams.first : "?");
     if (streams.count > 1) {
-        ADD(out, " and ");
+        LINE_ADD(out, ADVICE_BYTES, " and ");
         line_count(out, ADVICE_BYTES, (int64_t)streams.count - 1);
-        ADD(out, " more");
+        LINE_ADD(out, ADVICE_BYTES, " more");
     }
 }
 
@@ -34,118 +26,131 @@ static struct stream_count to_reclaim(const struct step_region *region)
 }
 
 void step_text_reclaim(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
-    ADD(out->text, "reclaim ");
+    LINE_ADD(out->text, ADVICE_BYTES, "reclaim ");
     add_streams(out->text, to_reclaim(region));
     if (!now->are_users_home || now->dns_home != region->successor) {
-        ADD(out->text, now->has_dns ? ", and point clients to " : ", and point clients and DNS to ",
-            region->successor->name);
+        LINE_ADD(out->text, ADVICE_BYTES,
+                 now->has_dns ? ", and point clients to " : ", and point clients and DNS to ",
+                 region->successor->name);
     }
-    ADD(out->text, ": clients that use the original stream name fail until then");
+    LINE_ADD(out->text, ADVICE_BYTES,
+             ": clients that use the original stream name fail until then");
     if (region->buckets.count > 0) {
-        ADD(out->cost, "reclaim also restores ");
+        LINE_ADD(out->cost, ADVICE_BYTES, "reclaim also restores ");
         add_streams(out->cost, region->buckets);
-        ADD(out->cost, "; ");
+        LINE_ADD(out->cost, ADVICE_BYTES, "; ");
     }
-    ADD(out->cost, "follow `farshore plan return` to start ", region->name);
+    LINE_ADD(out->cost, ADVICE_BYTES, "follow `farshore plan return` to start ", region->name);
 }
 
 void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
-                            struct step_view *out)
+                             struct step_view *out)
 {
     (void)now;
-    ADD(out->text, "reclaim ");
+    LINE_ADD(out->text, ADVICE_BYTES, "reclaim ");
     add_streams(out->text, to_reclaim(region));
-    ADD(out->text, ": ", region->renamed_queue, " cannot fail back before it has its name again");
-    ADD(out->cost, "a promoted work queue or interest stream cannot be compared with its origin; "
-                   "fail back after reclaim");
+    LINE_ADD(out->text, ADVICE_BYTES, ": ", region->renamed_queue,
+             " cannot fail back before it has its name again");
+    LINE_ADD(out->cost, ADVICE_BYTES,
+             "a promoted work queue or interest stream cannot be compared with its origin; "
+             "fail back after reclaim");
 }
 
 void step_text_queue_stays(const struct situation *now, const struct step_region *region,
-                          struct step_view *out)
+                           struct step_view *out)
 {
     (void)now;
     add_streams(out->text, region->queues);
-    ADD(out->text, " cannot fail back: a work queue or interest stream deletes consumed messages");
-    ADD(out->cost, "check what is left in ", region->name,
-        ", delete the fenced stream, and create a mirror of the promoted one");
+    LINE_ADD(out->text, ADVICE_BYTES,
+             " cannot fail back: a work queue or interest stream deletes consumed messages");
+    LINE_ADD(out->cost, ADVICE_BYTES, "check what is left in ", region->name,
+             ", delete the fenced stream, and create a mirror of the promoted one");
 }
 
 void step_text_stale(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+                     struct step_view *out)
 {
     (void)now;
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
-    ADD(out->text, "keep clients away from ", region->name, ": ", server,
-        " still serves the deleted stream ",
-        region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");
-    ADD(out->cost, "reads there return old data and writes are lost; restart ", server,
-        " if this lasts over a minute");
+    LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name, ": ", server,
+             " still serves the deleted stream ",
+             region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");
+    LINE_ADD(out->cost, ADVICE_BYTES, "reads there return old data and writes are lost; restart ",
+             server, " if this lasts over a minute");
 }
 
 void step_text_held(const struct situation *now, const struct step_region *region,
-                   struct step_view *out)
+                    struct step_view *out)
 {
     (void)now;
-    ADD(out->text, "reconcile ", region->name, ", then fail back or demote it: ");
+    LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
+             ", then fail back or demote it: ");
     add_streams(out->text, region->held);
-    ADD(out->text, " may lack messages that only ", region->name, " has");
-    ADD(out->cost, "those messages are in its tail mirrors: delete nothing there by hand");
+    LINE_ADD(out->text, ADVICE_BYTES, " may lack messages that only ", region->name, " has");
+    LINE_ADD(out->cost, ADVICE_BYTES,
+             "those messages are in its tail mirrors: delete nothing there by hand");
 }
 
 void step_text_failback(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+                        struct step_view *out)
 {
     (void)now;
-    ADD(out->text, "fail back to ", region->name,
-        ", or demote it to standby: it has no mirror of ");
+    LINE_ADD(out->text, ADVICE_BYTES, "fail back to ", region->name,
+             ", or demote it to standby: it has no mirror of ");
     add_streams(out->text, region->displaced);
-    ADD(out->cost, "until then a failure of ", region->successor->name, " cannot be failed over");
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of ", region->successor->name,
+             " cannot be failed over");
 }
 
 static void say_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)
 {
     char text[ALARM_TEXT_BYTES];
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
-    ADD(out->text, text);
+    LINE_ADD(out->text, ADVICE_BYTES, text);
 }
 
 void step_text_waiting(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+                       struct step_view *out)
 {
-    ADD(out->text, region->renamed_queue != NULL ? "reclaim: "
-                   : region->renamed.count > 0   ? "reclaim or fail back: "
-                                                 : "fail back: ");
+    LINE_ADD(out->text, ADVICE_BYTES,
+             region->renamed_queue != NULL ? "reclaim: "
+             : region->renamed.count > 0   ? "reclaim or fail back: "
+                                           : "fail back: ");
     say_alarm(now, ALARM_WAITING, out);
-    ADD(out->cost,
+    LINE_ADD(
+        out->cost, ADVICE_BYTES,
         "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
 void step_text_misplaced(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)region;
-    ADD(out->text, "cancel the move: ");
+    LINE_ADD(out->text, ADVICE_BYTES, "cancel the move: ");
     say_alarm(now, ALARM_MISPLACED, out);
-    ADD(out->cost, "until then the stream accepts no writes; the runbook has the request to send");
+    LINE_ADD(out->cost, ADVICE_BYTES,
+             "until then the stream accepts no writes; the runbook has the request to send");
 }
 
 void step_text_unplanned(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+                         struct step_view *out)
 {
     (void)region;
-    ADD(out->text, "check placement: ");
+    LINE_ADD(out->text, ADVICE_BYTES, "check placement: ");
     say_alarm(now, ALARM_MOVED, out);
-    ADD(out->cost, "an application or an operator such as NACK may set `placement`, and would undo "
-                   "a move back");
+    LINE_ADD(out->cost, ADVICE_BYTES,
+             "an application or an operator such as NACK may set `placement`, and would undo "
+             "a move back");
 }
 
 void step_text_unprotected(const struct situation *now, const struct step_region *region,
-                          struct step_view *out)
+                           struct step_view *out)
 {
     (void)region;
-    ADD(out->text, "move a copy out of ", now->alarms.first[ALARM_UNPROTECTED].region, ": ");
+    LINE_ADD(out->text, ADVICE_BYTES, "move a copy out of ",
+             now->alarms.first[ALARM_UNPROTECTED].region, ": ");
     say_alarm(now, ALARM_UNPROTECTED, out);
-    ADD(out->cost, "until then a failure of that region cannot be failed over");
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of that region cannot be failed over");
 }

@@ -8,6 +8,7 @@
  */
 #include "farshore/core/kube_overview.h"
 
+#include "farshore/base/array.h"
 #include "farshore/core/view.h"
 #include "kube_clause.h"
 
@@ -19,8 +20,7 @@ static const char *const readiness_words[] = {
     [KUBE_STANDBY_NEEDS_RESTORE] = "NEEDS RESTORE",
     [KUBE_STANDBY_READY] = "READY",
 };
-const struct name_table names_kube_readiness = {readiness_words, sizeof(readiness_words) /
-                                                                     sizeof(readiness_words[0])};
+const struct name_table names_kube_readiness = {readiness_words, ARRAY_COUNT(readiness_words)};
 
 bool kube_is_down(const struct evt_kube_workload *workload)
 {

@@ -5,6 +5,7 @@
  */
 #include "farshore/core/kube_overview.h"
 
+#include "farshore/base/array.h"
 #include "kube_clause.h"
 
 static const char *const topic_words[KUBE_TOPICS] = {
@@ -197,7 +198,7 @@ static void read_controllers(const struct model *model, size_t region,
     bool is_checked = true;
 
     *topic = (struct kube_topic_view){.age_ns = -1};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         struct kube_list_view list = view_kube_list(model, region, kinds[i]);
         is_checked = is_checked && list.trust != TRUST_UNKNOWN;
         topic->is_stale |= list.trust == TRUST_STALE || list.trust == TRUST_LAST_KNOWN;

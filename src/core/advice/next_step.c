@@ -15,6 +15,7 @@
 
 #include "advice_text.h"
 #include "core/health/judge.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 struct rule {
@@ -596,7 +597,7 @@ void next_step(const struct situation *now, struct step_view *out)
         text_copy(out->text, sizeof(out->text), "wait: no region is known yet");
         return;
     }
-    for (size_t r = 0; r < sizeof(rules) / sizeof(rules[0]); r++) {
+    for (size_t r = 0; r < ARRAY_COUNT(rules); r++) {
         const struct rule *rule = &rules[r];
         for (uint32_t i = 0; i < now->region_count; i++) {
             const struct step_region *region = &now->regions[i];

@@ -32,8 +32,7 @@ struct commanding {
     struct strbuf *out;
 };
 
-#define PUT(commanding, ...)                                                                       \
-    strbuf_put_parts((commanding)->out, (const char *const[]){__VA_ARGS__, NULL})
+#define PUT(commanding, ...) strbuf_put_parts((commanding)->out, TEXT_PARTS(__VA_ARGS__))
 
 /* ---- names ---- */
 

@@ -8,12 +8,11 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/core/view_return.h"
 
 #define NAMES_MOST 4
 #define COLUMN 10
-
-#define PUT(out, ...) strbuf_put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
 
 /* ---- the moment ---- */
 
@@ -31,18 +30,19 @@ static void put_streams(const struct model *model, size_t region, const struct r
 {
     struct return_stream stream;
     strbuf_put_u64(out, view->streams);
-    PUT(out,
+    STRBUF_PUT(
+        out,
         view->streams == 1 ? " stream of this region is now" : " streams of this region are now",
         " in ", view->successor_region != NULL ? view->successor_region : "another region", ": ");
     uint32_t count = 0;
     for (size_t at = 0; count < NAMES_MOST && view_return_stream(model, region, &at, &stream);
          count++) {
-        PUT(out, count > 0 ? ", " : "", stream.stream);
+        STRBUF_PUT(out, count > 0 ? ", " : "", stream.stream);
     }
     if (view->streams > count) {
-        PUT(out, " and ");
+        STRBUF_PUT(out, " and ");
         strbuf_put_u64(out, view->streams - count);
-        PUT(out, " more");
+        STRBUF_PUT(out, " more");
     }
 }
 
@@ -63,11 +63,13 @@ static void put_late(const struct model *model, size_t region, const struct retu
 {
     struct return_server_view server;
     if (find_server(model, region, true, &server)) {
-        PUT(out, "restart ", server.name,
+        STRBUF_PUT(
+            out, "restart ", server.name,
             ": it is in contact with the meta group, but still has subjects that were failed over");
         return;
     }
-    PUT(out,
+    STRBUF_PUT(
+        out,
         "too late to start the servers one at a time. Keep clients away, stop no server, and start "
         "no other server until ",
         view->deleted > 0 ? "each running server " : "the running servers ",
@@ -82,15 +84,17 @@ static void put_under_way(const struct model *model, size_t region, const struct
                     server.open == 0 &&
                     (server.fenced > 0 || (view->deleted > 0 && view->shown > 0));
     if (is_shown) {
-        PUT(out, "stop ", server.name, ", which ", proof_of(view, "shows the fence"),
-            "; then start the next server alone, and finally all of them");
+        STRBUF_PUT(out, "stop ", server.name, ", which ", proof_of(view, "shows the fence"),
+                   "; then start the next server alone, and finally all of them");
     } else if (find_server(model, region, true, &server)) {
-        PUT(out, "restart ", server.name, ": it is in contact with the meta group, but ",
-            view->deleted > 0 ? "still has its old streams" : "does not apply the fence");
+        STRBUF_PUT(out, "restart ", server.name, ": it is in contact with the meta group, but ",
+                   view->deleted > 0 ? "still has its old streams" : "does not apply the fence");
     } else if (view->deleted > 0) {
-        PUT(out, "wait until the running server ", proof_of(view, ""), ". Start no other server");
+        STRBUF_PUT(out, "wait until the running server ", proof_of(view, ""),
+                   ". Start no other server");
     } else {
-        PUT(out, "wait: the running server does not show the fence yet. Start no other server");
+        STRBUF_PUT(out,
+                   "wait: the running server does not show the fence yet. Start no other server");
     }
 }
 
@@ -100,18 +104,21 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
     view_return(model, region, &view);
     switch (view.moment) {
     case RETURN_AS_ALWAYS:
-        PUT(out, "start the servers as usual: no stream of this region is known to have been "
-                 "failed over");
+        STRBUF_PUT(out,
+                   "start the servers as usual: no stream of this region is known to have been "
+                   "failed over");
         break;
     case RETURN_UNKNOWN:
-        PUT(out,
+        STRBUF_PUT(
+            out,
             "do not start the servers yet: streams were failed over, and only that run's journal "
             "lists them. Run `farshore plan return` as the same user on ",
             view.run_host != NULL ? view.run_host : "the machine of that run");
         break;
     case RETURN_READY:
-        PUT(out, view.singles > 0 ? "delete each server's meta group state, then start the servers"
-                                  : "start each server once alone, then all of them");
+        STRBUF_PUT(out, view.singles > 0
+                            ? "delete each server's meta group state, then start the servers"
+                            : "start each server once alone, then all of them");
         break;
     case RETURN_UNDER_WAY:
         put_under_way(model, region, &view, out);
@@ -120,8 +127,9 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
         put_late(model, region, &view, out);
         break;
     case RETURN_SHOWN:
-        PUT(out, "nothing is left to do here: each server ", proof_of(&view, "shows the fence"),
-            ", and clients may return. Next: `farshore plan reconcile`");
+        STRBUF_PUT(out, "nothing is left to do here: each server ",
+                   proof_of(&view, "shows the fence"),
+                   ", and clients may return. Next: `farshore plan reconcile`");
         break;
     }
 }
@@ -146,10 +154,10 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
 {
     struct return_server_view server;
     static const char *const heads[] = {"server", "responds", "gateway", "meta"};
-    for (size_t i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(heads); i++) {
         put_cell(out, heads[i]);
     }
-    PUT(out, "fences\n");
+    STRBUF_PUT(out, "fences\n");
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         put_cell(out, server.name);
         put_cell(out, server.is_alive ? "yes" : "no");
@@ -157,13 +165,13 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
         put_cell(out, word_of(server.is_current, "current", "behind"));
         if (server.is_reported) {
             strbuf_put_u64(out, server.fenced);
-            PUT(out, " of ");
+            STRBUF_PUT(out, " of ");
             strbuf_put_u64(out, (uint64_t)server.fenced + server.open);
-            PUT(out, server.is_stuck ? ": restart it" : "");
+            STRBUF_PUT(out, server.is_stuck ? ": restart it" : "");
         } else {
-            PUT(out, "?");
+            STRBUF_PUT(out, "?");
         }
-        PUT(out, "\n");
+        STRBUF_PUT(out, "\n");
     }
 }
 
@@ -171,7 +179,8 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
 
 static void put_way(const struct return_view *view, struct strbuf *out)
 {
-    PUT(out,
+    STRBUF_PUT(
+        out,
         "\nA server starts with the subjects that it had when it went down, and accepts writes on "
         "them\n",
         "once its streams have a leader, even before it learns of the failover.\n\n",
@@ -180,12 +189,13 @@ static void put_way(const struct return_view *view, struct strbuf *out)
         "2. Make sure that no server starts by itself: at boot, by Kubernetes, or by a "
         "controller.\n");
     if (view->singles == 0) {
-        PUT(out, "3. Start each server once alone, wait until it ",
-            proof_of(view, "shows the fence"), ", and stop it. With one\n",
-            "   server no stream has a quorum. Then start all of them.\n");
+        STRBUF_PUT(out, "3. Start each server once alone, wait until it ",
+                   proof_of(view, "shows the fence"), ", and stop it. With one\n",
+                   "   server no stream has a quorum. Then start all of them.\n");
         return;
     }
-    PUT(out, "3. ", view->single, view->singles > 1 ? " and others have" : " has",
+    STRBUF_PUT(
+        out, "3. ", view->single, view->singles > 1 ? " and others have" : " has",
         " one replica, so a single server becomes its leader at once. Delete each\n",
         "   server's meta group state before you start it. This needs\n",
         "   - a meta quorum without ", view->region, ": ",
@@ -205,7 +215,7 @@ static void put_commands(const struct model *model, size_t region, struct strbuf
         [RETURN_PROCESSES] = "bare processes",
     };
     for (unsigned host = 0; host < RETURN_HOSTS; host++) {
-        PUT(out, "\n# ", heads[host], "\n");
+        STRBUF_PUT(out, "\n# ", heads[host], "\n");
         return_commands(model, region, (enum return_host)host, out);
     }
 }
@@ -219,35 +229,36 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
     view_return(model, region, &view);
-    PUT(out, "return ", view.region, ": ", name_of(&names_return_moment, view.moment), "\n");
+    STRBUF_PUT(out, "return ", view.region, ": ", name_of(&names_return_moment, view.moment), "\n");
     return_advice(model, region, out);
-    PUT(out, "\n\n");
+    STRBUF_PUT(out, "\n\n");
     if (view.streams > 0) {
         put_streams(model, region, &view, out);
         if (view.deleted > 0) {
-            PUT(out, "\n");
+            STRBUF_PUT(out, "\n");
             strbuf_put_u64(out, view.deleted);
-            PUT(out, " of them kept the name and ", view.deleted == 1 ? "was" : "were",
-                " deleted in ", view.region,
-                ": a server shows no fence for those, and erases its copy.");
+            STRBUF_PUT(out, " of them kept the name and ", view.deleted == 1 ? "was" : "were",
+                       " deleted in ", view.region,
+                       ": a server shows no fence for those, and erases its copy.");
         }
-        PUT(out, "\n\n");
+        STRBUF_PUT(out, "\n\n");
     }
     put_servers(model, region, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
         put_way(&view, out);
     }
     if (view.deleted > 0) {
-        PUT(out,
+        STRBUF_PUT(
+            out,
             "\nAfter the return, check that the applications still consume. An old consumer in ",
             view.region, " can\n",
             "deliver messages again, and stop a client with \"409 Consumer Deleted\".\n",
             "Restart such a client.\n");
     }
     if (return_has_commands(&view) && view.servers == 0) {
-        PUT(out, "\nThe servers of ", view.region,
-            " were never seen from here: in the commands below, put their\nhosts into "
-            "servers=\"\", or their pods' ordinals into pods=\"\".\n");
+        STRBUF_PUT(out, "\nThe servers of ", view.region,
+                   " were never seen from here: in the commands below, put their\nhosts into "
+                   "servers=\"\", or their pods' ordinals into pods=\"\".\n");
     }
     if (return_has_commands(&view)) {
         put_commands(model, region, out);

@@ -114,7 +114,8 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
         moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL);
-    bool has_moved = is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
+    bool has_moved =
+        is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
     if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
         versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
         count_stream(&region->buckets, origin->stream);
@@ -136,7 +137,8 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {
-        region->unreported_name = region->unreported++ == 0 ? stream->stream : region->unreported_name;
+        region->unreported_name =
+            region->unreported++ == 0 ? stream->stream : region->unreported_name;
     }
     if (is_late(model, mirror)) {
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
@@ -258,17 +260,17 @@ static void read_heirs(const struct model *model, struct situation *out)
         if (row->stream == NULL || row->successor == NULL || row->gone_mono_ns != NEVER) {
             continue;
         }
-        uint32_t successor = moved_successor_of(model, row);
-        uint32_t at = successor != ROW_NONE ? model->streams[successor].region : ROW_NONE;
+        uint32_t promoted = moved_successor_of(model, row);
+        uint32_t at = promoted != ROW_NONE ? model->streams[promoted].region : ROW_NONE;
         if (at >= out->region_count || row->region >= out->region_count || at == row->region) {
             continue;
         }
-        out->unopened = model->streams[successor].is_restored ? row->successor : out->unopened;
+        out->unopened = model->streams[promoted].is_restored ? row->successor : out->unopened;
         struct step_region *home = &out->regions[row->region];
         struct step_region *successor = &out->regions[at];
         home->successor = successor;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->successor_at_ns);
-        if (!is_copied_elsewhere(model, &model->streams[successor])) {
+        if (!is_copied_elsewhere(model, &model->streams[promoted])) {
             successor->served = successor->serves++ == 0 ? row->stream : successor->served;
         }
     }

@@ -69,9 +69,9 @@ static void draft_event(const struct event_delta *delta, const struct event *eve
         const struct delta_record *record = delta_record_of(&draft->pair, field);
         bool is_key = field->part == FIELD_KEY || field->part == FIELD_TELLER;
         bool is_reported = (is_key && draft->pair.own != NULL) ||
-                       steps_between(record, event, info, i, &draft->moves[count]) ||
-                       (!is_key && !field->is_clock && record != NULL &&
-                        delta_record_agrees(record, event, info, i));
+                           steps_between(record, event, info, i, &draft->moves[count]) ||
+                           (!is_key && !field->is_clock && record != NULL &&
+                            delta_record_agrees(record, event, info, i));
         draft->members |= is_reported ? 0 : UINT32_C(1) << i;
         count += field->step != 0 ? 1 : 0;
     }

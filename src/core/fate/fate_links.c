@@ -90,7 +90,8 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
 /* Its mirror was promoted, and it is silent or fenced: nothing is left to mirror. */
 static bool is_replaced(const struct model *model, const struct stream_row *row)
 {
-    return row->successor != NULL && (row->raw_before != NULL || !judge_answers(model, row->region));
+    return row->successor != NULL &&
+           (row->raw_before != NULL || !judge_answers(model, row->region));
 }
 
 void fate_link_copies(struct model *model)

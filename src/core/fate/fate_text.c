@@ -2,9 +2,9 @@
  * fate_text.c - the reasons of a stream's fate: their names, levels, sentences and remedies.
  */
 #include "core/util/line.h"
+#include "farshore/base/array.h"
 #include "farshore/core/fate.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define RECREATE_MIRROR                                                                            \
     "save what only the mirror has (`nats stream backup MIRROR`), then delete the mirror and "     \
     "create it again"
@@ -13,10 +13,10 @@ static const char *const action_words[] = {
     [FATE_UNKNOWN] = "unknown",     [FATE_PROMOTE] = "promote", [FATE_PROMOTED] = "promoted",
     [FATE_LEAVE_OUT] = "leave-out", [FATE_SOURCED] = "sourced", [FATE_LOSE] = "lose",
 };
-const struct name_table names_fate_action = {action_words, COUNT(action_words)};
+const struct name_table names_fate_action = {action_words, ARRAY_COUNT(action_words)};
 
 static const char *const level_words[] = {"note", "change", "loss"};
-const struct name_table names_fate_level = {level_words, COUNT(level_words)};
+const struct name_table names_fate_level = {level_words, ARRAY_COUNT(level_words)};
 
 /* In a sentence, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail. */
 /* clang-format off */
@@ -134,38 +134,32 @@ const char *fate_action_text(enum fate_action action)
     return texts[action];
 }
 
-static void add_parts(char *out, const char *const *parts)
-{
-    for (; *parts != NULL; parts++) {
-        line_add(out, FATE_TEXT_BYTES, *parts);
-    }
-}
-#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
-
 static void add_messages(char *out, int64_t low, int64_t high)
 {
     line_count(out, FATE_TEXT_BYTES, low);
     if (high > low) {
-        ADD(out, " to ");
+        LINE_ADD(out, FATE_TEXT_BYTES, " to ");
         line_count(out, FATE_TEXT_BYTES, high);
     }
-    ADD(out, low == 1 && high <= 1 ? " message" : " messages");
+    LINE_ADD(out, FATE_TEXT_BYTES, low == 1 && high <= 1 ? " message" : " messages");
 }
 
 static void add_unmirrored(const struct stream_fate *fate, char *out)
 {
     if (fate->other_region != NULL) {
-        ADD(out, " (", fate->other_mirror, " is in ", fate->other_region, ")");
+        LINE_ADD(out, FATE_TEXT_BYTES, " (", fate->other_mirror, " is in ", fate->other_region,
+                 ")");
     } else if (fate->other_mirror != NULL) {
-        ADD(out, " (", fate->other_mirror, " is in another account or domain)");
+        LINE_ADD(out, FATE_TEXT_BYTES, " (", fate->other_mirror,
+                 " is in another account or domain)");
     }
     if (fate->msgs < 0) {
-        ADD(out, ": all its messages would be lost");
+        LINE_ADD(out, FATE_TEXT_BYTES, ": all its messages would be lost");
         return;
     }
-    ADD(out, ": ");
+    LINE_ADD(out, FATE_TEXT_BYTES, ": ");
     add_messages(out, fate->msgs, fate->msgs);
-    ADD(out, " would be lost");
+    LINE_ADD(out, FATE_TEXT_BYTES, " would be lost");
 }
 
 static void add_detail(const struct stream_fate *fate, enum fate_reason reason, char *out)
@@ -180,23 +174,24 @@ static void add_detail(const struct stream_fate *fate, enum fate_reason reason, 
     if (reason == FATE_NO_MIRROR) {
         add_unmirrored(fate, out);
     } else if (reason == FATE_AGGREGATE || reason == FATE_HAS_SOURCES || reason == FATE_DERIVED) {
-        ADD(out, fate->sources != NULL ? fate->sources : "other streams");
+        LINE_ADD(out, FATE_TEXT_BYTES, fate->sources != NULL ? fate->sources : "other streams");
     } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE || reason == FATE_VIRTUAL ||
                reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
-        ADD(out, fate->sourcer);
+        LINE_ADD(out, FATE_TEXT_BYTES, fate->sourcer);
     } else if (reason == FATE_NO_LOGIN) {
-        ADD(out, fate->account);
+        LINE_ADD(out, FATE_TEXT_BYTES, fate->account);
     } else if (reason == FATE_CHOICE) {
-        ADD(out, choices[fate->choice], fate->runner_up);
+        LINE_ADD(out, FATE_TEXT_BYTES, choices[fate->choice], fate->runner_up);
     } else if (reason == FATE_FILTER) {
         if (fate->loss.low > 0) {
-            ADD(out, ", and lacks at least ");
+            LINE_ADD(out, FATE_TEXT_BYTES, ", and lacks at least ");
             add_messages(out, fate->loss.low, fate->loss.low);
         }
     } else {
         add_messages(out, missing->low, missing->high);
         if (reason == FATE_LIMITS) {
-            ADD(out, " of ", fate->stream, ": its ", missing->limit, " keeps fewer");
+            LINE_ADD(out, FATE_TEXT_BYTES, " of ", fate->stream, ": its ", missing->limit,
+                     " keeps fewer");
         }
     }
 }
@@ -207,14 +202,17 @@ void fate_explain(const struct stream_fate *fate, enum fate_reason reason,
     out[0] = '\0';
     for (const char *at = reasons[reason].sentence; *at != '\0'; at += *at == '{' ? 3 : 1) {
         if (*at != '{') {
-            ADD(out, (const char[]){*at, '\0'});
+            LINE_ADD(out, FATE_TEXT_BYTES, (const char[]){*at, '\0'});
         } else if (at[1] == 'd') {
             add_detail(fate, reason, out);
         } else {
-            ADD(out, at[1] == 's' ? fate->stream : at[1] == 'm' ? fate->mirror : fate->to);
+            LINE_ADD(out, FATE_TEXT_BYTES,
+                     at[1] == 's'   ? fate->stream
+                     : at[1] == 'm' ? fate->mirror
+                                    : fate->to);
         }
     }
     if (fate_level_of(fate, reason) != reasons[reason].level) {
-        ADD(out, " (accepted by objectives.accept_loss)");
+        LINE_ADD(out, FATE_TEXT_BYTES, " (accepted by objectives.accept_loss)");
     }
 }

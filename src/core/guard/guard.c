@@ -15,11 +15,12 @@
 #include "core/health/witness_impl.h"
 #include "core/plan/plan_select.h"
 #include "core/util/store.h"
+#include "farshore/base/array.h"
 #include "guard_impl.h"
 
 #define GUARD(name) &guard_##name,
 const struct guard *const guard_table[] = {GUARD_LIST};
-const size_t guard_count = sizeof(guard_table) / sizeof(guard_table[0]);
+const size_t guard_count = ARRAY_COUNT(guard_table);
 
 /* ---- findings ---- */
 
@@ -127,7 +128,7 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
 }
 
 void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
-               const char *const *parts)
+                       const char *const *parts)
 {
     add_finding(ctx, NULL, (struct guard_reason){0}, state, age_ns, parts);
 }
@@ -146,8 +147,9 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check)
     }
 }
 
-void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
-                  enum guard_state state, const char *const *parts)
+void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
+                              const struct plan_stream *stream, enum guard_state state,
+                              const char *const *parts)
 {
     const struct guard_reason reason = {kind, stream->account, stream->origin};
     add_finding(ctx, stream->name, reason, state, 0, parts);
@@ -285,15 +287,16 @@ static void judge(const struct model *model, const struct plan_facts *facts,
     }
 }
 
-void guard_evaluate(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
-                 size_t step, const struct fs_alloc *alloc, struct guard_report *out)
+void guard_evaluate(const struct model *model, const struct plan_facts *facts,
+                    const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                    struct guard_report *out)
 {
     judge(model, facts, plan, step, false, alloc, out);
 }
 
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
-                       const struct plan *plan, size_t step, const struct fs_alloc *alloc,
-                       struct guard_report *out)
+                          const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                          struct guard_report *out)
 {
     judge(model, facts, plan, step, true, alloc, out);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/util/store.h"
+#include "farshore/base/array.h"
 #include "farshore/core/view_account.h"
 
 /* The stream in an id such as "G23:JOBS" is left out: its spelling depends on the plan's other streams. */
@@ -22,7 +23,7 @@ static void make_key(const struct model *model, const struct guard_finding *find
     strbuf_reset(out);
     strbuf_put_bytes(out, finding->id,
                      colon != NULL ? (size_t)(colon - finding->id) : strlen(finding->id));
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         strbuf_put_char(out, ' ');
         strbuf_put(out, parts[i] != NULL ? parts[i] : "-");
     }

@@ -5,7 +5,7 @@
  */
 #include "guard_impl.h"
 
-#define PUT(out, ...) strbuf_put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
+#include "farshore/base/array.h"
 
 static const char intro[] =
     "# Guards\n\n"
@@ -41,7 +41,7 @@ static void put_verbs(struct strbuf *out, const struct guard *guard)
     strbuf_put(out, is_for_all ? "all" : "");
     for (enum plan_verb verb = 0; verb < VERBS; verb++) {
         if (guard_applies_to(guard, verb) != is_for_all) {
-            PUT(out, separator, name_of(&names_plan_verb, verb));
+            STRBUF_PUT(out, separator, name_of(&names_plan_verb, verb));
             separator = ", ";
         }
     }
@@ -56,7 +56,7 @@ static void put_kinds(struct strbuf *out, const struct guard *guard)
     }
     for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
         if (step_kind_has(kind, guard->before)) {
-            PUT(out, separator, name_of(&names_plan_kind, kind));
+            STRBUF_PUT(out, separator, name_of(&names_plan_kind, kind));
             separator = ", ";
         }
     }
@@ -66,11 +66,11 @@ static void put_row(struct strbuf *out, const struct guard *guard)
 {
     static const char *const waivers[] = {
         [WAIVE_NEVER] = "never", [WAIVE_WARN] = "a WARN", [WAIVE_STOP] = "by stream, even a STOP"};
-    PUT(out, "| ", guard->id, " | `", guard->title, "` | ");
+    STRBUF_PUT(out, "| ", guard->id, " | `", guard->title, "` | ");
     put_verbs(out, guard);
     strbuf_put(out, " | ");
     put_kinds(out, guard);
-    PUT(out, " | ", waivers[guard->waiver], " |\n");
+    STRBUF_PUT(out, " | ", waivers[guard->waiver], " |\n");
 }
 
 static void put_results(struct strbuf *out, const struct guard *guard)
@@ -78,10 +78,10 @@ static void put_results(struct strbuf *out, const struct guard *guard)
     static const char *const names[] = {"GO", "WARN", "STOP", "NOT CHECKED", "Remedy"};
     const char *const texts[] = {guard->go, guard->warn, guard->stop, guard->not_checked,
                                  guard->remedy};
-    PUT(out, "\n**", guard->id, "** `", guard->title, "`\n\n");
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    STRBUF_PUT(out, "\n**", guard->id, "** `", guard->title, "`\n\n");
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (texts[i] != NULL) {
-            PUT(out, "- ", names[i], ": ", texts[i], "\n");
+            STRBUF_PUT(out, "- ", names[i], ": ", texts[i], "\n");
         }
     }
 }

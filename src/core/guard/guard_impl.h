@@ -115,9 +115,9 @@ struct guard_ctx {
 
 /* One finding of the present guard; parts of its text end with NULL. */
 void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
-               const char *const *parts);
+                       const char *const *parts);
 #define FIND(ctx, state, age_ns, ...)                                                              \
-    guard_add_finding((ctx), (state), (age_ns), (const char *const[]){__VA_ARGS__, NULL})
+    guard_add_finding((ctx), (state), (age_ns), TEXT_PARTS(__VA_ARGS__))
 
 /*
  * One of several findings of the present guard: call it for each kind of reason and each stream or record.
@@ -130,7 +130,7 @@ void guard_add_reason(struct guard_ctx *ctx, struct guard_reason reason, enum gu
                       int64_t age_ns, const char *const *parts);
 #define FIND_REASON(ctx, kind, account, subject, state, age_ns, ...)                               \
     guard_add_reason((ctx), (struct guard_reason){(kind), (account), (subject)}, (state),          \
-                     (age_ns), (const char *const[]){__VA_ARGS__, NULL})
+                     (age_ns), TEXT_PARTS(__VA_ARGS__))
 
 /* Mark the last finding, a GO, as not being the result of a check. */
 void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
@@ -141,17 +141,18 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
 
 /* A finding about one stream, which is waived by itself: "G23:JOBS". */
-void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
-                  enum guard_state state, const char *const *parts);
+void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
+                              const struct plan_stream *stream, enum guard_state state,
+                              const char *const *parts);
 #define FIND_BY_STREAM(ctx, kind, stream, state, ...)                                              \
-    guard_add_stream_finding((ctx), (kind), (stream), (state), (const char *const[]){__VA_ARGS__, NULL})
+    guard_add_stream_finding((ctx), (kind), (stream), (state), TEXT_PARTS(__VA_ARGS__))
 
 /* Has the present guard reported anything yet? */
 bool guard_has_found(const struct guard_ctx *ctx);
 
 /* Replace the remedy of the last finding. */
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts);
-#define SET_REMEDY(ctx, ...) guard_set_remedy((ctx), (const char *const[]){__VA_ARGS__, NULL})
+#define SET_REMEDY(ctx, ...) guard_set_remedy((ctx), TEXT_PARTS(__VA_ARGS__))
 
 /* Does the present step, or with GUARD_ALL any step, have one of these traits? */
 bool guard_has_step(const struct guard_ctx *ctx, unsigned traits);

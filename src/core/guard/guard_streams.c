@@ -19,7 +19,7 @@
 
 /* What was told of one stream's subjects. */
 struct owners {
-    bool is_reported;        /* of each of them */
+    bool is_reported;    /* of each of them */
     const char *other;   /* who has one and may not; NULL nobody */
     const char *subject; /* that one */
     bool is_origin;      /* the origin has one still */

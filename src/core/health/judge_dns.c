@@ -132,7 +132,7 @@ bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row)
 {
     bool is_reported = row->outcome == DNS_ANSWER_OK || row->outcome == DNS_ANSWER_NODATA ||
-                   row->outcome == DNS_ANSWER_NXDOMAIN;
+                       row->outcome == DNS_ANSWER_NXDOMAIN;
     int64_t fresh_ns = MISSED * (row->role == DNS_ROLE_PROVIDER ? DNS_API_NS : DNS_CALM_NS);
     if (row->values == NULL) {
         return TRUST_UNKNOWN;
@@ -300,7 +300,8 @@ static void count_answer(const struct dns_row *record, const struct dns_answer_r
 static void note_age(const struct model *model, const struct dns_answer_row *row, enum trust trust,
                      struct dns_look *out)
 {
-    int64_t age_ns = trust != TRUST_UNKNOWN ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
+    int64_t age_ns =
+        trust != TRUST_UNKNOWN ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
     if (trust < out->trust) {
         out->trust = trust;
         out->age_ns = age_ns;

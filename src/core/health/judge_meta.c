@@ -136,9 +136,9 @@ bool judge_peers_of(const struct model *model, uint32_t region, struct peer_repo
         return false; /* one without a quorum may be cut off itself */
     }
     *out = (struct peer_reports){.leader_region = model->servers[claim->server].region,
-                                .is_young = is_young(model, claim),
-                                .claim_mono_ns = claim->mono_ns,
-                                .newest_mono_ns = NEVER};
+                                 .is_young = is_young(model, claim),
+                                 .claim_mono_ns = claim->mono_ns,
+                                 .newest_mono_ns = NEVER};
     for (uint32_t i = 0; i < claim->peer_count; i++) {
         const struct peer_row *peer = &claim->peers[i];
         if (peer->server == ROW_NONE || model->servers[peer->server].region != region) {

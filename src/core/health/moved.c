@@ -17,6 +17,7 @@
 
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
@@ -31,8 +32,9 @@
 
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin)
 {
-    uint32_t successor =
-        origin->successor != NULL ? model_find_stream(model, origin->account, origin->successor) : ROW_NONE;
+    uint32_t successor = origin->successor != NULL
+                             ? model_find_stream(model, origin->account, origin->successor)
+                             : ROW_NONE;
     bool is_there = successor != ROW_NONE && model->streams[successor].gone_mono_ns == NEVER &&
                     model->streams[successor].mirror == ROW_NONE;
     return is_there ? successor : ROW_NONE;
@@ -127,16 +129,19 @@ bool view_knows_end(const struct model *model, const struct evt_stream_end *even
            end->after_ns == event->after_ns;
 }
 
-void moved_note_successor(const struct model *model, struct stream_row *origin, const char *successor)
+void moved_note_successor(const struct model *model, struct stream_row *origin,
+                          const char *successor)
 {
     bool is_silent = model_age(model, origin->seen_mono_ns) >
                      MISSES * judge_streams_interval(model, origin->region);
-    if (is_silent && !text_equal(origin->successor, successor)) { /* an earlier return is not this one */
+    if (is_silent &&
+        !text_equal(origin->successor, successor)) { /* an earlier return is not this one */
         origin->end.away_at_ns = 0;
         origin->end.seq = 0;
         origin->end.is_unsure = false;
     }
-    origin->successor_at_ns = text_equal(origin->successor, successor) ? origin->successor_at_ns : model->at_ns;
+    origin->successor_at_ns =
+        text_equal(origin->successor, successor) ? origin->successor_at_ns : model->at_ns;
 }
 
 void moved_note_mirror(struct model *model, const struct mirror_row *mirror)
@@ -231,7 +236,8 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     bool is_alive =
         judge_answers(model, region) || (row->conn == CONN_UP && !witness_is_login_wrong(row));
     if (!is_alive) {
-        bool has_left = row->successors > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
+        bool has_left =
+            row->successors > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
         return has_left ? MOVED_AWAY : MOVED_NOTHING;
     }
     bool has_fences = row->successors > 0 || words.all.fenced > 0;
@@ -543,7 +549,7 @@ void view_moved_trouble(const struct model *model, struct moved_trouble *out)
     static const enum moved_state worst_first[] = {MOVED_SPLIT, MOVED_STALE, MOVED_UNSERVED,
                                                    MOVED_UNREPORTED, MOVED_FENCED};
     *out = (struct moved_trouble){.severity = SEV_OK};
-    for (size_t s = 0; s < sizeof(worst_first) / sizeof(worst_first[0]); s++) {
+    for (size_t s = 0; s < ARRAY_COUNT(worst_first); s++) {
         for (uint32_t i = 0; i < model->region_count; i++) {
             const struct region_row *row = &model->regions[i];
             if (row->moved == worst_first[s]) {
@@ -562,9 +568,9 @@ void view_moved_server(const struct model *model, size_t index, struct moved_ser
 {
     const struct server_row *row = &model->servers[model->server_order[index]];
     bool is_reported = has_told(model, row);
-    *out =
-        (struct moved_server_view){.fenced = is_reported ? row->moved.fenced : 0,
-                                   .split = is_reported ? row->moved.split : 0,
-                                   .stale = is_reported ? row->stale : 0,
-                                   .age_ns = is_reported ? model_age(model, row->moved_mono_ns) : -1};
+    *out = (struct moved_server_view){.fenced = is_reported ? row->moved.fenced : 0,
+                                      .split = is_reported ? row->moved.split : 0,
+                                      .stale = is_reported ? row->stale : 0,
+                                      .age_ns =
+                                          is_reported ? model_age(model, row->moved_mono_ns) : -1};
 }

@@ -35,7 +35,8 @@ void moved_note_list(struct model *model, uint32_t server, const struct evt_stre
 void moved_note_mirror(struct model *model, const struct mirror_row *mirror);
 
 /* Before a stream is named as another one's heir. */
-void moved_note_successor(const struct model *model, struct stream_row *origin, const char *successor);
+void moved_note_successor(const struct model *model, struct stream_row *origin,
+                          const char *successor);
 
 /* The region that a failover deleted this stream's predecessor from; ROW_NONE: none. */
 uint32_t moved_former_region(const struct model *model, const struct stream_row *row);

@@ -170,7 +170,7 @@ void origin_take_break(struct stream_row *row, const struct evt_past_stream *eve
 }
 
 void origin_report_break(const struct model *model, const struct stream_row *row,
-                       struct evt_past_stream *out)
+                         struct evt_past_stream *out)
 {
     bool is_thrown = row->origin_break == ORIGIN_THROWN_BACK;
     if (is_thrown && model_age(model, row->thrown_mono_ns) <= SAME_TIME_NS) {

@@ -45,7 +45,7 @@ bool origin_looks_purged(const struct stream_row *origin, const struct stream_ro
 
 /* Hand a break on to another process, and take one over. */
 void origin_report_break(const struct model *model, const struct stream_row *row,
-                       struct evt_past_stream *out);
+                         struct evt_past_stream *out);
 void origin_take_break(struct stream_row *row, const struct evt_past_stream *event);
 
 #endif

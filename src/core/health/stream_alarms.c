@@ -358,44 +358,38 @@ void view_alarms(const struct model *model, struct alarms_view *out)
     }
 }
 
-static void add_parts(char out[ALARM_TEXT_BYTES], const char *const *parts)
-{
-    for (; *parts != NULL; parts++) {
-        line_add(out, ALARM_TEXT_BYTES, *parts);
-    }
-}
-#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
-
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
 {
     line_set(out, ALARM_TEXT_BYTES, "");
     switch (alarm->kind) {
     case ALARM_UNFINISHED:
-        ADD(out, "the ", alarm->verb, " of stream ", alarm->stream, " is unfinished");
+        LINE_ADD(out, ALARM_TEXT_BYTES, "the ", alarm->verb, " of stream ", alarm->stream,
+                 " is unfinished");
         break;
     case ALARM_MISPLACED:
-        ADD(out, "stream ", alarm->stream, " has no leader, and its placement names ", alarm->from,
-            ", which does not respond");
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
+                 " has no leader, and its placement names ", alarm->from,
+                 ", which does not respond");
         break;
     case ALARM_WAITING:
-        ADD(out, "clients wait on consumer ", alarm->consumer, " of the fenced stream ",
-            alarm->stream, " in ", alarm->region);
+        LINE_ADD(out, ALARM_TEXT_BYTES, "clients wait on consumer ", alarm->consumer,
+                 " of the fenced stream ", alarm->stream, " in ", alarm->region);
         break;
     case ALARM_MOVED:
-        ADD(out, "stream ", alarm->stream, " moved from ", alarm->from, " to ", alarm->region,
-            " without a farshore run");
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream, " moved from ", alarm->from,
+                 " to ", alarm->region, " without a farshore run");
         break;
     case ALARM_UNPROTECTED:
-        ADD(out, "stream ", alarm->stream, " is unprotected: all its copies are in ",
-            alarm->region);
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
+                 " is unprotected: all its copies are in ", alarm->region);
         break;
     case ALARM_KINDS:
         break;
     }
     if (more > 0) {
-        ADD(out, " (and ");
+        LINE_ADD(out, ALARM_TEXT_BYTES, " (and ");
         line_count(out, ALARM_TEXT_BYTES, more);
-        ADD(out, " more)");
+        LINE_ADD(out, ALARM_TEXT_BYTES, " more)");
     }
 }
 
@@ -406,10 +400,10 @@ void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *al
         return;
     }
     const struct alarm_view *alarm = &alarms->first[alarms->worst];
-    ADD(out, alarm_names[alarm->kind], " ", alarm->stream, alarm->consumer != NULL ? "/" : NULL,
-        alarm->consumer);
+    LINE_ADD(out, ALARM_TEXT_BYTES, alarm_names[alarm->kind], " ", alarm->stream,
+             alarm->consumer != NULL ? "/" : NULL, alarm->consumer);
     if (alarms->counts[alarm->kind] > 1) {
-        ADD(out, " +");
+        LINE_ADD(out, ALARM_TEXT_BYTES, " +");
         line_count(out, ALARM_TEXT_BYTES, (int64_t)alarms->counts[alarm->kind] - 1);
     }
 }

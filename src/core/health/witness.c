@@ -173,9 +173,11 @@ static void set_servers(const struct model *model, const struct region_row *row,
     bool could_answer = !witness_is_direct(row) || witness_has_failed(row) ||
                         (row->conn == CONN_UP && !witness_is_login_wrong(row) &&
                          !witness_is_within(model, row->conn_mono_ns, fresh_ns));
-    bool has_responded = received->up > 0 && witness_is_within(model, received->newest_mono_ns, fresh_ns);
+    bool has_responded =
+        received->up > 0 && witness_is_within(model, received->newest_mono_ns, fresh_ns);
     if (!has_responded) {
-        bool was_known = received->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
+        bool was_known =
+            received->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
         out->says = could_answer && was_known ? SAYS_SILENT : SAYS_NOTHING;
     } else if (received->up < received->known && witness_is_refilling(model)) {
         out->says = SAYS_NOTHING; /* who does not answer, and who has not yet, is not known */
@@ -282,7 +284,8 @@ static bool has_writes(const struct model *model, uint32_t region, uint32_t via)
  * other region reaches it any more. What a probe saw before that moment is no life after it.
  */
 static int64_t gone_since(const struct model *model, const struct region_row *row,
-                          const struct replies *received, const struct witness *others, size_t count)
+                          const struct replies *received, const struct witness *others,
+                          size_t count)
 {
     uint32_t gateways = 0;
     uint32_t down = 0;
@@ -335,8 +338,8 @@ static size_t collect_kubernetes(const struct model *model, uint32_t region, str
     return count;
 }
 
-static size_t collect_own(const struct model *model, uint32_t region, const struct replies *received,
-                          struct witness *out)
+static size_t collect_own(const struct model *model, uint32_t region,
+                          const struct replies *received, struct witness *out)
 {
     const struct region_row *row = &model->regions[region];
     size_t count = 0;

@@ -80,11 +80,13 @@ static struct outbounds hear_gateways(const struct model *model, uint32_t region
             const struct gateway_row *gateway = &row->gateways[g];
             if (gateway->remote == region) {
                 received.up += gateway->is_up ? 1 : 0;
-                received.received_mono_ns = wide_later(received.received_mono_ns, gateway->received_mono_ns);
-                received.after_mono_ns = wide_later(
-                    received.after_mono_ns, gateway->received_mono_ns == NEVER
-                                             ? NEVER
-                                             : gateway->received_mono_ns - gateway->received_span_ns);
+                received.received_mono_ns =
+                    wide_later(received.received_mono_ns, gateway->received_mono_ns);
+                received.after_mono_ns =
+                    wide_later(received.after_mono_ns,
+                               gateway->received_mono_ns == NEVER
+                                   ? NEVER
+                                   : gateway->received_mono_ns - gateway->received_span_ns);
             }
         }
     }
@@ -134,7 +136,7 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
     }
     bool is_moment = is_new(model, link->from) || is_new(model, link->to);
     bool has_responded = received.received_mono_ns != NEVER &&
-                    model_age(model, received.received_mono_ns) <= witness_fresh_ns(model);
+                         model_age(model, received.received_mono_ns) <= witness_fresh_ns(model);
     switch (link->state) {
     case LINK_UP:
         out->says = has_responded ? SAYS_UP : SAYS_NOTHING;
@@ -143,7 +145,7 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
         out->says = model_age(model, link->since.mono_ns) > 2 * model->interval_ns && !is_moment
                         ? SAYS_SICK
                     : has_responded ? SAYS_UP
-                               : SAYS_NOTHING;
+                                    : SAYS_NOTHING;
         break;
     case LINK_DOWN:
         out->says = is_moment ? SAYS_NOTHING : SAYS_SILENT;
@@ -185,7 +187,8 @@ static void set_peers(const struct model *model, const struct peer_reports *rece
     out->of = received->known;
     out->sample_mono_ns = received->claim_mono_ns;
     out->life_mono_ns = received->newest_mono_ns;
-    bool is_before = model->refill_mono_ns != NEVER && received->claim_mono_ns < model->refill_mono_ns;
+    bool is_before =
+        model->refill_mono_ns != NEVER && received->claim_mono_ns < model->refill_mono_ns;
     if (!is_before) {
         out->says = received->alive > 0 ? SAYS_UP : received->is_young ? SAYS_NOTHING : SAYS_SILENT;
     }

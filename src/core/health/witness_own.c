@@ -52,8 +52,9 @@ static void set_canary(const struct model *model, uint32_t region, struct witnes
                witness_is_within(model, row->conn_mono_ns, young_ns)) {
         out->says = SAYS_UP;
     } else {
-        bool is_silent = !witness_is_within(model, received.newest_mono_ns, witness_fresh_ns(model)) &&
-                         !witness_is_refilling(model);
+        bool is_silent =
+            !witness_is_within(model, received.newest_mono_ns, witness_fresh_ns(model)) &&
+            !witness_is_refilling(model);
         out->says = is_silent ? SAYS_SILENT : SAYS_NOTHING;
     }
 }

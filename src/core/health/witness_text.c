@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/model/wiring.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -33,7 +34,7 @@ static void put_parts(char *out, size_t out_bytes, const char *const *parts)
     }
 }
 
-#define PUT(out, ...) put_parts((out), sizeof(out), (const char *const[]){__VA_ARGS__, NULL})
+#define PUT(out, ...) put_parts((out), sizeof(out), TEXT_PARTS(__VA_ARGS__))
 
 static void put_of(char *out, size_t out_bytes, int64_t count, int64_t of, const char *what)
 {
@@ -305,13 +306,13 @@ static bool note_input(struct transition_row *row, const struct witness_view *vi
                                  view->detail,
                                  has_detail ? ")" : ""};
     size_t length = strlen(row->inputs);
-    for (size_t p = 0; p < sizeof(parts) / sizeof(parts[0]); p++) {
+    for (size_t p = 0; p < ARRAY_COUNT(parts); p++) {
         length += strlen(parts[p]);
     }
     if (length + TRANSITION_TAIL_BYTES > sizeof(row->inputs)) {
         return false;
     }
-    for (size_t p = 0; p < sizeof(parts) / sizeof(parts[0]); p++) {
+    for (size_t p = 0; p < ARRAY_COUNT(parts); p++) {
         put(row->inputs, sizeof(row->inputs), parts[p]);
     }
     return true;

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "kube_impl.h"
 
 static const char *const undoes[] = {
@@ -62,7 +63,7 @@ bool view_kube_next_controller(const struct model *model, size_t region, size_t 
     static const enum kube_store stores[] = {KUBE_APPS, KUBE_MANAGED, KUBE_WORKLOADS};
     const struct kube_cluster_row *cluster = kube_cluster_of(model, region);
     size_t before = 0; /* the cursor runs through the stores, one after the other */
-    for (size_t i = 0; cluster != NULL && i < sizeof(stores) / sizeof(stores[0]); i++) {
+    for (size_t i = 0; cluster != NULL && i < ARRAY_COUNT(stores); i++) {
         const struct kube_ref *ref = NULL;
         while ((ref = kube_object_at(cluster, stores[i], *cursor - before)) != NULL) {
             ++*cursor;

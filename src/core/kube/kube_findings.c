@@ -56,9 +56,8 @@ static void raise_finding(struct kube_finding *out, enum severity severity,
 }
 
 /* A NULL among the texts ends them. */
-#define PUT(out, ...) put_parts((out), sizeof(out), (const char *const[]){__VA_ARGS__, NULL})
-#define FIND(out, severity, ...)                                                                   \
-    raise_finding((out), (severity), (const char *const[]){__VA_ARGS__, NULL})
+#define PUT(out, ...) put_parts((out), sizeof(out), TEXT_PARTS(__VA_ARGS__))
+#define FIND(out, severity, ...) raise_finding((out), (severity), TEXT_PARTS(__VA_ARGS__))
 #define DETAIL(text) (text) != NULL ? ": " : NULL, (text)
 
 /* False if the part's numbers cannot be judged. */

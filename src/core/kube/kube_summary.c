@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "kube_impl.h"
 
 static int64_t age_since(const struct model *model, int64_t mono_ns)
@@ -192,7 +193,7 @@ static int64_t oldest_list_age(const struct kube_view *view)
                                                   &view->velero.list,  &view->argocd.list,
                                                   &view->secrets.list, &view->gateways.list};
     int64_t age_ns = -1;
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(lists); i++) {
         age_ns = wide_later(age_ns, lists[i]->age_ns);
     }
     return age_ns;

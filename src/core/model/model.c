@@ -200,7 +200,8 @@ bool run_sees_heartbeats(const struct model *model)
 bool run_is_overdue(const struct model *model, const struct run_row *run)
 {
     return run->state == ACT_RUNNING && !run->is_here && run_sees_heartbeats(model) &&
-           run->received_mono_ns != NEVER && model_age(model, run->received_mono_ns) > RUN_OVERDUE_NS;
+           run->received_mono_ns != NEVER &&
+           model_age(model, run->received_mono_ns) > RUN_OVERDUE_NS;
 }
 
 struct run_row *run_at(const struct model *model, bool is_here)

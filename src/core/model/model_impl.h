@@ -191,9 +191,7 @@ struct change_row *change_next_row(struct model *model);
 void change_note(struct model *model, enum severity severity, const char *const *parts);
 
 /* A line for the operator that is no change of state. */
-#define NOTE(model, severity, ...)                                                                 \
-    change_note((model), (severity), (const char *const[]){__VA_ARGS__, NULL})
-#define CHANGE(model, severity, ...)                                                               \
-    change_log((model), (severity), (const char *const[]){__VA_ARGS__, NULL})
+#define NOTE(model, severity, ...) change_note((model), (severity), TEXT_PARTS(__VA_ARGS__))
+#define CHANGE(model, severity, ...) change_log((model), (severity), TEXT_PARTS(__VA_ARGS__))
 
 #endif

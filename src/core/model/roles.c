@@ -63,7 +63,7 @@ struct role_pair model_roles(const struct model *model)
         return (struct role_pair){ROW_NONE, ROW_NONE};
     }
     const struct role_pair reported = {model_region_of_role(model, ROLE_PRIMARY),
-                                   model_region_of_role(model, ROLE_STANDBY)};
+                                       model_region_of_role(model, ROLE_STANDBY)};
     bool is_turned = reported.primary != ROW_NONE && reported.standby != ROW_NONE &&
                      !has_mirrors(model, reported.primary, reported.standby) &&
                      has_mirrors(model, reported.standby, reported.primary);

@@ -115,9 +115,10 @@ struct region_row {
     uint32_t flap_next;
     char reason[VIEW_REASON_BYTES];
     struct series clients;
-    enum moved_state moved;        /* its streams were fenced or promoted elsewhere */
-    uint32_t successors, successor_replicas; /* its streams that others took over; on how many servers */
-    uint32_t writers;              /* streams with a copy elsewhere, now or once, that write here */
+    enum moved_state moved; /* its streams were fenced or promoted elsewhere */
+    uint32_t successors,
+        successor_replicas; /* its streams that others took over; on how many servers */
+    uint32_t writers;       /* streams with a copy elsewhere, now or once, that write here */
     struct since moved_since;
     uint32_t
         displaced; /* streams that were deleted here and continue elsewhere under their names */

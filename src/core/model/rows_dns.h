@@ -28,9 +28,9 @@ struct dns_answer_row {
     uint32_t serial; /* 0 not told */
     uint32_t news;   /* answers in a row that have what the zone has; up to DNS_NEWS */
     int64_t ttl_s, rtt_ns;
-    int64_t mono_ns;      /* of the last outcome; NEVER */
+    int64_t mono_ns;          /* of the last outcome; NEVER */
     int64_t reported_mono_ns; /* of `values`; NEVER */
-    int64_t old_mono_ns;  /* a cache: when the last old answer that it gave ends; NEVER none */
+    int64_t old_mono_ns;      /* a cache: when the last old answer that it gave ends; NEVER none */
     bool is_proxied, is_private, is_weighted; /* of the API's row: see struct evt_dns_answer */
 };
 

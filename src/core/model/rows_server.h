@@ -30,8 +30,8 @@ struct gateway_row {
     int64_t msgs, bytes, pending_bytes, mono_ns;
     int64_t in_msgs, in_taken; /* of all inbounds together; of the reply that is being taken in */
     int64_t in_mono_ns;        /* when in_msgs was counted; NEVER */
-    int64_t received_mono_ns;     /* when messages were last seen to have come in; NEVER */
-    int64_t received_span_ns;     /* they may have come so much earlier */
+    int64_t received_mono_ns;  /* when messages were last seen to have come in; NEVER */
+    int64_t received_span_ns;  /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
     struct gateway_counters counted;

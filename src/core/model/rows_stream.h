@@ -72,9 +72,9 @@ struct stream_row {
     uint64_t thrown_seq;            /* its sequence after it fell back */
     char *raw_config;               /* of origins, and of mirrors while they are few */
     char *raw_before;               /* the same before a fence; NULL: not fenced, or not seen */
-    char *successor;                     /* the mirror that was promoted in its place; NULL none */
-    uint64_t successor_seq;              /* where that one ended when it was a mirror last */
-    int64_t successor_at_ns;             /* UTC: when we saw that; 0 unknown */
+    char *successor;                /* the mirror that was promoted in its place; NULL none */
+    uint64_t successor_seq;         /* where that one ended when it was a mirror last */
+    int64_t successor_at_ns;        /* UTC: when we saw that; 0 unknown */
     struct moved_end end;           /* where it ended when its region went away */
     int64_t config_mono_ns;         /* when a server last told it; NEVER */
     char *sources;                  /* names that it sources, joined by blanks; NULL none */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/util/line.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/plan_custom.h"
@@ -20,8 +21,7 @@ static const char *const state_words[] = {
     [APPROVAL_OVERRIDDEN] = "OVERRIDDEN", [APPROVAL_REJECTED] = "REJECTED",
     [APPROVAL_CLOSED] = "CLOSED",
 };
-const struct name_table names_approval_state = {state_words,
-                                                sizeof(state_words) / sizeof(state_words[0])};
+const struct name_table names_approval_state = {state_words, ARRAY_COUNT(state_words)};
 
 /* ---- operators ---- */
 

@@ -7,13 +7,14 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
 
 static const char *const kind_names[] = {
     [MOVE_RECLAIM] = "reclaim", [MOVE_RELOCATE] = "relocate", [MOVE_SWAP] = "swap"};
-const struct name_table names_move_kind = {kind_names, sizeof(kind_names) / sizeof(kind_names[0])};
+const struct name_table names_move_kind = {kind_names, ARRAY_COUNT(kind_names)};
 
 void move_trial_name(const char *stream, char out[STREAM_NAME_BYTES])
 {

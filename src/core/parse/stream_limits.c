@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
@@ -93,13 +94,13 @@ void stream_limits_put_differences(struct json_span origin, struct json_span mir
                                          "max_msg_size"};
     size_t begin = out->length;
     char has[VALUE_BYTES], had[VALUE_BYTES];
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
         if (json_get_text(mirror, words[i], has, sizeof(has)) &&
             json_get_text(origin, words[i], had, sizeof(had)) && strcmp(has, had) != 0) {
             put_difference(words[i], has, had, begin, out);
         }
     }
-    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]) && mirror.length > 0; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(limits) && mirror.length > 0; i++) {
         int64_t now = read_limit(mirror, limits[i]), before = read_limit(origin, limits[i]);
         if (now != before) {
             put_difference(limits[i], print_limit(has, limits[i], now),

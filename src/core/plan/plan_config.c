@@ -7,20 +7,20 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "plan_impl.h"
 
 #define MEMBERS_MOST 20 /* that a plan changes */
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 bool plan_is_set(const char *config, size_t config_bytes, const char *name)
 {
     static const char *const unset[] = {"null", "false", "0", "{}", "[]", "\"\""};
     struct json_span value = json_get(json_span(config, config_bytes), name);
     bool is_set = value.length > 0;
-    for (size_t i = 0; i < COUNT(unset) && is_set; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(unset) && is_set; i++) {
         is_set =
             strlen(unset[i]) != value.length || memcmp(unset[i], value.text, value.length) != 0;
     }
@@ -55,7 +55,7 @@ enum fs_status plan_read_config(const char *reported, size_t reported_bytes, str
                                 struct err *err)
 {
     const struct edit added[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}};
-    return edit_metadata(reported, reported_bytes, added, COUNT(added), out, err);
+    return edit_metadata(reported, reported_bytes, added, ARRAY_COUNT(added), out, err);
 }
 
 struct json_span plan_find_mark(struct json_span config)
@@ -93,9 +93,9 @@ static enum fs_status read_told(const char *reported, size_t reported_bytes, con
         strbuf_put_bytes(&mark, value.text, value.length);
         edits[2].value = mark.text;
     }
-    enum fs_status status = mark.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(reported, reported_bytes, edits, COUNT(edits), out, err);
+    enum fs_status status = mark.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : edit_metadata(reported, reported_bytes, edits,
+                                                            ARRAY_COUNT(edits), out, err);
     strbuf_destroy(&mark);
     return status;
 }
@@ -119,9 +119,9 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
         }
     }
     strbuf_init(&fresh, out->alloc);
-    enum fs_status status = has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : read_told(reported, reported_bytes, config, config_bytes, &fresh, err);
+    enum fs_status status =
+        has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                   : read_told(reported, reported_bytes, config, config_bytes, &fresh, err);
     if (status == ST_OK) {
         status = edit_object(fresh.text, fresh.length, edits, edit_count, out, err);
     }
@@ -140,8 +140,9 @@ enum fs_status plan_renew(const char *reported, size_t reported_bytes, const cha
     size_t count = 4;
     for (size_t i = 0; i < PLAN_PRIMARY_MEMBERS; i++) {
         const char *name = plan_primary_members[i];
-        if (plan_is_set(config, config_bytes, name) ? !plan_is_set(reported, reported_bytes, name)
-                                                    : plan_drops_member(reported, reported_bytes, name)) {
+        if (plan_is_set(config, config_bytes, name)
+                ? !plan_is_set(reported, reported_bytes, name)
+                : plan_drops_member(reported, reported_bytes, name)) {
             edits[count++] = (struct edit){name, NULL};
         }
     }
@@ -154,9 +155,9 @@ size_t plan_mirror_edits(struct edit edits[PLAN_MIRROR_EDITS])
         "mirror",        "subjects",  "sources",          "duplicate_window",
         "mirror_direct", "first_seq", "allow_msg_counter"};
     for (size_t i = 0; i < PLAN_MIRROR_EDITS; i++) {
-        bool is_common = i < COUNT(members);
-        edits[i] =
-            (struct edit){is_common ? members[i] : plan_primary_members[i - COUNT(members)], NULL};
+        bool is_common = i < ARRAY_COUNT(members);
+        edits[i] = (struct edit){
+            is_common ? members[i] : plan_primary_members[i - ARRAY_COUNT(members)], NULL};
     }
     return PLAN_MIRROR_EDITS - PLAN_SHARED_MEMBERS; /* those stand at the end */
 }
@@ -176,8 +177,9 @@ enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, 
     return renew(reported, reported_bytes, config, config_bytes, &edit, 1, out, err);
 }
 
-static enum fs_status renew_member(const char *reported, size_t reported_bytes, struct json_span config,
-                                   const char *name, struct strbuf *out, struct err *err)
+static enum fs_status renew_member(const char *reported, size_t reported_bytes,
+                                   struct json_span config, const char *name, struct strbuf *out,
+                                   struct err *err)
 {
     struct edit edit = {name, NULL};
     struct json_span member = json_get(config, name);
@@ -188,8 +190,9 @@ static enum fs_status renew_member(const char *reported, size_t reported_bytes, 
         strbuf_put_bytes(&value, member.text, member.length);
         edit.value = value.text;
     }
-    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : plan_read_config(reported, reported_bytes, &fresh, err);
+    enum fs_status status = value.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : plan_read_config(reported, reported_bytes, &fresh, err);
     status = status == ST_OK ? edit_object(fresh.text, fresh.length, &edit, 1, out, err) : status;
     strbuf_destroy(&fresh);
     strbuf_destroy(&value);
@@ -199,7 +202,8 @@ static enum fs_status renew_member(const char *reported, size_t reported_bytes, 
 enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,
                                 size_t config_bytes, struct strbuf *out, struct err *err)
 {
-    return renew_member(reported, reported_bytes, json_span(config, config_bytes), "placement", out, err);
+    return renew_member(reported, reported_bytes, json_span(config, config_bytes), "placement", out,
+                        err);
 }
 
 enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
@@ -225,9 +229,9 @@ enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, cons
         strbuf_put_bytes(&home, value.text, value.length);
         edits[2].value = home.text;
     }
-    enum fs_status status = home.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(reported, reported_bytes, edits, COUNT(edits), out, err);
+    enum fs_status status = home.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : edit_metadata(reported, reported_bytes, edits,
+                                                            ARRAY_COUNT(edits), out, err);
     strbuf_destroy(&home);
     return status;
 }

@@ -8,10 +8,9 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_impl.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* ---- one consumer ---- */
 
@@ -27,7 +26,7 @@ static const char *resuming_body(struct plan *plan, const char *target, const ch
     struct edit edits[] = {{"opt_start_time", NULL},
                            {"opt_start_seq", NULL},
                            {"deliver_policy", "\"by_start_sequence\""}};
-    const char *config = plan_edit(plan, raw, edits, COUNT(edits));
+    const char *config = plan_edit(plan, raw, edits, ARRAY_COUNT(edits));
     return create_body(plan, target,
                        plan_with_placeholder(plan, config, "opt_start_seq", "start_seq"));
 }
@@ -36,7 +35,7 @@ static const char *deliver_all_body(struct plan *plan, const char *target, const
 {
     const struct edit edits[] = {
         {"deliver_policy", "\"all\""}, {"opt_start_seq", NULL}, {"opt_start_time", NULL}};
-    return create_body(plan, target, plan_edit(plan, raw, edits, COUNT(edits)));
+    return create_body(plan, target, plan_edit(plan, raw, edits, ARRAY_COUNT(edits)));
 }
 
 const char *plan_consumer_subject(struct plan *plan, const char *stream, const char *name,

@@ -8,6 +8,7 @@
  * Rules: where a part of the streams stays behind, so do these: the region that stood by still does (roles.c).
  * See:   step_follow.c; docs/OPERATIONS.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
  */
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "plan_accounts.h"
@@ -81,7 +82,7 @@ void plan_add_follows(struct plan_ctx *ctx)
     }
     const char *home = plan_home_account(ctx);
     account = home != NULL ? home : account;
-    for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(streams); i++) {
         add_follow(ctx, account, streams[i], is_home ? plan->to : plan->from,
                    is_home ? plan->from : plan->to);
     }

@@ -59,7 +59,7 @@ const char *plan_keep_clean(struct plan *plan, const char *text);
 /* What a buffer holds; it is destroyed. */
 const char *plan_keep_end(struct plan *plan, struct strbuf *text);
 const char *plan_join(struct plan *plan, const char *const *parts);
-#define JOIN(plan, ...) plan_join((plan), (const char *const[]){__VA_ARGS__, NULL})
+#define JOIN(plan, ...) plan_join((plan), TEXT_PARTS(__VA_ARGS__))
 
 /* A JSON string with its quotes. */
 const char *plan_quote(struct plan *plan, const char *text);

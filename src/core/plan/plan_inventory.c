@@ -8,6 +8,7 @@
 #include "core/fate/fate_impl.h"
 #include "core/fate/loss.h"
 #include "core/util/store.h"
+#include "farshore/base/array.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_accounts.h"
@@ -58,7 +59,7 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
         return NULL;
     }
     apply_plan_config(ctx, stream, &fate);
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
         char text[FATE_TEXT_BYTES];
         if (fate_has(&fate, reasons[i])) {
             fate_explain(&fate, reasons[i], text);
@@ -129,7 +130,7 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
     const char **texts[] = {&copy->account,      &copy->stream,  &copy->region,
                             &copy->mirror,       &copy->sources, &copy->runner_up,
                             &copy->other_mirror, &copy->sourcer, &copy->other_region};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         *texts[i] = *texts[i] != NULL ? plan_keep(plan, *texts[i]) : NULL;
     }
     copy->to = plan->to;

@@ -15,6 +15,7 @@
 
 #include "core/util/store.h"
 #include "core/util/versions.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -68,7 +69,7 @@ static bool keeps_less(const char *raw, const char *than)
     static const char *const limits[] = {"max_age", "max_msgs", "max_bytes",
                                          "max_msgs_per_subject"};
     bool is_less = false;
-    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
         int64_t most = plan_read_number(raw, limits[i]);
         int64_t other = plan_read_number(than, limits[i]);
         is_less = is_less || (most > 0 && (other <= 0 || most < other));
@@ -106,7 +107,8 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
         return "it allows message schedules, at which its new mirror would stall before "
                "nats-server 2.15: upgrade the servers, or leave it out with --streams";
     }
-    if (keeps_less(raws->copy, raws->now) && model->streams[successor].first_seq > origin->first_seq) {
+    if (keeps_less(raws->copy, raws->now) &&
+        model->streams[successor].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";
     }
@@ -217,9 +219,9 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     plan_add_fence(ctx, stream, false);
     add_alignment(ctx, stream);
-    struct plan_step *step =
-        add_step(ctx, stream, DO_DRAIN, "drain",
-                 JOIN(plan, "wait until ", stream->successor, " has all messages of ", stream->origin));
+    struct plan_step *step = add_step(
+        ctx, stream, DO_DRAIN, "drain",
+        JOIN(plan, "wait until ", stream->successor, " has all messages of ", stream->origin));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
@@ -390,7 +392,8 @@ static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_str
                                .age_ns = then.age_ns};
     back.origin = stream->successor;
     back.mirror = back.successor = stream->origin;
-    back.name = has_account ? JOIN(plan, stream->account, "/", stream->successor) : stream->successor;
+    back.name =
+        has_account ? JOIN(plan, stream->account, "/", stream->successor) : stream->successor;
     back.is_promoted = false;
     return back;
 }

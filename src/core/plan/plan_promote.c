@@ -13,6 +13,7 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/plan_pending.h"
@@ -20,7 +21,6 @@
 
 #define WINDOW_NS (120 * NS_PER_S) /* a server's own default */
 #define LOCK_STREAM "KV_FARSHORE_LOCK"
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 static bool is_promotable(const struct plan_stream *stream)
 {
@@ -216,7 +216,7 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                          JOIN(plan, "create ", name, " and copy ", stream->mirror, " into it"));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", name);
-    step->body = plan_edit(plan, raws->copy, edits, COUNT(edits) - 1);
+    step->body = plan_edit(plan, raws->copy, edits, ARRAY_COUNT(edits) - 1);
     step->expect = stream->mirror;
     step->undo = "delete the new stream; the mirror stays";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
@@ -224,7 +224,7 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                             JOIN(plan, "give ", name, " the subjects of ", stream->origin));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
-    step->body = plan_edit(plan, raws->copy, edits, COUNT(edits));
+    step->body = plan_edit(plan, raws->copy, edits, ARRAY_COUNT(edits));
     step->expect = name;
 }
 

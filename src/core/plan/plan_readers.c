@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/consumer/consumer_text.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "plan_unfinished.h"
 
@@ -101,7 +102,7 @@ static const char *lack_of_fit(const struct plan_ctx *ctx, const struct plan_str
     struct strbuf text;
     fit_followers(ctx, stream, &set);
     strbuf_init(&text, ctx->plan->alloc);
-    for (size_t i = 0; i < sizeof(fatal) / sizeof(fatal[0]) && text.length == 0; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(fatal) && text.length == 0; i++) {
         if (consumer_issue_put(&set, fatal[i], &text) > 0) {
             strbuf_put(&text, "; first ");
             strbuf_put(&text, consumer_issue_remedy(fatal[i]));

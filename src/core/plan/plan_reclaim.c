@@ -17,6 +17,7 @@
 
 #include "core/util/versions.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
@@ -24,8 +25,6 @@
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unseen.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 static bool has_retention(const struct plan_stream *stream, const char *retention)
 {
@@ -159,7 +158,7 @@ static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     const struct edit edits[] = {{"sources", NULL}, {"subjects", NULL}};
     config = plan_edit(plan, config != NULL ? config : unlimited_tail_config(plan, stream, name),
-                       edits, COUNT(edits));
+                       edits, ARRAY_COUNT(edits));
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_HOLD, "hold",
         JOIN(plan, "stop the tail mirror of ", stream->origin, ", so that it keeps its messages"));
@@ -209,7 +208,7 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
                           ? placement
                           : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
         {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)}};
-    return plan_edit(plan, raws->own, edits, COUNT(edits));
+    return plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
 }
 
 /* The same without what has to wait for the step `configure`. */
@@ -269,7 +268,7 @@ static const char *copying_config(struct plan *plan, const struct plan_stream *s
 {
     const struct edit edits[] = {{"allow_direct", "false"}, {"max_msgs_per_subject", "-1"}};
     return plan_edit(plan, plan_mirror_config(plan, config, stream->mirror), edits,
-                     stream_is_kv(stream->origin) ? COUNT(edits) : 1);
+                     stream_is_kv(stream->origin) ? ARRAY_COUNT(edits) : 1);
 }
 
 /* The new stream's config at each of its stages. */

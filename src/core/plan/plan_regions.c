@@ -45,8 +45,8 @@ static bool has_heirs(const struct model *model, uint32_t from, uint32_t to)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         uint32_t successor = row->stream != NULL && row->region == from && row->successor != NULL
-                            ? model_find_stream(model, row->account, row->successor)
-                            : ROW_NONE;
+                                 ? model_find_stream(model, row->account, row->successor)
+                                 : ROW_NONE;
         if (successor != ROW_NONE && model->streams[successor].region == to) {
             return true;
         }

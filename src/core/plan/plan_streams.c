@@ -215,7 +215,8 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 {
     const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[mirror];
-    uint32_t successor = model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
+    uint32_t successor =
+        model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
     return successor != ROW_NONE && model->streams[successor].sources != NULL ? successor : mirror;
 }
 
@@ -285,8 +286,8 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     bool is_from_needed =
         verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES);
     const char *unreported = is_untold(ctx->model, ctx->to)                       ? plan->to
-                         : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
-                                                                              : NULL;
+                             : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
+                                                                                  : NULL;
     return unreported == NULL
                ? NULL
                : JOIN(plan, "no stream list from ", unreported, ": check the connection and retry");

@@ -107,7 +107,7 @@ static bool deletes_origins(const struct plan *plan)
 }
 
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
-                   struct strbuf *out)
+                 struct strbuf *out)
 {
     bool is_lossy = verb_has(plan->verb, VERB_LOSES_MESSAGES);
     const char *target = verb_has(plan->verb, VERB_NAMES_FROM) ? plan->from : plan->to;

@@ -80,7 +80,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
 }
 
 bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
-                     const char *successor, int64_t ended_ns)
+                          const char *successor, int64_t ended_ns)
 {
     uint32_t old = model_find_stream(model, account, origin);
     uint32_t new = model_find_stream(model, account, successor);

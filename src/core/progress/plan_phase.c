@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 
 /* By what a step's id has before its first dot. is_counted: each object has one such step. */
@@ -104,7 +105,7 @@ static const struct {
 static struct step_prefix prefix_of(const char *step_id)
 {
     size_t length = strcspn(step_id, ".");
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++) {
         if (strlen(prefixes[i].prefix) == length &&
             strncmp(prefixes[i].prefix, step_id, length) == 0) {
             return prefixes[i];

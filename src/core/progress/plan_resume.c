@@ -40,7 +40,8 @@ static struct plan_stream *find_stream(struct plan *plan, const struct plan_step
     const char *account = step->account, *successor = step->stream;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
-        bool is_turned = text_equal(stream->mirror, origin) && text_equal(stream->origin, successor);
+        bool is_turned =
+            text_equal(stream->mirror, origin) && text_equal(stream->origin, successor);
         if ((is_turned || strcmp(stream->origin, origin) == 0) &&
             strcmp(stream->account, account) == 0) {
             return stream;

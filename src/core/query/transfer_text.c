@@ -3,6 +3,7 @@
  */
 #include "core/util/line.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_transfer.h"
@@ -37,8 +38,7 @@ static void print_bytes(char out[TRANSFER_TEXT_BYTES], int64_t bytes)
     static const char *const units[] = {" kB", " MB", " GB", " TB", " PB"};
     size_t unit = 0;
     int64_t micros = wide_scale(bytes, 1000, 1);
-    for (int64_t per = 1; micros >= 999500000 && unit + 1 < sizeof(units) / sizeof(units[0]);
-         per *= 1000) {
+    for (int64_t per = 1; micros >= 999500000 && unit + 1 < ARRAY_COUNT(units); per *= 1000) {
         micros = bytes / per;
         unit++;
     }

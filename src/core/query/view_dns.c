@@ -63,14 +63,6 @@ static const char *name_of_region(const struct model *model, uint32_t region)
 
 /* ---- notes ---- */
 
-static void note(struct dns_record_view *out, const char *const *parts)
-{
-    for (; *parts != NULL; parts++) {
-        line_add(out->note, sizeof(out->note), *parts);
-    }
-}
-#define SAY(out, ...) note((out), (const char *const[]){__VA_ARGS__, NULL})
-
 static const char *or_nothing(const char *values)
 {
     return values[0] != '\0' ? values : "nothing";
@@ -116,16 +108,18 @@ static void say_what_else(const struct model *model, const struct dns_row *recor
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_PROVIDER && dns_trust(model, row) == TRUST_OK &&
             record->values != NULL && !dns_is_same(record, row->values, record->values)) {
-            SAY(out, "the API has ", or_nothing(row->values), ", the name servers ",
-                or_nothing(record->values));
+            LINE_ADD(out->note, sizeof(out->note), "the API has ", or_nothing(row->values),
+                     ", the name servers ", or_nothing(record->values));
             return;
         }
     }
     if (worst != NULL) {
-        SAY(out, worst->server, ": ", name_of(&names_dns_outcome, worst->outcome),
-            worst->detail != NULL ? ", " : "", or_empty(worst->detail));
+        LINE_ADD(out->note, sizeof(out->note), worst->server, ": ",
+                 name_of(&names_dns_outcome, worst->outcome), worst->detail != NULL ? ", " : "",
+                 or_empty(worst->detail));
     } else if (dns_is_private(record) && !record->is_private) {
-        SAY(out, "set `private: true` on the provider: `status` and the wallboard cannot tell that "
+        LINE_ADD(out->note, sizeof(out->note),
+                 "set `private: true` on the provider: `status` and the wallboard cannot tell that "
                  "the zone is private");
     }
 }
@@ -230,7 +224,7 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
     bool is_reported = row->values != NULL;
     int64_t age_ns = is_reported ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
     uint32_t place = row->role == DNS_ROLE_HTTP ? row->region
-                     : is_reported                  ? dns_place(record, row->values)
+                     : is_reported              ? dns_place(record, row->values)
                                                 : ROW_NONE;
     *out = (struct dns_answer_view){
         .role = row->role,

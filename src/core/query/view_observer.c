@@ -12,11 +12,10 @@
 #include "core/health/judge.h"
 #include "core/util/line.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
-
-#define PUT(out, ...) put_all((out), (const char *const[]){__VA_ARGS__, NULL})
 
 static const char *const state_words[] = {
     [OBSERVER_UNKNOWN] = "UNKNOWN",
@@ -25,8 +24,7 @@ static const char *const state_words[] = {
     [OBSERVER_ALIVE] = "ALIVE",
 };
 
-const struct name_table names_observer_state = {state_words,
-                                                sizeof(state_words) / sizeof(state_words[0])};
+const struct name_table names_observer_state = {state_words, ARRAY_COUNT(state_words)};
 
 /* The bucket as the servers of its region list it; NULL while none does. */
 static const struct stream_row *bucket_of(const struct model *model)
@@ -57,13 +55,6 @@ static enum observer_state state_of(const struct model *model, const struct stre
     return is_listed || is_missing || model->observer.is_asked ? OBSERVER_NONE : OBSERVER_UNKNOWN;
 }
 
-static void put_all(struct observer_view *out, const char *const *parts)
-{
-    for (; *parts != NULL; parts++) {
-        line_add(out->text, sizeof(out->text), *parts);
-    }
-}
-
 static void put_text(struct observer_view *out)
 {
     char age[DURATION_TEXT_BYTES] = "";
@@ -73,18 +64,23 @@ static void put_text(struct observer_view *out)
         (void)duration_print_age(age, out->age_ns);
     }
     if (out->state == OBSERVER_UNKNOWN || out->state == OBSERVER_NONE) {
-        PUT(out, out->state == OBSERVER_NONE ? "none" : "unknown");
-        PUT(out, out->age_ns >= 0 ? ", the state bucket was last written " : "", age);
-        PUT(out, out->age_ns >= 0 ? " ago" : "");
-        PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
+        LINE_ADD(out->text, sizeof(out->text), out->state == OBSERVER_NONE ? "none" : "unknown");
+        LINE_ADD(out->text, sizeof(out->text),
+                 out->age_ns >= 0 ? ", the state bucket was last written " : "", age);
+        LINE_ADD(out->text, sizeof(out->text), out->age_ns >= 0 ? " ago" : "");
+        LINE_ADD(out->text, sizeof(out->text), out->trouble != NULL ? ": " : "",
+                 out->trouble != NULL ? out->trouble : "");
         return;
     }
-    PUT(out, out->host != NULL ? "on " : "", out->host != NULL ? out->host : "one");
-    PUT(out, out->state == OBSERVER_OLD ? ", SILENT: last saved " : ", saved ", age);
-    PUT(out, " ago", is_failing ? ", its recording is FAILING" : "");
-    PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
-    PUT(out, out->also != NULL ? "; a standby observer is on " : "",
-        out->also != NULL ? out->also : "");
+    LINE_ADD(out->text, sizeof(out->text), out->host != NULL ? "on " : "",
+             out->host != NULL ? out->host : "one");
+    LINE_ADD(out->text, sizeof(out->text),
+             out->state == OBSERVER_OLD ? ", SILENT: last saved " : ", saved ", age);
+    LINE_ADD(out->text, sizeof(out->text), " ago", is_failing ? ", its recording is FAILING" : "");
+    LINE_ADD(out->text, sizeof(out->text), out->trouble != NULL ? ": " : "",
+             out->trouble != NULL ? out->trouble : "");
+    LINE_ADD(out->text, sizeof(out->text), out->also != NULL ? "; a standby observer is on " : "",
+             out->also != NULL ? out->also : "");
 }
 
 void view_observer(const struct model *model, struct observer_view *out)

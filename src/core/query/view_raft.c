@@ -12,6 +12,7 @@
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
@@ -133,7 +134,7 @@ static void read_reported_state(const char *word, size_t length, struct raft_mem
     uint64_t lag = 0;
     out->state = number_parse_u64(word, length, &lag) ? MEMBER_BEHIND : MEMBER_UNKNOWN;
     out->lag = wide_signed(lag);
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
         if (words[i] != NULL && strlen(words[i]) == length && memcmp(words[i], word, length) == 0) {
             out->state = (enum raft_member_state)i;
         }

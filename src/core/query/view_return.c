@@ -12,6 +12,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/moved.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_run.h"
@@ -22,8 +23,8 @@ static const char *const moment_words[] = {
     [RETURN_AS_ALWAYS] = "AS ALWAYS", [RETURN_READY] = "READY", [RETURN_UNDER_WAY] = "UNDER WAY",
     [RETURN_LATE] = "TOO LATE",       [RETURN_SHOWN] = "SHOWN", [RETURN_UNKNOWN] = "UNKNOWN",
 };
-const struct name_table names_return_moment = {
-    .words = moment_words, .count = sizeof(moment_words) / sizeof(moment_words[0])};
+const struct name_table names_return_moment = {.words = moment_words,
+                                               .count = ARRAY_COUNT(moment_words)};
 
 static enum tri has_gateway(const struct server_row *row)
 {

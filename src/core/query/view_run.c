@@ -10,6 +10,7 @@
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_custom.h"
@@ -19,7 +20,7 @@ static const char *const act_words[] = {
     [ACT_RUNNING] = "RUNNING", [ACT_DONE] = "DONE",         [ACT_STOPPED] = "STOPPED",
     [ACT_REFUSED] = "REFUSED", [ACT_GIVEN_UP] = "GIVEN UP",
 };
-const struct name_table names_act_state = {act_words, sizeof(act_words) / sizeof(act_words[0])};
+const struct name_table names_act_state = {act_words, ARRAY_COUNT(act_words)};
 
 static const char *const act_step_words[] = {
     [ACT_STEP_NOT_STARTED] = "NOT STARTED",
@@ -28,8 +29,7 @@ static const char *const act_step_words[] = {
     [ACT_STEP_UNSURE] = "UNSURE",
     [ACT_STEP_REFUSED] = "REFUSED",
 };
-const struct name_table names_act_step_state = {act_step_words,
-                                                sizeof(act_step_words) / sizeof(act_step_words[0])};
+const struct name_table names_act_step_state = {act_step_words, ARRAY_COUNT(act_step_words)};
 
 static int64_t age_of(const struct model *model, int64_t mono_ns)
 {

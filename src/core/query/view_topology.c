@@ -8,6 +8,7 @@
 #include "core/fate/sourcing.h"
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
+#include "farshore/base/array.h"
 
 static const char *const topology_words[] = {
     [TOPOLOGY_UNKNOWN] = "unknown",
@@ -19,8 +20,7 @@ static const char *const topology_words[] = {
     [TOPOLOGY_ACCOUNT_ONLY] = "account_only",
 };
 
-const struct name_table names_topology = {topology_words,
-                                          sizeof(topology_words) / sizeof(topology_words[0])};
+const struct name_table names_topology = {topology_words, ARRAY_COUNT(topology_words)};
 
 static const struct {
     const char *name, *region_loss;

@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "readiness_impl.h"
@@ -133,7 +134,7 @@ static void judge_first_logins(struct ready_ctx *ctx, const char *account)
         enum ready_login_kind kind;
         const char *key;
     } lists[] = {{READY_LOGIN_APP, "operator.app"}, {READY_LOGIN_OBSERVE, "observe"}};
-    for (size_t k = 0; account != NULL && k < sizeof(lists) / sizeof(lists[0]); k++) {
+    for (size_t k = 0; account != NULL && k < ARRAY_COUNT(lists); k++) {
         bool is_wrong = false;
         for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
             char name[READY_NAME_BYTES];
@@ -168,7 +169,7 @@ static void check_buckets(struct ready_ctx *ctx)
     }
     ready_rests_on(ctx, ctx->facts_age_ns);
     const char *account = ready_own_account(ctx);
-    for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
         judge_bucket(ctx, &buckets[i], account, &advice);
     }
     EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 buckets are in ", region);

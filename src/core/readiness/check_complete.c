@@ -5,6 +5,7 @@
  * See: include/farshore/core/fate.h; tests/unit/core/readiness/test_readiness_complete.c
  */
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
@@ -30,12 +31,12 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
                                                FATE_START,     FATE_LIMITS,      FATE_GAPS,
                                                FATE_PURGED};
     enum ready_result worst = READY_GO;
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
         char sentence[FATE_TEXT_BYTES];
         if (fate_has(fate, reasons[i])) {
             enum ready_result result = result_of(fate, reasons[i], contact);
             fate_explain(fate, reasons[i], sentence);
-            SAY(text, text->length > 0 ? "; " : "", sentence);
+            STRBUF_PUT(text, text->length > 0 ? "; " : "", sentence);
             worst = result > worst ? result : worst;
             ctx->fate_reasons |= result != READY_GO ? 1u << reasons[i] : 0;
         }
@@ -81,9 +82,9 @@ static enum ready_result explain_removed(const struct ready_ctx *ctx,
     if (removed == 0) {
         return READY_GO;
     }
-    SAY(text, text->length > 0 ? "; " : "", is_queue ? "still has up to " : "still has ",
-        ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
-        origin->name, " has removed, which a failover would bring back");
+    STRBUF_PUT(text, text->length > 0 ? "; " : "", is_queue ? "still has up to " : "still has ",
+               ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
+               origin->name, " has removed, which a failover would bring back");
     return is_queue ? READY_GO : READY_WARN;
 }
 
@@ -110,10 +111,11 @@ static bool explain_stall(const struct ready_ctx *ctx, const struct ready_stream
     }
     int64_t age_ns = model_at_ns(ctx->model) - wide_count(ctx->facts_age_ns) - origin->last_ns;
     if (age_ns > COPIED_NS) {
-        SAY(text, text->length > 0 ? "; " : "", "lacks the last ",
-            ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)),
-            origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
-            origin->name, " after ", ready_print_time(&age, age_ns), ": ", guess_cause(mirror));
+        STRBUF_PUT(text, text->length > 0 ? "; " : "", "lacks the last ",
+                   ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)),
+                   origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
+                   origin->name, " after ", ready_print_time(&age, age_ns), ": ",
+                   guess_cause(mirror));
     }
     return age_ns > COPIED_NS;
 }
@@ -136,17 +138,19 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     enum ready_result doubt = ready_of_mirror(contact->state);
     const char *then = text.length > 0 ? "; " : "";
     if (contact->origin_break == ORIGIN_THROWN_BACK && contact->rewritten > 0) {
-        SAY(&text, " (", ready_print(&count, contact->rewritten), " so far)");
+        STRBUF_PUT(&text, " (", ready_print(&count, contact->rewritten), " so far)");
     } else if (contact->origin_break < ORIGIN_THROWN_BACK && contact->ahead > 0) {
         doubt = doubt > READY_UNKNOWN ? doubt : READY_UNKNOWN;
         ctx->fate_reasons |= 1u << FATE_ROLLED_BACK;
-        SAY(&text, then, "has ", ready_print(&count, contact->ahead), " messages that its origin ",
-            fate->stream, " lacks; unknown what the origin has written since it lost them");
+        STRBUF_PUT(&text, then, "has ", ready_print(&count, contact->ahead),
+                   " messages that its origin ", fate->stream,
+                   " lacks; unknown what the origin has written since it lost them");
     } else if (doubt != READY_GO) {
-        SAY(&text, then, name_of(&names_mirror_state, contact->state),
-            ": unknown which messages it lacks now");
+        STRBUF_PUT(&text, then, name_of(&names_mirror_state, contact->state),
+                   ": unknown which messages it lacks now");
     } else if (text.length == 0) {
-        SAY(&text,
+        STRBUF_PUT(
+            &text,
             fate->loss.missing.high > 0
                 ? "complete by counts: it has no more gaps than its origin has deleted messages"
                 : "complete up to its last message");

@@ -60,7 +60,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
         if (fate_has(fate, reason) && !is_about_content(reason)) {
             enum ready_result result = result_of(ctx, fate, reason);
             fate_explain(fate, reason, sentence);
-            SAY(&text, text.length > 0 ? "; " : "", sentence);
+            STRBUF_PUT(&text, text.length > 0 ? "; " : "", sentence);
             worst = result > worst ? result : worst;
             ctx->fate_reasons |= result == READY_WARN || result == READY_STOP ? 1u << reason : 0;
         }

@@ -7,6 +7,7 @@
  * See: docs/KUBERNETES.md; tests/unit/core/readiness/test_readiness_kube.c
  */
 #include "core/util/line.h"
+#include "farshore/base/array.h"
 #include "farshore/core/view_kube.h"
 #include "readiness_impl.h"
 
@@ -281,7 +282,7 @@ static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *a
                                  ", ",
                                  revision,
                                  app->is_paused ? ", paused" : ""};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         line_add(out, KUBE_TEXT_BYTES, parts[i]);
     }
 }
@@ -371,7 +372,7 @@ static bool are_controllers_known(const struct model *model, size_t region)
 {
     static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_NACK_STREAM, KUBE_DNS_ENDPOINT,
                                            KUBE_DEPLOYMENT};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         if (view_kube_list(model, region, kinds[i]).trust != TRUST_OK) {
             return false;
         }

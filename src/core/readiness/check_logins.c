@@ -213,8 +213,8 @@ static void judge_accounts(struct ready_ctx *ctx, const char *region, struct fau
         }
         put_missing(ctx, region, &account, apps.undecided == 0);
         if (apps.undecided == 0 && faults->missing_count++ < NAMED_MOST) {
-            SAY(&faults->missing, faults->missing.length > 0 ? ", " : "",
-                ready_account_name(ctx, account.key), " in ", region);
+            STRBUF_PUT(&faults->missing, faults->missing.length > 0 ? ", " : "",
+                       ready_account_name(ctx, account.key), " in ", region);
         }
     }
 }

@@ -160,9 +160,9 @@ static void put_limit(struct strbuf *out, const char *name, int64_t promoted, in
     struct ready_number a;
     struct ready_number b;
     if (promoted != origin) {
-        SAY(out, out->length > 0 ? ", " : "", name, " ",
-            promoted > 0 ? print(&a, promoted) : "unlimited", " instead of ",
-            origin > 0 ? print(&b, origin) : "unlimited");
+        STRBUF_PUT(out, out->length > 0 ? ", " : "", name, " ",
+                   promoted > 0 ? print(&a, promoted) : "unlimited", " instead of ",
+                   origin > 0 ? print(&b, origin) : "unlimited");
     }
 }
 
@@ -177,8 +177,9 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
               ready_print);
     put_limit(out, "max_msg_size", mirror->msg_bytes, origin->msg_bytes, ready_print_bytes);
     if (mirror->discards_new != origin->discards_new) {
-        SAY(out, out->length > 0 ? ", " : "",
-            origin->discards_new ? "discard old instead of new" : "discard new instead of old");
+        STRBUF_PUT(out, out->length > 0 ? ", " : "",
+                   origin->discards_new ? "discard old instead of new"
+                                        : "discard new instead of old");
     }
 }
 
@@ -201,7 +202,7 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",
          other.text);
     if (other.length > 0 && notes->other_limits++ == 0) {
-        SAY(&notes->example, name, " with ", other.text);
+        STRBUF_PUT(&notes->example, name, " with ", other.text);
     }
     ctx->report->has_failed = ctx->report->has_failed || other.has_failed;
     strbuf_destroy(&other);

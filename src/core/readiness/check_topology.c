@@ -9,6 +9,7 @@
 
 #include "core/fate/sourcing.h"
 #include "core/model/model_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_stretch.h"
@@ -29,8 +30,8 @@ static void put_stream(struct ready_ctx *ctx, const struct stream_quorum_view *s
     strbuf_init(&text, ctx->report->alloc);
     for (size_t i = 0; i < view_regions(ctx->model) && i < STRETCH_REGIONS; i++) {
         if (stream->survives[i] == TRI_NO) {
-            SAY(&text, text.length == 0 ? "would lose its quorum without " : ", or without ",
-                ctx->model->regions[i].name);
+            STRBUF_PUT(&text, text.length == 0 ? "would lose its quorum without " : ", or without ",
+                       ctx->model->regions[i].name);
         }
     }
     ITEM(ctx, result_of(stream->severity), ready_stream_name(name, stream->account, stream->stream),
@@ -148,7 +149,7 @@ static bool is_about_mirrors(const struct ready_check_def *check)
     static const char *const ids[] = {"complete",  "versions",  "subjects", "promotion",
                                       "retention", "consumers", "fit",      "names",
                                       "tails",     "reclaim",   "limits"};
-    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(ids); i++) {
         if (is(check, ids[i])) {
             return true;
         }

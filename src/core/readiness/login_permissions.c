@@ -44,7 +44,7 @@ static bool is_denied(struct search *search, const char *group, const char *subj
     }
     if (search->reported_count < REPORTED_MOST) {
         search->reported[search->reported_count++] = hash;
-        SAY(&search->subjects, search->subjects.length > 0 ? ", " : "", subject);
+        STRBUF_PUT(&search->subjects, search->subjects.length > 0 ? ", " : "", subject);
     }
     return true;
 }
@@ -211,14 +211,14 @@ enum ready_result ready_find_denied(const struct ready_ctx *ctx, const struct re
     test_all(&search);
     if (search.subjects.length > 0) {
         result = READY_STOP;
-        SAY(out, "may not publish to ", search.subjects.text, ", which a failover needs");
+        STRBUF_PUT(out, "may not publish to ", search.subjects.text, ", which a failover needs");
     }
     search.is_failover = false;
     strbuf_reset(&search.subjects);
     test_all(&search);
     if (search.subjects.length > 0) {
-        SAY(out, result == READY_STOP ? "; nor to " : "may not publish to ", search.subjects.text,
-            ", which other commands or some failovers need");
+        STRBUF_PUT(out, result == READY_STOP ? "; nor to " : "may not publish to ",
+                   search.subjects.text, ", which other commands or some failovers need");
         result = result == READY_STOP ? result : READY_WARN;
     }
     out->has_failed = out->has_failed || search.subjects.has_failed;

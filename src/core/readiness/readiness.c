@@ -12,6 +12,7 @@
 
 #include "check_topology.h"
 #include "core/model/model_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
@@ -59,7 +60,7 @@ READY_CHECKS(DECLARE)
 
 #define ADDRESS(check) &(check),
 static const struct ready_check_def *const checks[] = {READY_CHECKS(ADDRESS)};
-#define CHECKS (sizeof(checks) / sizeof(checks[0]))
+#define CHECKS ARRAY_COUNT(checks)
 _Static_assert(CHECKS <= READY_CHECKS_MOST, "a report has room for every check");
 
 static const char *const result_words[] = {"GO", "WARN", "UNKNOWN", "STOP"};
@@ -211,7 +212,7 @@ static bool make_room(struct ready_ctx *ctx)
 static void release_item(const struct fs_alloc *alloc, const struct ready_item *item)
 {
     char *const texts[] = {item->name, item->text, item->account, item->account_key};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         alloc_release(alloc, texts[i], texts[i] != NULL ? strlen(texts[i]) + 1 : 0);
     }
 }

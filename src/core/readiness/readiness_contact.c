@@ -12,6 +12,7 @@
  */
 #include "readiness_impl.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 /* What helps, by state; NULL: it hears its origin. */
@@ -142,7 +143,7 @@ void ready_contact_remedy(struct ready_ctx *ctx)
 {
     static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
                                                     MIRROR_UNKNOWN, MIRROR_ASLEEP};
-    for (size_t i = 0; i < sizeof(worst_first) / sizeof(worst_first[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(worst_first); i++) {
         if (ctx->contact.groups[worst_first[i]].count > 0) {
             say_group(ctx, worst_first[i]);
         }

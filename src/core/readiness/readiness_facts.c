@@ -13,6 +13,7 @@
 
 #include "core/util/store.h"
 #include "core/util/wildcard.h"
+#include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
@@ -36,7 +37,7 @@ void ready_facts_end(struct ready_facts *facts)
     void *tables[] = {facts->regions,   facts->streams, facts->servers,  facts->logins,
                       facts->accounts,  facts->places,  facts->subjects, facts->names,
                       facts->consumers, facts->records};
-    for (size_t i = 0; facts->alloc != NULL && i < sizeof(tables) / sizeof(tables[0]); i++) {
+    for (size_t i = 0; facts->alloc != NULL && i < ARRAY_COUNT(tables); i++) {
         alloc_release(facts->alloc, tables[i], facts->capacities[i] * row_bytes(i));
     }
     texts_drop(facts->alloc, &facts->chunks);

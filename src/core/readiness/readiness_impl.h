@@ -70,13 +70,12 @@ struct ready_check_def {
 /* Texts put together without printf: parts end with NULL. */
 void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,
                     const char *const *parts);
-#define SAY(out, ...) strbuf_put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
-#define EVIDENCE(ctx, ...) SAY(&(ctx)->check->evidence, __VA_ARGS__)
-#define REMEDY(ctx, ...) SAY(&(ctx)->check->remedy, __VA_ARGS__)
+#define EVIDENCE(ctx, ...) STRBUF_PUT(&(ctx)->check->evidence, __VA_ARGS__)
+#define REMEDY(ctx, ...) STRBUF_PUT(&(ctx)->check->remedy, __VA_ARGS__)
 /* One more remedy, after those that the check already has. */
 #define ADD_REMEDY(ctx, ...) REMEDY(ctx, (ctx)->check->remedy.length > 0 ? "; " : "", __VA_ARGS__)
 #define ITEM(ctx, result, name, ...)                                                               \
-    ready_put_item((ctx), (result), (name), (const char *const[]){__VA_ARGS__, NULL})
+    ready_put_item((ctx), (result), (name), TEXT_PARTS(__VA_ARGS__))
 
 /* Make the check's result at least this bad. */
 void ready_raise(struct ready_ctx *ctx, enum ready_result result);

@@ -17,8 +17,9 @@
 /* Did a stream of that region take over from this one? */
 static bool has_heir_in(const struct model *model, const struct stream_row *origin, uint32_t region)
 {
-    uint32_t successor =
-        origin->successor != NULL ? model_find_stream(model, origin->account, origin->successor) : ROW_NONE;
+    uint32_t successor = origin->successor != NULL
+                             ? model_find_stream(model, origin->account, origin->successor)
+                             : ROW_NONE;
     return successor != ROW_NONE && model->streams[successor].region == region;
 }
 

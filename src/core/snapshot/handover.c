@@ -14,6 +14,7 @@
 #include "core/health/origin_break.h"
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/tail_mirror.h"
@@ -271,7 +272,7 @@ bool hand_over_age(struct event *event, int64_t passed_ns)
         (event->type == EVT_KUBE_WORKLOAD && !event->u.kube_workload.is_inherited)) {
         return false; /* it would pass for this process's own observation */
     }
-    for (size_t i = 0; i < sizeof(handed_on) / sizeof(handed_on[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(handed_on); i++) {
         if (handed_on[i].type == event->type) {
             add_age(event, handed_on[i].ages[0], passed_ns);
             add_age(event, handed_on[i].ages[1], passed_ns);

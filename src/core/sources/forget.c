@@ -17,6 +17,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/subject_drift.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 
@@ -240,7 +241,7 @@ static void forget_server(struct model *model, uint32_t at)
     model_set_raw(model, &row->raw_stats, NULL);
     char **texts[] = {&row->name,   &row->id,          &row->version,     &row->host,
                       &row->bye_id, &row->meta_leader, &row->stale_stream};
-    for (size_t t = 0; t < sizeof(texts) / sizeof(texts[0]); t++) {
+    for (size_t t = 0; t < ARRAY_COUNT(texts); t++) {
         model_free_text(model, texts[t]);
     }
     alloc_release(model->alloc, row->gateways, row->gateway_capacity * sizeof(*row->gateways));

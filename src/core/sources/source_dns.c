@@ -175,8 +175,8 @@ static void hold_against(const struct dns_row *record, struct dns_answer_row *ro
     }
     if (!dns_is_same(record, record->values, row->values)) {
         row->news = 0;
-        row->old_mono_ns =
-            wide_later(row->old_mono_ns, dns_end(row->reported_mono_ns, row->ttl_s)); /* of a pool */
+        row->old_mono_ns = wide_later(row->old_mono_ns,
+                                      dns_end(row->reported_mono_ns, row->ttl_s)); /* of a pool */
         return;
     }
     row->news += row->news < DNS_NEWS ? 1 : 0;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_custom.h"
 #include "farshore/core/view_gap.h"
@@ -57,7 +58,7 @@ static void free_run(struct model *model, struct run_row *row)
 {
     char **texts[] = {&row->run,  &row->verb, &row->from,   &row->to,      &row->operator_name,
                       &row->host, &row->text, &row->reason, &row->sentence};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         model_free_text(model, texts[i]);
     }
     free_steps(model, row);
@@ -74,7 +75,8 @@ static struct run_row *take_run(struct model *model, const struct evt_run *event
     bool is_older = row != NULL && *is_new && strcmp(or_else(row->run, ""), event->run) > 0;
     bool is_kept = row != NULL && (row->state == ACT_RUNNING || row->state == ACT_STOPPED);
     if (is_older &&
-        (event->is_here ? is_kept : model->mono_ns - age_of(event->age_ns) <= row->received_mono_ns)) {
+        (event->is_here ? is_kept
+                        : model->mono_ns - age_of(event->age_ns) <= row->received_mono_ns)) {
         return NULL; /* ids begin with their time */
     }
     if (row == NULL) {

@@ -12,6 +12,7 @@
 #include "core/health/witness_impl.h"
 #include "core/model/wiring.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "source.h"
 
@@ -43,7 +44,7 @@ static void hear(struct model *model, struct server_row *row, int64_t at_mono_ns
     }
     int64_t *times[] = {&row->last_mono_ns, &model->last_answer_mono_ns, &region->last_mono_ns,
                         &region->life_mono_ns};
-    for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(times); i++) {
         *times[i] = at_mono_ns > *times[i] ? at_mono_ns : *times[i];
     }
 }

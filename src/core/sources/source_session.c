@@ -8,6 +8,7 @@
 
 #include "core/health/judge.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "source.h"
 
 static void apply_start(struct model *model, const struct event *any)
@@ -186,7 +187,7 @@ static const struct event_info events[] = {
 static const char *const tri_words[] = {
     [TRI_UNKNOWN] = "unknown", [TRI_NO] = "no", [TRI_YES] = "yes"};
 
-static const struct name_table names_tri = {tri_words, sizeof(tri_words) / sizeof(tri_words[0])};
+static const struct name_table names_tri = {tri_words, ARRAY_COUNT(tri_words)};
 
 static uint32_t count_one(const struct model *model, uint32_t parent)
 {

@@ -18,6 +18,7 @@
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
 #include "core/util/wide.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "forget.h"
@@ -380,8 +381,8 @@ static void end_mirror(struct model *model, uint32_t stream)
     }
     forget_mirror(model, row->mirror);
     model_free_text(model, &row->successor); /* one of an earlier move: it has the writes itself */
-    history_clear(&row->history);       /* of how fast it was copied */
-    config_forget(model, row);          /* of the mirror that it was */
+    history_clear(&row->history);            /* of how fast it was copied */
+    config_forget(model, row);               /* of the mirror that it was */
     subject_want(model, row);
 }
 
@@ -639,8 +640,7 @@ static const char *const lack_words[] = {
     [SUBJECT_UNFIT] = "unfit",
 };
 
-static const struct name_table names_lack = {lack_words,
-                                             sizeof(lack_words) / sizeof(lack_words[0])};
+static const struct name_table names_lack = {lack_words, ARRAY_COUNT(lack_words)};
 
 #define ROW struct stream_row
 static const struct state_field stream_columns[] = {

@@ -30,4 +30,12 @@ static inline void line_count(char *out, size_t out_bytes, int64_t count)
     line_add(out, out_bytes, digits);
 }
 
+static inline void line_add_parts(char *out, size_t out_bytes, const char *const *parts)
+{
+    for (; *parts != NULL; parts++) {
+        line_add(out, out_bytes, *parts);
+    }
+}
+#define LINE_ADD(out, out_bytes, ...) line_add_parts((out), (out_bytes), TEXT_PARTS(__VA_ARGS__))
+
 #endif

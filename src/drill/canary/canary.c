@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "canary_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_lib.h"
@@ -149,7 +150,7 @@ static enum fs_status run_audit(struct drill *drill, struct drill_phase *phase, 
         {.name = "stored twice", .value = counts->duplicates},
         {.name = "never consumed", .value = counts->missed, .objective = DRILL_LIMIT(0)},
         {.name = "consumed twice", .value = counts->redelivered}};
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         struct drill_measurement row = rows[i];
         row.unit = DRILL_COUNT;
         drill_measure(drill->report, phase, row);

@@ -12,6 +12,7 @@
 
 #include "canary_impl.h"
 #include "config/state_folder.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 
@@ -98,7 +99,7 @@ static enum fs_status open_journal(struct canary *canary, const struct options *
     enum fs_status status =
         path_join(canary->folder, sizeof(canary->folder), parent, canary->run, err);
     return status == ST_OK ? journal_begin(&canary->right.journal, canary->folder, &head, steps,
-                                           sizeof(steps) / sizeof(steps[0]), err)
+                                           ARRAY_COUNT(steps), err)
                            : status;
 }
 

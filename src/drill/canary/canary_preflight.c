@@ -11,6 +11,7 @@
 
 #include "canary_impl.h"
 #include "farshore/actions/own_streams.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/permission.h"
@@ -130,8 +131,7 @@ static enum fs_status check_reported(const struct canary *canary, struct err *er
         const struct login_permissions *login = &logins.rows[i];
         bool is_known =
             login->publish != NULL && text_equal(login->account_key, canary->account->key);
-        for (size_t k = 0; is_known && status == ST_OK && k < sizeof(subjects) / sizeof(*subjects);
-             k++) {
+        for (size_t k = 0; is_known && status == ST_OK && k < ARRAY_COUNT(subjects); k++) {
             if (!permission_allows(json_span_text(login->publish), subjects[k])) {
                 status = refuse_denied(canary->account->name, subjects[k], err);
             }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "drill.h"
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 
@@ -76,7 +77,7 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
 
 void drill_lab_option(struct drill *drill, const char *argument)
 {
-    FS_ASSERT(drill->lab_option_count < sizeof(drill->lab_options) / sizeof(drill->lab_options[0]));
+    FS_ASSERT(drill->lab_option_count < ARRAY_COUNT(drill->lab_options));
     drill->lab_options[drill->lab_option_count++] = argument;
 }
 

@@ -13,6 +13,7 @@
 
 #include "drill/kube/drill_journal.h"
 #include "drill/kube/drill_kube.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
@@ -231,7 +232,7 @@ static void measure(struct drill *drill, struct drill_phase *phase, const char *
         {.name = "refresh to flip", .value = flip.at_ns - refresh.at_ns},
     };
     char stale[DRILL_VALUE_BYTES];
-    for (size_t i = 0; i < sizeof(measurements) / sizeof(measurements[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(measurements); i++) {
         drill_measure(drill->report, phase, measurements[i]);
     }
     drill_note(phase,

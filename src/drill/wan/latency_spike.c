@@ -6,6 +6,8 @@
  */
 #include "spike.h"
 
+#include "farshore/base/array.h"
+
 struct latency_spike {
     struct level_feed feed;
     struct level level;
@@ -17,7 +19,7 @@ static enum fs_status set_latency(struct drill *drill, int64_t latency_ms, struc
     char value[NUMBER_TEXT_BYTES];
     enum fs_status status = ST_OK;
     (void)number_print_i64(value, latency_ms);
-    for (size_t i = 0; i < sizeof(links) / sizeof(links[0]) && status == ST_OK; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(links) && status == ST_OK; i++) {
         status = drill_fault(drill, err, "delay", links[i], value, NULL);
     }
     return status;

@@ -11,11 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/model.h"
 #include "farshore/providers/route53_region.h"
-
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 
 /* The length of the word that text begins with, including its hyphen; 0 none. */
 static size_t match_word(const char *text, const char *const *words, size_t count)
@@ -37,8 +36,8 @@ static size_t match_region(const char *text)
     static const char *const sides[] = {"east",      "west",      "north",
                                         "south",     "central",   "northeast",
                                         "northwest", "southeast", "southwest"};
-    size_t area = match_word(text, areas, COUNT(areas));
-    size_t side = area > 0 ? match_word(text + area, sides, COUNT(sides)) : 0;
+    size_t area = match_word(text, areas, ARRAY_COUNT(areas));
+    size_t side = area > 0 ? match_word(text + area, sides, ARRAY_COUNT(sides)) : 0;
     size_t digits = side > 0 ? strspn(text + area + side, "0123456789") : 0;
     return digits > 0 && digits <= 2 ? area + side + digits : 0;
 }

@@ -107,7 +107,8 @@ static void plan_records(struct check_flip *flip)
 {
     const struct dns_readings *reported = &flip->reported;
     struct plan *plan =
-        flip->to != NULL ? plan_make_leads(reported->rows, reported->count, flip->to, alloc_heap()) : NULL;
+        flip->to != NULL ? plan_make_leads(reported->rows, reported->count, flip->to, alloc_heap())
+                         : NULL;
     for (size_t i = 0; i < reported->count; i++) {
         struct record_test *outcome = &flip->outcomes[i];
         const char *why = reported->rows[i].why;

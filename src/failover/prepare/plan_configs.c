@@ -59,9 +59,10 @@ static void keep(struct plan_live_facts *received, const struct plan *plan, char
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         const char *raw = raws[i] != NULL ? raws[i] : stream->read_config;
-        struct plan_original row = {ready_text(&received->texts, raw != NULL ? stream->account : NULL),
-                                    ready_text(&received->texts, raw != NULL ? stream->mirror : NULL),
-                                    ready_text(&received->texts, raw)};
+        struct plan_original row = {
+            ready_text(&received->texts, raw != NULL ? stream->account : NULL),
+            ready_text(&received->texts, raw != NULL ? stream->mirror : NULL),
+            ready_text(&received->texts, raw)};
         if (row.account != NULL && row.stream != NULL && row.raw != NULL) {
             received->configs[received->config_count++] = row;
         }

@@ -42,9 +42,10 @@ static bool ask(struct plan_each *each, uint32_t at)
         /* An old origin's may have no leader any more; their successors are on the other stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
-        pair->is_reported[i] = api_list_consumers(api_in_account(each->api, stream->account_key),
-                                              each->plan->to, stream_of(stream, i), &pair->lists[i],
-                                              is_old ? &is_named : NULL, NULL) == ST_OK;
+        pair->is_reported[i] =
+            api_list_consumers(api_in_account(each->api, stream->account_key), each->plan->to,
+                               stream_of(stream, i), &pair->lists[i], is_old ? &is_named : NULL,
+                               NULL) == ST_OK;
         is_answered = is_answered && pair->is_reported[i];
     }
     return is_answered;
@@ -124,7 +125,8 @@ static int compare(const void *a, const void *b)
     return strcmp(first->consumer, second->consumer);
 }
 
-void plan_fetch_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+void plan_fetch_consumers(struct api *api, const struct plan *plan,
+                          struct plan_live_facts *received)
 {
     struct plan_each each = {.api = api, .plan = plan, .ask = ask};
     struct rows rows = {.received = received};

@@ -8,7 +8,8 @@
 #include "farshore/actions/move_store.h"
 #include "plan_query.h"
 
-static bool keep_side(struct plan_live_facts *received, const struct move_side *side, struct move_side *out)
+static bool keep_side(struct plan_live_facts *received, const struct move_side *side,
+                      struct move_side *out)
 {
     *out = *side;
     if (side->config == NULL) {
@@ -76,7 +77,7 @@ static enum fs_status take_records(struct api *api, struct json_span stored,
 }
 
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
-                     struct plan_live_facts *received)
+                      struct plan_live_facts *received)
 {
     struct strbuf stored;
     struct err err = {0};

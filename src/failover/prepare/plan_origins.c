@@ -279,8 +279,8 @@ static bool query_origin(struct plan_each *each, uint32_t at)
 {
     const struct each_context *context = each->context;
     const struct plan_stream *stream = &each->plan->streams[at];
-    const struct plan_origin *row =
-        find_row(context->received, context->received->origin_count, stream->account, stream->origin);
+    const struct plan_origin *row = find_row(context->received, context->received->origin_count,
+                                             stream->account, stream->origin);
     struct answer *answer = &context->answers[at];
     if (!stream->unseen.is_unseen || row == NULL || !row->is_assigned ||
         (row->raw == NULL && !stream->unseen.has_file)) {
@@ -293,7 +293,8 @@ static bool query_origin(struct plan_each *each, uint32_t at)
     return query_consumers(api, each->plan, row, answer);
 }
 
-static void query_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+static void query_origins(struct api *api, const struct plan *plan,
+                          struct plan_live_facts *received)
 {
     struct each_context context = {received, calloc(plan->stream_count, sizeof(struct answer))};
     struct plan_each each = {.api = api, .plan = plan, .ask = query_origin, .context = &context};

@@ -31,7 +31,8 @@ static bool add_owner(struct plan_live_facts *received, const char *account, con
         received->owners = grown;
         received->capacity = more;
     }
-    struct plan_owner row = {ready_text(&received->texts, account), ready_text(&received->texts, subject),
+    struct plan_owner row = {ready_text(&received->texts, account),
+                             ready_text(&received->texts, subject),
                              stream != NULL ? ready_text(&received->texts, stream) : NULL};
     if (row.account == NULL || row.subject == NULL || (stream == NULL) != (row.stream == NULL)) {
         return false;
@@ -69,7 +70,7 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
                                         .body = body.text,
                                         .wait_ns = WAIT_NS};
     bool is_reported = !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
-                   reply->outcome == OUTCOME_OK;
+                       reply->outcome == OUTCOME_OK;
     strbuf_destroy(&body);
     return is_reported;
 }
@@ -147,8 +148,8 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_li
     }
     for (uint32_t i = 0; i < plan->stream_count && count < HEAR_SUBJECTS_MOST; i++) {
         struct json_list list = json_list(json_span_text(plan->streams[i].subjects), "");
-        while (count < HEAR_SUBJECTS_MOST && plan_live_facts_has_login(received, &plan->streams[i]) &&
-               json_list_string(&list)) {
+        while (count < HEAR_SUBJECTS_MOST &&
+               plan_live_facts_has_login(received, &plan->streams[i]) && json_list_string(&list)) {
             parts[i].subjects++;
             count++;
         }
@@ -183,7 +184,8 @@ static void ask_accounts(struct api *api, const char *region, struct plan_live_f
     strbuf_destroy(&accounts.keys);
 }
 
-bool plan_live_facts_has_login(const struct plan_live_facts *received, const struct plan_stream *stream)
+bool plan_live_facts_has_login(const struct plan_live_facts *received,
+                               const struct plan_stream *stream)
 {
     for (size_t i = 0; i < received->logins.count; i++) {
         if (text_equal(received->keys[i], stream->account_key)) {
@@ -194,7 +196,7 @@ bool plan_live_facts_has_login(const struct plan_live_facts *received, const str
 }
 
 void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
-               const struct plan_stream *stream, struct plan_live_facts *out)
+                const struct plan_stream *stream, struct plan_live_facts *out)
 {
     plan_live_facts_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
@@ -260,8 +262,8 @@ void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *
 
 bool plan_live_facts_more(const struct plan_live_facts *received)
 {
-    return received->config_count > 0 || received->consumer_count > 0 || received->logins.is_asked ||
-           received->kube != NULL;
+    return received->config_count > 0 || received->consumer_count > 0 ||
+           received->logins.is_asked || received->kube != NULL;
 }
 
 void plan_take_live_facts(const struct plan_live_facts *received, struct plan_facts *facts)

@@ -45,7 +45,7 @@ struct plan_live_facts {
  * Thread       any but the loop's, unless it does not run.
  */
 void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
-               const struct plan_stream *stream, struct plan_live_facts *out);
+                const struct plan_stream *stream, struct plan_live_facts *out);
 void plan_live_facts_end(struct plan_live_facts *received);
 
 /*
@@ -55,7 +55,8 @@ void plan_live_facts_end(struct plan_live_facts *received);
 void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* The same for consumers (plan_stream.is_unheard). Where it lacks none, none are asked for. */
-void plan_fetch_consumers(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_consumers(struct api *api, const struct plan *plan,
+                          struct plan_live_facts *received);
 
 /*
  * Query the meta leader about the origins that the model never saw (plan_stream.unseen). plan_fetch() of
@@ -64,11 +65,12 @@ void plan_fetch_consumers(struct api *api, const struct plan *plan, struct plan_
 void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* What the standby has room for, if the plan keeps names. plan_fetch() of a whole plan does so, too. */
-void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+void plan_fetch_capacity(struct api *api, const struct plan *plan,
+                         struct plan_live_facts *received);
 
 /* The unfinished moves, if they concern the verb. plan_fetch() of a whole plan does so, too. */
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
-                     struct plan_live_facts *received);
+                      struct plan_live_facts *received);
 
 /* Only what the model cannot know of a plan's streams: unseen origins and moves. Fills heard anew. */
 void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);
@@ -77,7 +79,8 @@ void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_liv
 void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *to);
 
 /* Is one of the logins in the stream's account? */
-bool plan_live_facts_has_login(const struct plan_live_facts *received, const struct plan_stream *stream);
+bool plan_live_facts_has_login(const struct plan_live_facts *received,
+                               const struct plan_stream *stream);
 
 /* Is the plan to be made again with what was heard? */
 bool plan_live_facts_more(const struct plan_live_facts *received);

@@ -95,7 +95,8 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_l
     if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {
         return;
     }
-    received->room.usages = received->usages = calloc(plan->stream_count + 1, sizeof(*received->usages));
+    received->room.usages = received->usages =
+        calloc(plan->stream_count + 1, sizeof(*received->usages));
     for (uint32_t i = 0; received->usages != NULL && i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&

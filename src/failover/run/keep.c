@@ -55,7 +55,7 @@ static int64_t hear(pid_t child, int in_fd)
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     bool is_reported = status == 0 && length > 1 && words[length - 1] == '\n' &&
-                   number_parse_i64(words, (size_t)length - 1, &number);
+                       number_parse_i64(words, (size_t)length - 1, &number);
     return is_reported ? number : 0;
 }
 

@@ -74,7 +74,7 @@ struct live_run_order {
     /* Only these are looked at: reason, confirm (the sentence as it was typed), hash (NULL: any),
      * assert_death, waive, parallel; with a story also skip and reread. */
     const struct options *options;
-    struct plan_asked *asked;    /* verb, regions, streams, waivers */
+    struct plan_asked *asked;     /* verb, regions, streams, waivers */
     struct journal_state *logged; /* go on with this one: live_run_find(); NULL: a new run */
     /* The waived reasons that a form showed (guard_accepted_print()); NULL: those of the run's own plan. */
     const char *shown;

@@ -148,7 +148,8 @@ static void look(struct live_run *live, void *context)
     for (size_t i = 0; i < serving->count && kept < RECORDS_MOST; i++) {
         const struct record_set *after = &serving->changes[i].after;
         wanted[kept] = (struct dns_wanted){.name = after->name, .type = after->type};
-        const char *unchecked = live_run_dns_wanted(live->order.config, &live->reported, &wanted[kept]);
+        const char *unchecked =
+            live_run_dns_wanted(live->order.config, &live->reported, &wanted[kept]);
         if (unchecked != NULL) {
             serving->unchecked = unchecked;
         } else {

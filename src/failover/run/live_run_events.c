@@ -57,8 +57,9 @@ static struct teller teller_of(const struct live_run *live)
                            .operator_name = live->user,
                            .host = live->host,
                            .reason = live->order.options->reason,
-                           .sentence = live->order.logged != NULL ? live->order.logged->head.sentence
-                                                                 : live->order.options->confirm,
+                           .sentence = live->order.logged != NULL
+                                           ? live->order.logged->head.sentence
+                                           : live->order.options->confirm,
                            .steps = live->judged.step_count};
 }
 

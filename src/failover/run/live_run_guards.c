@@ -199,7 +199,7 @@ static void make_plan(struct live_run *live, void *context)
     live->facts.hash = live->hash;
     live_run_accept(live, live->plan, GUARD_ALL);
     (live->order.canary != NULL ? judge_canary : guard_evaluate)(model, &live->facts, live->plan,
-                                                              GUARD_ALL, alloc_heap(), &report);
+                                                                 GUARD_ALL, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
 }
@@ -367,13 +367,14 @@ static void judge_step(struct live_run *live, void *context)
     take_facts(live, judging->received);
     live->facts.hash = live->hash;
     live_run_accept(live, &live->judged, judging->step);
-    (judging->needs_death ? guard_evaluate_death : guard_evaluate)(session_model(live->order.session),
-                                                             &live->facts, &live->judged,
-                                                             judging->step, alloc_heap(), &report);
+    (judging->needs_death ? guard_evaluate_death
+                          : guard_evaluate)(session_model(live->order.session), &live->facts,
+                                            &live->judged, judging->step, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
     keep_remedy(live, judging->step);
-    plan_take_live_facts(&live->received, &live->facts); /* what the step heard ends with its judgement */
+    plan_take_live_facts(&live->received,
+                         &live->facts); /* what the step heard ends with its judgement */
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */

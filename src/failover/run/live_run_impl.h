@@ -49,9 +49,9 @@ struct live_run {
     struct api *api;
     const char *lock_region;          /* NULL any */
     struct plan_here here;            /* read once, as the plan borrows of it */
-    struct plan_live_facts received;          /* for the plan */
+    struct plan_live_facts received;  /* for the plan */
     struct dns_records *records;      /* NULL: none is configured, or concerned */
-    struct dns_readings reported;             /* before the plan was made */
+    struct dns_readings reported;     /* before the plan was made */
     struct run_kubernetes kubernetes; /* from the confirmation on */
     struct run_custom custom;
     struct plan_facts facts;
@@ -81,8 +81,8 @@ struct live_run {
     long keeper;              /* process that was left behind; 0 none */
     struct run_report report; /* in the end */
     bool had_lock;
-    bool has_created;      /* one of farshore's own streams */
-    bool lacks_keeper;     /* one should have been left behind */
+    bool has_created;    /* one of farshore's own streams */
+    bool lacks_keeper;   /* one should have been left behind */
     bool has_copy_error; /* it was said */
 };
 

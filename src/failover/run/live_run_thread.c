@@ -113,8 +113,8 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
     }
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, live->run);
     return live->order.logged != NULL ? journal_resume(out, path, &head, err)
-                                     : journal_begin(out, folder, &head, live->judged.steps,
-                                                     live->judged.step_count, err);
+                                      : journal_begin(out, folder, &head, live->judged.steps,
+                                                      live->judged.step_count, err);
 }
 
 static enum fs_status open_journal(const struct live_run *live, const char *sentence,
@@ -428,8 +428,8 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? take_steps(live, &steps, &err) : status;
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
     status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
-    status =
-        status == ST_OK && live->order.logged != NULL ? live_run_update_journal(live, &err) : status;
+    status = status == ST_OK && live->order.logged != NULL ? live_run_update_journal(live, &err)
+                                                           : status;
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
         live->logged = journal_taken_up(journal);

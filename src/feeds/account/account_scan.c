@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/account.h"
 #include "farshore/core/json_out.h"
@@ -128,7 +129,7 @@ static void write_jsz(const struct scan_ctx *ctx, const struct scan_slot *slot,
     json_open(&out, "stream_detail", '[');
     json_open(&out, NULL, '{');
     json_text(&out, "name", info->stream.name);
-    for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(copied); i++) {
         if (json_has(body_of(slot->info), copied[i])) {
             json_raw_span(&out, copied[i], json_get(body_of(slot->info), copied[i]));
         }

@@ -78,11 +78,12 @@ static void read_answer(const struct dns_poller *poller, const struct resolver_a
                         uint16_t type, struct dns_word *word, struct strbuf *values)
 {
     strbuf_init(values, alloc_heap());
-    dns_word(answer, poller->record->reported.name, type, !poller->server->is_recursive, word, values);
+    dns_word(answer, poller->record->reported.name, type, !poller->server->is_recursive, word,
+             values);
 }
 
 static void on_status(struct dns_poller *poller, const struct resolver_answer *answer,
-                 const struct dns_word *word, const char *values)
+                      const struct dns_word *word, const char *values)
 {
     struct dns_record *record = poller->record;
     poller->is_asked = false;
@@ -119,7 +120,8 @@ static void take_addresses(struct dns_poller *poller, const struct resolver_answ
     read_answer(poller, answer, type, &word, &values);
     strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
-        resolver_ask(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6, poller);
+        resolver_ask(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
+                     poller);
     } else {
         on_status(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
@@ -187,8 +189,8 @@ void dns_poller_query(struct dns_poller *poller)
         dns_post_answer(record, &event);
     } else if (poller->role == DNS_ROLE_AUTH) {
         const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
-        resolver_ask(poller->server->resolver, zone != NULL ? zone : record->reported.name, WIRE_SOA,
-                     on_serial, poller);
+        resolver_ask(poller->server->resolver, zone != NULL ? zone : record->reported.name,
+                     WIRE_SOA, on_serial, poller);
     } else {
         resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
     }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "dns_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 
 #define FIRST_NS (10 * NS_PER_S)      /* often, so that pools of caches are known soon */
@@ -132,7 +133,8 @@ static bool copy_record(struct dns_record *record, const struct dns_feed_record 
         .is_private = reported->is_private,
         .are_resolvers = reported->are_resolvers,
         .may_be_weighted = reported->may_be_weighted,
-        .txt = {keep(feed, reported->txt.prefix, &is_whole), keep(feed, reported->txt.suffix, &is_whole),
+        .txt = {keep(feed, reported->txt.prefix, &is_whole),
+                keep(feed, reported->txt.suffix, &is_whole),
                 keep(feed, reported->txt.wildcard, &is_whole)},
     };
     for (size_t i = 0; i < record->reported.target_count; i++) {
@@ -188,8 +190,7 @@ static bool has_cache(const struct dns_feed *feed, const char *address)
 static enum fs_status add_cache(struct dns_feed *feed, const char *label, const char *address,
                                 struct err *err)
 {
-    if (has_cache(feed, address) ||
-        feed->cache_count == sizeof(feed->caches) / sizeof(feed->caches[0])) {
+    if (has_cache(feed, address) || feed->cache_count == ARRAY_COUNT(feed->caches)) {
         return ST_OK;
     }
     struct dns_server *server = dns_server_take(feed, address, true, err);

@@ -44,7 +44,7 @@ struct dns_owner;
 
 struct dns_record {
     struct dns_feed *feed;
-    struct dns_feed_record reported;     /* texts are the feed's */
+    struct dns_feed_record reported; /* texts are the feed's */
     struct dns_feed_target *targets; /* told.targets */
     uint16_t type;
     struct dns_poller *askers;
@@ -100,7 +100,7 @@ void dns_server_release(struct dns_feed *feed, struct dns_server *server);
 
 /* One more who is asked; his server is taken over. Says so. */
 struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role, const char *label,
-                                struct dns_server *server);
+                                  struct dns_server *server);
 
 /* Drop those that are gone and wait for nothing. */
 void dns_askers_sweep(struct dns_record *record);

@@ -41,13 +41,15 @@ static void prepare(struct dns_record *record, struct lookup *lookup)
 {
     const struct dns_feed_record *reported = &record->reported;
     /* Many releases name the record of an AWS alias as if the alias were a CNAME. */
-    const char *types[] = {reported->kind, "", strcmp(reported->kind, "CNAME") != 0 ? "CNAME" : NULL,
+    const char *types[] = {reported->kind, "",
+                           strcmp(reported->kind, "CNAME") != 0 ? "CNAME" : NULL,
                            reported->name[0] != '*' ? "none" : NULL};
     lookup->record = record;
     for (size_t i = 0; i <= NAMES_MOST; i++) {
         struct query *query = &lookup->queries[i];
         query->lookup = lookup;
-        if (types[i] == NULL || !dns_txt_name(&reported->txt, reported->name, types[i], query->name)) {
+        if (types[i] == NULL ||
+            !dns_txt_name(&reported->txt, reported->name, types[i], query->name)) {
             query->name[0] = '\0';
         }
     }
@@ -67,7 +69,8 @@ bool dns_owner_open(struct dns_record *record)
 static bool is_claim(const struct lookup *lookup, const struct query *query)
 {
     const struct dns_txt_claim *wildcard = &lookup->queries[NAMES_MOST].claim;
-    bool is_wildcard = wildcard->is_found && strcmp(query->name, lookup->record->reported.name) != 0 &&
+    bool is_wildcard = wildcard->is_found &&
+                       strcmp(query->name, lookup->record->reported.name) != 0 &&
                        strcmp(wildcard->owner, query->claim.owner) == 0 &&
                        strcmp(wildcard->resource, query->claim.resource) == 0;
     return query->claim.is_found && !is_wildcard;
@@ -75,8 +78,9 @@ static bool is_claim(const struct lookup *lookup, const struct query *query)
 
 static void post(const struct dns_record *record, const struct query *found)
 {
-    struct event event = {.type = EVT_DNS_OWNER,
-                          .u.dns_owner = {.name = record->reported.name, .kind = record->reported.kind}};
+    struct event event = {
+        .type = EVT_DNS_OWNER,
+        .u.dns_owner = {.name = record->reported.name, .kind = record->reported.kind}};
     if (found != NULL) {
         const struct dns_txt_claim *claim = &found->claim;
         event.u.dns_owner.txt_name = found->name;

@@ -121,7 +121,7 @@ static void on_page(void *context, const struct http_answer *answer)
         .region = region,
         .ttl_s = -1,
         .rtt_ns = is_answered ? answer->elapsed_ns : -1,
-        .detail = is_reported       ? NULL
+        .detail = is_reported   ? NULL
                   : is_answered ? "the page contains no region's expected text"
                                 : answer->reason,
     };
@@ -130,8 +130,10 @@ static void on_page(void *context, const struct http_answer *answer)
 
 void dns_page_ask(struct dns_record *record)
 {
-    struct http_request request = {
-        .url = record->reported.page_url, .timeout_ns = TIMEOUT_NS, .done = on_page, .context = record};
+    struct http_request request = {.url = record->reported.page_url,
+                                   .timeout_ns = TIMEOUT_NS,
+                                   .done = on_page,
+                                   .context = record};
     if (!record->has_page || record->page != NULL) {
         return;
     }

@@ -79,7 +79,7 @@ static void say_asked(const struct dns_poller *poller, bool is_asked)
 }
 
 struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role, const char *label,
-                                struct dns_server *server)
+                                  struct dns_server *server)
 {
     size_t bytes = strlen(label) + 1;
     struct dns_poller *poller = calloc(1, sizeof(*poller) + bytes);
@@ -140,7 +140,8 @@ static void take_found(struct dns_record *record, const struct found_server *fou
     (void)snprintf(label, sizeof(label), "%.*s%s%s", length > 1 ? length - 1 : length, found->name,
                    has_address ? " " : "", found->address);
     for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
-        if (poller->role == DNS_ROLE_AUTH && !poller->is_gone && strcmp(poller->label, label) == 0) {
+        if (poller->role == DNS_ROLE_AUTH && !poller->is_gone &&
+            strcmp(poller->label, label) == 0) {
             poller->is_kept = true;
             return;
         }
@@ -156,7 +157,8 @@ static void say_missed(struct dns_record *record, const char *zone)
 {
     char text[WIRE_NAME_BYTES + 64];
     (void)snprintf(text, sizeof(text), "no resolver returned the name servers of %s%s",
-                   zone[0] != '\0' ? "the zone " : "", zone[0] != '\0' ? zone : record->reported.name);
+                   zone[0] != '\0' ? "the zone " : "",
+                   zone[0] != '\0' ? zone : record->reported.name);
     struct event event = {.type = EVT_NOTE,
                           .u.note = {.severity = SEV_WARN, .source = "dns", .text = text}};
     if (!record->is_missed) {
@@ -218,8 +220,8 @@ static void on_found(void *context, const struct dns_find *find)
 void dns_search(struct dns_record *record, int64_t now_ns)
 {
     struct dns_feed *feed = record->feed;
-    if (record->reported.server_count > 0 || record->reported.is_private || feed->cache_count == 0 ||
-        record->find.pending > 0 || now_ns < record->mono_search_ns) {
+    if (record->reported.server_count > 0 || record->reported.is_private ||
+        feed->cache_count == 0 || record->find.pending > 0 || now_ns < record->mono_search_ns) {
         return;
     }
     const struct dns_server *cache = feed->caches[feed->next_cache % feed->cache_count];

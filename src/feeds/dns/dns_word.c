@@ -57,7 +57,7 @@ static void read_answer(const struct resolver_answer *answer, const char *name, 
         strbuf_put(values, wire.name);
     }
     out->is_reported = out->outcome == DNS_ANSWER_OK || out->outcome == DNS_ANSWER_NODATA ||
-                   out->outcome == DNS_ANSWER_NXDOMAIN;
+                       out->outcome == DNS_ANSWER_NXDOMAIN;
 }
 
 void dns_word(const struct resolver_answer *answer, const char *name, uint16_t type,

@@ -10,10 +10,10 @@
 
 struct dns_word {
     enum dns_outcome outcome;
-    bool is_reported;    /* values hold what it has, perhaps nothing */
-    int64_t ttl_s;   /* -1 not told */
-    uint32_t serial; /* of an SOA that came with it; 0 none */
-    char detail[32]; /* "rcode 17"; "" nothing to add */
+    bool is_reported; /* values hold what it has, perhaps nothing */
+    int64_t ttl_s;    /* -1 not told */
+    uint32_t serial;  /* of an SOA that came with it; 0 none */
+    char detail[32];  /* "rcode 17"; "" nothing to add */
 };
 
 /*

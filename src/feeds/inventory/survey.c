@@ -231,7 +231,8 @@ static void ping_round(struct survey *survey)
     survey_query_logins(survey, false);
     while (!is_stopping(survey)) {
         int64_t now_ns = clock_mono_ns();
-        bool is_reported = survey_have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
+        bool is_reported =
+            survey_have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
         if (have_regions_answered(survey, is_over) && is_reported) {
             break;
         }

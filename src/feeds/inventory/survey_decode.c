@@ -11,6 +11,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
@@ -82,7 +83,7 @@ static void take_limits(struct json_span config, struct ready_stream *row)
     int64_t *const all[] = {&limits->msgs, &limits->bytes, &limits->age_ns,
                             &limits->msgs_per_subject, &limits->msg_bytes};
     (void)json_decode(config, limit_fields, row);
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         *all[i] = *all[i] > 0 ? *all[i] : 0;
     }
     limits->discards_new = json_is_text(config, "discard", "new");

@@ -140,7 +140,8 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     memcpy(&ask, request->tag, sizeof(ask));
     switch (ask.kind) {
     case SURVEY_PING:
-        link->is_ping_refused = link->is_ping_refused || message->status == NATS_STATUS_NO_RESPONDERS;
+        link->is_ping_refused =
+            link->is_ping_refused || message->status == NATS_STATUS_NO_RESPONDERS;
         take_ping(link->survey, link, &ask, request->sent_ns, message);
         return;
     case SURVEY_JSZ:

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -152,7 +153,7 @@ static const char *find_application(struct kube_object *out, const struct kube_p
     read_text(json_member(parts->annotations, "argocd.argoproj.io/tracking-id"), "", text,
               sizeof(text));
     text[strcspn(text, ":")] = '\0';
-    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]) && text[0] == '\0'; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(labels) && text[0] == '\0'; i++) {
         read_text(json_member(parts->labels, labels[i]), "", text, sizeof(text));
     }
     return store(out, text);

@@ -228,9 +228,9 @@ static void on_reply(void *context, const struct nats_reply *reply)
                          ? json_u64(json_span(message->data, message->length), "seq")
                          : 0;
     } else if (message->status != 0) {
-        answer.result = message->status == NOT_FOUND            ? STATE_ABSENT
+        answer.result = message->status == NOT_FOUND                   ? STATE_ABSENT
                         : message->status == NATS_STATUS_NO_RESPONDERS ? STATE_NO_BUCKET
-                                                                : STATE_FAILED;
+                                                                       : STATE_FAILED;
     } else {
         struct event_sink sink = bridge_writer_sink(reply->writer);
         read_value(context, message, &sink, &answer);

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -317,7 +318,7 @@ static void put_failed(struct state_store *store, const struct state_answer *ans
         store->bulk_ns = 0;
         store->pause_ns = now_ns + NS_PER_S;
     } else {
-        bool is_known = answer->result < sizeof(whys) / sizeof(whys[0]);
+        bool is_known = answer->result < ARRAY_COUNT(whys);
         const char *why = is_denied ? DENIED : is_known ? whys[answer->result] : NULL;
         state_say(store, SEV_WARN, why != NULL ? why : whys[STATE_FAILED]);
     }

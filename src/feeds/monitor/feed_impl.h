@@ -109,7 +109,8 @@ struct feed_region {
     unsigned rtt_count;
     struct feed_pace pace[ASK_KINDS];
     struct feed_listing listing;
-    int64_t contact_ns, back_ns; /* its last answer; when they began again after a silence; 0 never */
+    int64_t contact_ns,
+        back_ns; /* its last answer; when they began again after a silence; 0 never */
     int64_t streams, streams_next; /* a server, the largest, -1 unknown; being gathered */
     bool has_asked_configs, is_large, was_home; /* its URL led to its own cluster once */
     bool is_wiring_known, has_gateway;          /* from VARZ */

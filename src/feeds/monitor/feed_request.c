@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
@@ -307,7 +308,7 @@ static void ask_region(struct feed_region *region, int64_t now_ns)
         region->via = via;
         region->rtt_count = 0;
     }
-    for (size_t i = 0; i < sizeof(small) / sizeof(small[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(small); i++) {
         if (is_needed(region, small[i]) && is_due(region, small[i], now_ns)) {
             (void)ask_paced(region, via, small[i], now_ns);
         }

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -57,7 +58,7 @@ static const char *words_of(int status)
         {503, " Service Unavailable"},
         {504, " Gateway Timeout"},
     };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         if (rows[i].status == status) {
             return rows[i].words;
         }

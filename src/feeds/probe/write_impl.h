@@ -38,9 +38,9 @@ struct write_state {
     uint64_t open_id; /* 0: no probe is open */
     uint64_t answered_id;
     int64_t denied_until_ns;
-    unsigned sent;  /* probes so far, counted up to 2 */
-    bool is_proven; /* a stream answered it: the login is of its account */
-    bool is_reported;   /* that it is not proven */
+    unsigned sent;    /* probes so far, counted up to 2 */
+    bool is_proven;   /* a stream answered it: the login is of its account */
+    bool is_reported; /* that it is not proven */
 };
 
 enum write_account {

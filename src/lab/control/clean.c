@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "lab/auth/credentials.h"
 #include "lab/env/layout.h"
@@ -21,7 +22,7 @@ static void remove_name(const char *dir, const char *prefix, const char *name, c
 {
     static const char *const endings[] = {"", ".new"};
 
-    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(endings); i++) {
         char whole[64];
         (void)snprintf(whole, sizeof(whole), "%s%s%s%s", prefix, name, suffix, endings[i]);
         enum fs_status status = dir_remove_tree(dir, whole, err);
@@ -46,7 +47,7 @@ enum fs_status clean_dir(const char *dir, struct err *err)
     enum fs_status first = ST_OK;
 
     layout_build(&layout, LAB_TOPOLOGY_3_3_1);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         remove_name(dir, "", names[i], "", &first, err);
     }
     for (size_t i = 0; i < user_count; i++) {

@@ -16,6 +16,7 @@
 
 #include "audit.h"
 #include "audit_apps.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/option.h"
 #include "farshore/base/suggest.h"
@@ -445,7 +446,7 @@ static const struct subcommand *const subcommands[] = {
     &up_subcommand,    &status_subcommand,  &fault_subcommand,
     &audit_subcommand, &secrets_subcommand, &down_subcommand,
 };
-#define SUBCOMMAND_COUNT (sizeof(subcommands) / sizeof(subcommands[0]))
+#define SUBCOMMAND_COUNT ARRAY_COUNT(subcommands)
 
 static const char overview[] =
     "usage: farshore lab [SUBCOMMAND] [OPTION]...\n"

@@ -49,7 +49,7 @@ enum node_life {
 };
 
 static void on_status(const struct returning *returning, const char *phase, int node, bool is_done,
-                 int64_t began_ns, const char *text)
+                      int64_t began_ns, const char *text)
 {
     char step[STEP_BYTES];
     (void)snprintf(step, sizeof(step), "%s:%s", phase,
@@ -192,7 +192,7 @@ static enum fs_status restart_stuck(const struct returning *returning, const cha
     status = status == ST_OK ? order(returning, "start", node) : status;
     if (status == ST_OK) {
         on_status(returning, phase, node, true, began_ns,
-             "it lost contact with the meta group, and was restarted");
+                  "it lost contact with the meta group, and was restarted");
     }
     return status;
 }
@@ -247,7 +247,7 @@ static enum fs_status go_alone(struct returning *returning, int node)
         status = end_node(returning, node);
         if (status == ST_OK) {
             on_status(returning, "alone", node, true, began_ns,
-                 "it serves no old stream, and was stopped");
+                      "it serves no old stream, and was stopped");
         }
     }
     return status;
@@ -261,7 +261,8 @@ static enum fs_status go_together(struct returning *returning, const char *phase
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {
         status = await_shown(returning, phase, first + i, began_ns, true);
         if (status == ST_OK) {
-            on_status(returning, phase, first + i, true, began_ns, "it runs, and serves no old stream");
+            on_status(returning, phase, first + i, true, began_ns,
+                      "it runs, and serves no old stream");
         }
     }
     return status;
@@ -301,7 +302,7 @@ static enum fs_status go_without_meta(struct returning *returning)
         status = status == ST_OK ? forget_meta(returning, first + i) : status;
         if (status == ST_OK) {
             on_status(returning, "forget", first + i, true, began_ns,
-                 "its copy of the meta group's state was removed");
+                      "its copy of the meta group's state was removed");
         }
     }
     return status == ST_OK ? go_together(returning, "together") : status;
@@ -313,9 +314,10 @@ static enum fs_status go_late(struct returning *returning, const enum node_life 
     int64_t began_ns = clock_mono_ns();
     int first = returning->region->first_node;
     enum fs_status status = ST_OK;
-    on_status(returning, "late", -1, true, began_ns,
-         "the region's servers are already running, so they cannot be started one by one: waiting "
-         "for them");
+    on_status(
+        returning, "late", -1, true, began_ns,
+        "the region's servers are already running, so they cannot be started one by one: waiting "
+        "for them");
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {
         if (lives[i] == LIFE_ON) {
             status = await_shown(returning, "late", first + i, began_ns, false);

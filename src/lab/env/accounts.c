@@ -8,6 +8,8 @@
  */
 #include "accounts.h"
 
+#include "farshore/base/array.h"
+
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \
         .name = "APP" #n, .app_user = "app" #n, .observe_user = "observe" #n, .origin_count = 1,   \
@@ -94,7 +96,7 @@ static const char *const bucket_subjects[] = {
     "$JS.FC.KV_FARSHORE_STATE.>",
     "$JS.ACK.KV_FARSHORE_STATE.>",
 };
-#define BUCKET_SUBJECTS (sizeof(bucket_subjects) / sizeof(bucket_subjects[0]))
+#define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
 _Static_assert(LAB_ORIGINS_MAX + 1 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)

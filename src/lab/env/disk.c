@@ -265,7 +265,8 @@ static void on_limit(struct ev_loop *loop, ev_timer *limit, int events)
 {
     (void)loop;
     (void)events;
-    on_status(limit->data, ST_TIMEOUT, "the process that holds the file system has not responded yet");
+    on_status(limit->data, ST_TIMEOUT,
+              "the process that holds the file system has not responded yet");
 }
 
 enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_waiter *waiter,

@@ -14,6 +14,7 @@
 
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/file.h"
 
 #define HOSTS_MAX 2
@@ -39,7 +40,7 @@ static const struct dns_zone {
      .is_on = {[LAB_DNS_SECONDARY] = true},
      .hosts = {LAB_WEB_HOST}},
 };
-#define ZONE_COUNT (sizeof(zones) / sizeof(zones[0]))
+#define ZONE_COUNT ARRAY_COUNT(zones)
 
 int dns_api_port(const struct lab_layout *layout, enum lab_dns which)
 {

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "layout.h"
 
@@ -165,7 +166,7 @@ bool server_find_dns(char *folder_out, size_t folder_bytes)
     if (is_there && wanted != NULL) {
         text_copy(folder_out, folder_bytes, wanted);
     }
-    for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]) && is_there; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(programs) && is_there; i++) {
         is_there = (size_t)snprintf(path, sizeof(path), "%s/bin/%s", folder_out, programs[i]) <
                        sizeof(path) &&
                    access(path, X_OK) == 0;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "addon_operator.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/subprocess.h"
@@ -80,7 +81,7 @@ static enum fs_status create_repository(const struct lab_kube_site *site, const 
         status = dir_write_text(folder, "workloads.yaml", &yaml, err);
         strbuf_destroy(&yaml);
     }
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]) && status == ST_OK; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(commands) && status == ST_OK; i++) {
         status = run_git(repository, commands[i], err);
     }
     return status;

@@ -13,6 +13,7 @@
 
 #include "addon_operator.h"
 #include "addon_secrets.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -36,7 +37,7 @@ enum fs_status lab_secrets_install_stand_in(const struct lab_kube_site *site, st
     struct strbuf yaml;
 
     strbuf_init(&yaml, alloc_heap());
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         strbuf_printf(&yaml,
                       "---\n"
                       "apiVersion: apiextensions.k8s.io/v1\n"

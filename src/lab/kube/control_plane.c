@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "kubelet.h"
 #include "lab/auth/certificates.h"
@@ -36,7 +37,7 @@ enum fs_status lab_kube_find_programs(struct lab_layout *layout, struct err *err
         return err_set(err, ST_INVALID,
                        "FARSHORE_KUBERNETES: expected the absolute path of a folder");
     }
-    for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(programs); i++) {
         (void)snprintf(path, sizeof(path), "%s/%s", folder, programs[i]);
         if (access(path, X_OK) != 0) {
             return err_set(err, ST_NOT_FOUND,

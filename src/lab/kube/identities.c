@@ -12,6 +12,7 @@
 #include <openssl/rand.h>
 
 #include "control_plane.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/subprocess.h"
@@ -34,7 +35,7 @@ static const struct identity identities[] = {
     {.name = "operate", .user = OPERATE_USER},
     {.name = "admin", .user = "lab-admin", .is_admin = true},
 };
-#define IDENTITY_COUNT (sizeof(identities) / sizeof(identities[0]))
+#define IDENTITY_COUNT ARRAY_COUNT(identities)
 
 /* The three lists of a kubeconfig. Each context has a cluster and a user of its own name. */
 struct kubeconfig {

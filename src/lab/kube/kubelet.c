@@ -13,6 +13,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
@@ -146,7 +147,7 @@ static void put_running(struct kubelet *kubelet, struct json_span pod)
     json_text(&out, "phase", "Running");
     json_time(&out, "startTime", clock_wall_ns());
     json_open(&out, "conditions", '[');
-    for (size_t i = 0; i < sizeof(conditions) / sizeof(conditions[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(conditions); i++) {
         put_condition(&out, conditions[i], NULL);
     }
     json_close(&out, ']');

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/core/json_decode.h"
 
 struct sample {
@@ -22,7 +23,7 @@ static const struct sample samples[] = {
     {.name = "worker", .replicas = {4, 0}},
     {.name = "cache", .is_stateful = true, .replicas = {2, 0}},
 };
-#define SAMPLE_COUNT (sizeof(samples) / sizeof(samples[0]))
+#define SAMPLE_COUNT ARRAY_COUNT(samples)
 
 void lab_kube_put_workloads(struct strbuf *out, int region)
 {

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
@@ -52,7 +53,7 @@ static const struct fault_verb fault_table[] = {
     {.name = "rate", .kind = FAULT_RATE, .form = FORM_MESSAGES},
 };
 
-#define FAULT_VERBS (sizeof(fault_table) / sizeof(fault_table[0]))
+#define FAULT_VERBS ARRAY_COUNT(fault_table)
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {

@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
+
 #define NAME_MOST_BYTES 255 /* on the wire */
 #define POINTER 0xc0
 #define RECORD_BYTES 10 /* type, class, TTL, length */
@@ -193,7 +195,7 @@ static const struct {
 
 uint16_t wire_type_of(const char *word)
 {
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
         if (strcmp(types[i].word, word) == 0) {
             return types[i].type;
         }
@@ -203,7 +205,7 @@ uint16_t wire_type_of(const char *word)
 
 const char *wire_type_word(uint16_t type)
 {
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
         if (types[i].type == type) {
             return types[i].word;
         }
@@ -216,7 +218,7 @@ const char *wire_rcode_word(unsigned rcode, char room[16])
     static const char *const words[] = {"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN",
                                         "NOTIMP",  "REFUSED", "YXDOMAIN", "YXRRSET",
                                         "NXRRSET", "NOTAUTH", "NOTZONE"};
-    if (rcode < sizeof(words) / sizeof(words[0])) {
+    if (rcode < ARRAY_COUNT(words)) {
         return words[rcode];
     }
     snprintf(room, 16, "rcode %u", rcode & 0xffff);

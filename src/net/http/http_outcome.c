@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -63,7 +64,7 @@ static enum http_outcome of_tls(const char *text, char *reason)
 {
     static const char *const broken[] = {"Connection reset", "SSL_ERROR_SYSCALL", "unexpected eof",
                                          "SSL_ERROR_ZERO_RETURN", "Broken pipe"};
-    for (size_t i = 0; i < sizeof(broken) / sizeof(broken[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(broken); i++) {
         if (strstr(text, broken[i]) != NULL) {
             say(reason, "connection ended during the TLS handshake");
             return HTTP_RESET;
@@ -71,7 +72,7 @@ static enum http_outcome of_tls(const char *text, char *reason)
     }
     static const char *const before[] = {"SSL certificate problem: ", "SSL routines::", "SSL: "};
     const char *words = text;
-    for (size_t i = 0; i < sizeof(before) / sizeof(before[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(before); i++) {
         const char *at = strstr(text, before[i]);
         if (at != NULL) {
             words = at + strlen(before[i]);

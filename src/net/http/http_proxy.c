@@ -12,13 +12,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 /* It may hold a password. libcurl applies NO_PROXY by itself. */
 static const char *environment_proxy(const char *url)
 {
     static const char *const names[] = {"https_proxy", "HTTPS_PROXY"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         const char *value = getenv(names[i]);
         if (value != NULL && value[0] != '\0' && strncasecmp(url, "https://", 8) == 0) {
             return value;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -73,7 +74,7 @@ static size_t fill_headers(struct kube_exchange *exchange)
         {"Impersonate-Uid", config->as_uid},
     };
     size_t count = 0;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         if (rows[i].value != NULL) {
             exchange->headers[count++] = rows[i];
         }

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
@@ -99,7 +100,7 @@ static bool get_bool(struct reader *reader, struct json_span map, const char *ke
 {
     static const char *const words[] = {"false", "true", "no", "yes", "off", "on", "n", "y"};
     const char *text = get_text(reader, map, key);
-    for (size_t i = 0; text != NULL && i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; text != NULL && i < ARRAY_COUNT(words); i++) {
         if (strcasecmp(text, words[i]) == 0) {
             return i % 2 == 1;
         }

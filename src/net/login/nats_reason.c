@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define NUMBER_PREFIX " error: "
@@ -62,7 +63,7 @@ void nats_reason_copy(char *out, size_t size, const char *text)
 void nats_reason_redact(char *text, const struct nats_login *login)
 {
     const char *const marks[] = {"{\"", "{\\\"", "eyJ0eX", login->password, login->token};
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(marks); i++) {
         bool is_secret = marks[i] == login->password || marks[i] == login->token;
         if (marks[i] == NULL || (is_secret && strlen(marks[i]) < QUOTED_CHARS)) {
             continue;

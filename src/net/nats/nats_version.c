@@ -9,6 +9,8 @@
 
 #include <nats/nats.h>
 
+#include "farshore/base/array.h"
+
 #define NEVER UINT32_MAX
 
 static const struct {
@@ -29,7 +31,7 @@ void nats_version_print(FILE *stream)
         (void)fprintf(stream, " (farshore was built with %s)", NATS_VERSION_STRING);
     }
     (void)fputc('\n', stream);
-    for (size_t i = 0; i < sizeof(features) / sizeof(features[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(features); i++) {
         if (linked < features[i].since) {
             (void)fprintf(stream, "  lacks %s\n", features[i].text);
         }

@@ -131,12 +131,12 @@ static enum fs_status read_one(struct provider *provider, struct reading *readin
         return status != ST_OK
                    ? status
                    : cloudflare_describe_balancer(draft, set, wanted, &reading->zone,
-                                              json_span(balancer, bytes), &reading->pools, err);
+                                                  json_span(balancer, bytes), &reading->pools, err);
     }
     status = read_records(provider, reading, wanted, draft->count, reply, err);
     return status != ST_OK ? status
                            : cloudflare_describe_records(draft, set, wanted, &reading->zone,
-                                                     json_span_buf(&reading->records), err);
+                                                         json_span_buf(&reading->records), err);
 }
 
 static enum fs_status read_all(struct provider *provider, const struct record_set *wanted,

@@ -73,9 +73,9 @@ bool cloudflare_has_zone_id(const char *zone);
 
 /* Of a list of records those that are of a set, into the draft. ST_TIMEOUT: something among them is no record. */
 enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
-                                       const struct record_set *wanted,
-                                       const struct cloudflare_zone *zone, struct json_span array,
-                                       struct err *err);
+                                           const struct record_set *wanted,
+                                           const struct cloudflare_zone *zone,
+                                           struct json_span array, struct err *err);
 
 /* What the token could not see when the records were read. */
 void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out);
@@ -95,10 +95,10 @@ bool cloudflare_find_balancer(const struct strbuf *list, const char *name, const
 
 /* The set of a name with a balancer: what its first pool has. ST_UNSUPPORTED: the order of its pools moves nobody. */
 enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
-                                        const struct record_set *wanted,
-                                        const struct cloudflare_zone *zone,
-                                        struct json_span balancer, const struct strbuf *pools,
-                                        struct err *err);
+                                            const struct record_set *wanted,
+                                            const struct cloudflare_zone *zone,
+                                            struct json_span balancer, const struct strbuf *pools,
+                                            struct err *err);
 
 bool cloudflare_is_balancer(const struct record_set *set);
 bool cloudflare_is_same_balancer(const struct record_set *before, const struct record_set *now);

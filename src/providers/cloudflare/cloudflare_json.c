@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_limit.h"
 #include "providers/provider_http.h"
@@ -49,7 +50,7 @@ static void find_reason(struct json_span answer, struct reason *out)
     struct json_span error = json_list_object(&chain) ? chain.item : errors.item;
     out->code = json_u64(error, "code");
     (void)json_get_text(error, "message", out->text, sizeof(out->text));
-    for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(sentences); i++) {
         const char *message = sentences[i].message;
         if (sentences[i].code == out->code && (message == NULL || text_equal(message, out->text))) {
             text_copy(out->text, sizeof(out->text), sentences[i].text);

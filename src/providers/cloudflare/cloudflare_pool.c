@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "cloudflare.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 static bool is_disabled(struct json_span object)
@@ -115,7 +116,7 @@ static const char *steering_of(struct json_span balancer)
     if (policy[0] != '\0' && strcmp(policy, "off") != 0) {
         return "its steering policy is not \"off\"";
     }
-    for (size_t i = 0; policy[0] == '\0' && i < sizeof(maps) / sizeof(maps[0]); i++) {
+    for (size_t i = 0; policy[0] == '\0' && i < ARRAY_COUNT(maps); i++) {
         if (is_filled(balancer, maps[i])) {
             return "it has pools for specific locations";
         }
@@ -208,10 +209,10 @@ static struct json_span first_pool(struct json_span balancer, struct json_span d
 }
 
 enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
-                                        const struct record_set *wanted,
-                                        const struct cloudflare_zone *zone,
-                                        struct json_span balancer, const struct strbuf *pools,
-                                        struct err *err)
+                                            const struct record_set *wanted,
+                                            const struct cloudflare_zone *zone,
+                                            struct json_span balancer, const struct strbuf *pools,
+                                            struct err *err)
 {
     static const char *const members[] = {"id", "modified_on", "default_pools", "fallback_pool",
                                           NULL};
@@ -243,13 +244,14 @@ enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
     bool is_proxied = json_is_true(balancer, "proxied");
     bool is_flattened = !is_proxied && strcmp(wanted->type, "CNAME") == 0 &&
                         cloudflare_zone_flattens(zone, wanted->name, "");
-    draft_describe(draft, set,
-               &(struct record_set){.ttl_s = ttl_s > 0 ? (int64_t)ttl_s : CLOUDFLARE_BALANCER_TTL_S,
-                                    .how = "pool",
-                                    .detail = detail.text,
-                                    .status = status.text,
-                                    .is_proxied = is_proxied,
-                                    .is_flattened = is_flattened});
+    draft_describe(
+        draft, set,
+        &(struct record_set){.ttl_s = ttl_s > 0 ? (int64_t)ttl_s : CLOUDFLARE_BALANCER_TTL_S,
+                             .how = "pool",
+                             .detail = detail.text,
+                             .status = status.text,
+                             .is_proxied = is_proxied,
+                             .is_flattened = is_flattened});
     draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
     strbuf_destroy(&detail);
     strbuf_destroy(&status);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "cloudflare.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define RECORDS_MOST 100 /* of one name and type */
@@ -91,7 +92,7 @@ void cloudflare_doubt_records(const struct record_set *set, struct record_doubt 
 }
 
 static void on_status(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
-                 const struct records *found, bool is_proxied)
+                      const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
     struct strbuf detail, status;
@@ -130,9 +131,9 @@ static void on_status(struct set_draft *draft, size_t set, const struct cloudfla
 }
 
 enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
-                                       const struct record_set *wanted,
-                                       const struct cloudflare_zone *zone, struct json_span array,
-                                       struct err *err)
+                                           const struct record_set *wanted,
+                                           const struct cloudflare_zone *zone,
+                                           struct json_span array, struct err *err)
 {
     struct records *found = calloc(1, sizeof(*found));
     if (found == NULL) {
@@ -302,7 +303,7 @@ static void put_attributes(struct json_out *json, const struct cloudflare_record
                            const struct cloudflare_record *now)
 {
     static const char *const names[] = {"proxied", "tags", "settings"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         struct json_span wanted = json_member(model->raw, names[i]);
         struct json_span own = now != NULL ? json_member(now->raw, names[i]) : json_span(NULL, 0);
         if (own.length == 0 || own.length != wanted.length ||

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_limit.h"
@@ -127,7 +128,7 @@ enum fs_status exec_response_parse(struct json_span output, struct exec_response
     if (json_u64(output, "version") != VERSION) {
         return err_set(err, ST_INVALID, "expected \"version\": %d", VERSION);
     }
-    for (size_t i = 0; i < sizeof(results) / sizeof(results[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(results); i++) {
         if (json_is_text(output, "result", results[i].name)) {
             out->result = (enum exec_result)i;
             out->retry_ns = out->result == EXEC_THROTTLED ? retry_ns_of(output) : 0;

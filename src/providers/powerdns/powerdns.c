@@ -212,7 +212,7 @@ static bool is_same(const struct record_set *a, const struct record_set *b)
 
 /* A PUT that makes the change known; what fails is told, as old answers live longer then. false: nobody answered. */
 static bool on_status(struct provider *provider, struct strbuf *url, const char *who,
-                 struct provider_reply *reply)
+                      struct provider_reply *reply)
 {
     char text[256];
     struct err err = {0};

@@ -94,9 +94,9 @@ static void read_rrset(struct json_reader *in, void *target)
     json_close(&json, '}');
     draft->has_failed = draft->has_failed || detail.has_failed;
     draft_describe(draft, set,
-               &(struct record_set){.ttl_s = rrset.ttl_s,
-                                    .note = note[0] != '\0' ? note : NULL,
-                                    .detail = detail.text});
+                   &(struct record_set){.ttl_s = rrset.ttl_s,
+                                        .note = note[0] != '\0' ? note : NULL,
+                                        .detail = detail.text});
     strbuf_destroy(&detail);
 }
 

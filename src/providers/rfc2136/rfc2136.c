@@ -201,7 +201,8 @@ static enum fs_status judge_answer(const struct provider *provider, const struct
         if (is_reported && exchange->header.is_authoritative) {
             return ST_OK;
         }
-        status = is_reported || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
+        status =
+            is_reported || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
     }
     say(exchange, words);
     return err_set(err, status, "provider %s: %s: %s%s", provider->options.name, name, words,

@@ -12,6 +12,8 @@
 
 #include <openssl/crypto.h>
 
+#include "farshore/base/array.h"
+
 #define BLANKS " \t\r\n"
 #define BOM "\xef\xbb\xbf"
 #define SECRET_MOST_BYTES (4 * TSIG_KEY_BYTES / 3 + 3)
@@ -155,7 +157,7 @@ static bool decode_secret(struct tsig_key *key, struct token secret)
 static enum fs_status take_statement(struct tsig_key *out, const struct statement *statement,
                                      struct err *err)
 {
-    for (size_t i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(algorithms); i++) {
         out->algorithm =
             is_word(statement->algorithm, algorithms[i].name) ? &algorithms[i] : out->algorithm;
     }

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "aws.h"
+#include "farshore/base/array.h"
 
 static const struct aws_partition partitions[] = {
     {"us-gov-", "amazonaws.com", "https://route53.us-gov.amazonaws.com", "us-gov-west-1"},
@@ -30,7 +31,7 @@ const struct aws_partition *aws_partition_of_region(const char *region)
 const struct aws_partition *aws_partition_of(const struct provider_options *options)
 {
     const char *url = options->url != NULL ? options->url : "";
-    for (size_t i = 0; i < sizeof(partitions) / sizeof(partitions[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(partitions); i++) {
         size_t length = strlen(partitions[i].route53_url);
         if (strncasecmp(url, partitions[i].route53_url, length) == 0 &&
             (url[length] == '\0' || url[length] == ':')) {

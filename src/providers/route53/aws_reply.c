@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "aws_credentials.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/redact.h"
 #include "farshore/core/json.h"
@@ -77,7 +78,7 @@ static struct strbuf *field_named(struct fields *fields, const char *name)
                 {"Expiration", &fields->expiration},
                 {"Code", &fields->code},
                 {"Message", &fields->message}};
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         if (strcmp(rows[i].name, name) == 0) {
             strbuf_reset(rows[i].value);
             return rows[i].value;

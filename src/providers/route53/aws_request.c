@@ -10,6 +10,7 @@
 
 #include "aws.h"
 #include "aws_credentials.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "providers/provider_http.h"
@@ -29,7 +30,7 @@ static size_t list_headers(const struct aws_request *request, const char *host, 
         {"x-amz-security-token", token->length > 0 ? token->text : NULL},
         {"x-amz-target", request->target}};
     size_t count = 0;
-    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         if (all[i].value != NULL) {
             out[count++] = all[i];
         }

@@ -11,6 +11,7 @@
 
 #include "aws.h"
 #include "aws_credentials.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
@@ -130,7 +131,7 @@ enum fs_status aws_fetch_web_identity(const struct provider *provider,
                                                                   ? identity->session_name
                                                                   : "farshore"},
                                           {"WebIdentityToken", token.text}};
-        sigv4_put_query(&body, form, sizeof(form) / sizeof(form[0]));
+        sigv4_put_query(&body, form, ARRAY_COUNT(form));
         status = call_sts(provider, &url, &body, token.text, out, err);
     }
     strbuf_destroy(&token);
@@ -159,7 +160,7 @@ static bool is_container_url(const char *url)
         return false;
     }
     memcpy(host, begin, length);
-    for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(hosts); i++) {
         if (strcmp(host, hosts[i]) == 0) {
             return true;
         }

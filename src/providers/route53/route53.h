@@ -52,9 +52,9 @@ bool route53_is_named(const struct xml_part *set, const char *name, const char *
  * Tell a set of the draft from all that Route 53 has of its name and type ("" none): where users are sent while nothing is
  * unwell. by: what leads them besides; or NULL. ST_UNSUPPORTED for a routing that is never changed here.
  */
-enum fs_status route53_describe(struct set_draft *draft, size_t set, const struct record_set *wanted,
-                            const struct strbuf *sets, const struct route53_switch *by,
-                            struct err *err);
+enum fs_status route53_describe(struct set_draft *draft, size_t set,
+                                const struct record_set *wanted, const struct strbuf *sets,
+                                const struct route53_switch *by, struct err *err);
 
 /* The sets that a detail keeps, read as if they had just come. route53_answer_end() is due either way. */
 enum fs_status route53_read_kept(const struct record_set *of, struct route53_answer *out,
@@ -62,7 +62,7 @@ enum fs_status route53_read_kept(const struct record_set *of, struct route53_ans
 
 /* ST_OK: sets would tell exactly the values of after. ST_INVALID: err says why not. */
 enum fs_status route53_check_described(const struct strbuf *sets, const struct route53_switch *by,
-                                  const struct record_set *after, struct err *err);
+                                       const struct record_set *after, struct err *err);
 
 /* Append what comes before and after the changes of a batch. note is its comment. */
 void route53_begin_batch(struct strbuf *out, const char *note);

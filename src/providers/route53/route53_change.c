@@ -266,7 +266,7 @@ static bool is_unwatched(const struct xml_part *set)
 }
 
 enum fs_status route53_check_described(const struct strbuf *sets, const struct route53_switch *by,
-                                  const struct record_set *after, struct err *err)
+                                       const struct record_set *after, struct err *err)
 {
     struct set_draft draft;
     struct provider_sets reported;

@@ -43,7 +43,8 @@ bool route53_is_named(const struct xml_part *set, const char *name, const char *
 {
     struct xml_part reported;
     const char *name_end = name + strlen(name);
-    if (!xml_find(set, "Type", &reported) || !xml_is(&reported, type) || !xml_find(set, "Name", &reported)) {
+    if (!xml_find(set, "Type", &reported) || !xml_is(&reported, type) ||
+        !xml_find(set, "Name", &reported)) {
         return false;
     }
     const char *at = reported.text;
@@ -156,9 +157,9 @@ static const char *how_of(const struct xml_part *set)
                                                                              : names[routing];
 }
 
-enum fs_status route53_describe(struct set_draft *draft, size_t set, const struct record_set *wanted,
-                            const struct strbuf *sets, const struct route53_switch *by,
-                            struct err *err)
+enum fs_status route53_describe(struct set_draft *draft, size_t set,
+                                const struct record_set *wanted, const struct strbuf *sets,
+                                const struct route53_switch *by, struct err *err)
 {
     struct xml_part rest = route53_part_of(sets);
     struct xml_part one;

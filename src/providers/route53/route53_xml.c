@@ -14,6 +14,7 @@
 
 #include <expat.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define DEPTH_MOST 16
@@ -79,7 +80,7 @@ static void place_text(struct reading *reading)
         reading->out->checkers++;
         reading->out->content += strncmp(text->text, SUCCESS, strlen(SUCCESS)) == 0 ? 1 : 0;
     }
-    for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
         char *out = (char *)reading->out + places[i].offset;
         if (strcmp(places[i].name, name) != 0 || strcmp(places[i].parent, parent) != 0 ||
             out[0] != '\0') {

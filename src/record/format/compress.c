@@ -13,6 +13,8 @@
 #include <openssl/evp.h>
 #include <zstd.h>
 
+#include "farshore/base/array.h"
+
 #define WINDOW_LOG 17
 #define HASH_LOG 14
 #define CHAIN_LOG 17
@@ -34,7 +36,7 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
                   {ZSTD_c_hashLog, HASH_LOG},     {ZSTD_c_chainLog, CHAIN_LOG},
                   {ZSTD_c_minMatch, MATCH_BYTES}, {ZSTD_c_checksumFlag, 0}};
     enum fs_status status = ST_OK;
-    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]) && status == ST_OK; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(values) && status == ST_OK; i++) {
         status = check(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err);
     }
     return status;
@@ -58,7 +60,8 @@ void compress_destroy(struct compressor *compressor)
     strbuf_destroy(&compressor->out);
 }
 
-enum fs_status compress_begin(struct compressor *compressor, enum compress_effort effort, struct err *err)
+enum fs_status compress_begin(struct compressor *compressor, enum compress_effort effort,
+                              struct err *err)
 {
     static const struct {
         int strategy, search_log;
@@ -105,7 +108,7 @@ static enum fs_status run(struct compressor *compressor, const char *text, size_
 }
 
 enum fs_status compress_write(struct compressor *compressor, const char *text, size_t length,
-                           struct err *err)
+                              struct err *err)
 {
     return run(compressor, text, length, ZSTD_e_continue, err);
 }

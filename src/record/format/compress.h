@@ -26,10 +26,11 @@ enum compress_effort {
 };
 
 /* A new frame; what was not taken of the one before is dropped. */
-enum fs_status compress_begin(struct compressor *compressor, enum compress_effort effort, struct err *err);
+enum fs_status compress_begin(struct compressor *compressor, enum compress_effort effort,
+                              struct err *err);
 
 enum fs_status compress_write(struct compressor *compressor, const char *text, size_t length,
-                           struct err *err);
+                              struct err *err);
 
 /* Make all that was put readable from out; is_end: close the frame. */
 enum fs_status compress_flush(struct compressor *compressor, bool is_end, struct err *err);

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/witness.h"
 #include "review_gap.h"
@@ -34,7 +35,7 @@ const struct export_format export_formats[] = {
      .take = export_cast_take,
      .end = export_cast_end},
 };
-const size_t export_format_count = sizeof(export_formats) / sizeof(export_formats[0]);
+const size_t export_format_count = ARRAY_COUNT(export_formats);
 
 /* Give what was written to the output, when there is enough of it or all must go. */
 static enum fs_status hand_on(struct export_job *job, size_t least, struct err *err)

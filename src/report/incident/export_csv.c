@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "export.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/kube_overview.h"
@@ -33,7 +34,7 @@ static bool is_formula(const char *text)
 {
     static const char *const begins[] = {
         "=", "+", "-", "@", "\xef\xbc\x9d", "\xef\xbc\x8b", "\xef\xbc\x8d", "\xef\xbc\xa0"};
-    for (size_t i = 0; i < sizeof(begins) / sizeof(begins[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(begins); i++) {
         if (strncmp(text, begins[i], strlen(begins[i])) == 0) {
             return true;
         }
@@ -111,7 +112,7 @@ static void name_subject(struct csv *csv, const char *const *parts)
     csv_text(&csv->subject, text.text);
     strbuf_destroy(&text);
 }
-#define SUBJECT(csv, ...) name_subject((csv), (const char *const[]){__VA_ARGS__, NULL})
+#define SUBJECT(csv, ...) name_subject((csv), TEXT_PARTS(__VA_ARGS__))
 
 static void put_regions(struct csv *csv, const struct model *model)
 {

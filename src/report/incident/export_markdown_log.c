@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "export_markdown.h"
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_account.h"
 
@@ -69,7 +70,7 @@ static const char *sign_of(enum severity severity)
                                         [SEV_UNKNOWN] = "unknown",
                                         [SEV_WARN] = "warning",
                                         [SEV_CRIT] = "**critical**"};
-    return (size_t)severity < sizeof(signs) / sizeof(signs[0]) ? signs[severity] : "unknown";
+    return (size_t)severity < ARRAY_COUNT(signs) ? signs[severity] : "unknown";
 }
 
 static void put_offset(struct strbuf *out, struct instant when, struct instant from)

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/core/incident.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
@@ -66,7 +67,7 @@ unsigned doubt_of(enum verdict verdict)
         [VERDICT_BLIND] = 2,       [VERDICT_SUSPECT] = 3,   [VERDICT_FLAPPING] = 4,
         [VERDICT_UNREACHABLE] = 5, [VERDICT_PARTITION] = 6, [VERDICT_DOWN] = 7,
     };
-    return (size_t)verdict < sizeof(ranks) / sizeof(ranks[0]) ? ranks[verdict] : 0;
+    return (size_t)verdict < ARRAY_COUNT(ranks) ? ranks[verdict] : 0;
 }
 
 static void free_lines(struct review_line *lines, size_t count)
@@ -87,7 +88,7 @@ static bool is_minor(const char *text)
 {
     static const char *const words[] = {"server ", "gateway ",    "leaf ",      "route ",
                                         "mirror ", "streams of ", "kubernetes "};
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
         if (strncmp(text, words[i], strlen(words[i])) == 0) {
             return true;
         }
@@ -314,7 +315,7 @@ static void take_session(struct review *review, const struct model *model)
     view_session(model, &session);
     const char *const texts[] = {session.version, session.mode, session.context,
                                  session.operator_name, session.host};
-    for (size_t i = 0; i < sizeof(slots) / sizeof(slots[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(slots); i++) {
         free(*slots[i]);
         *slots[i] = copy_text(texts[i]);
     }
@@ -464,7 +465,7 @@ void review_destroy(struct review *review)
 {
     char *const texts[] = {review->version, review->mode, review->context, review->operator_name,
                            review->host};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         free(texts[i]);
     }
     for (size_t i = 0; i < review->incident_tally.count; i++) {

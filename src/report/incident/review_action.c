@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_run.h"
 #include "review_impl.h"
@@ -137,7 +138,7 @@ void review_free_actions(struct review *review)
         struct review_action *row = &review->actions[i];
         char *const texts[] = {row->run,  row->verb,   row->from,     row->to,  row->operator_name,
                                row->host, row->reason, row->sentence, row->text};
-        for (size_t t = 0; t < sizeof(texts) / sizeof(texts[0]); t++) {
+        for (size_t t = 0; t < ARRAY_COUNT(texts); t++) {
             free(texts[t]);
         }
         for (size_t s = 0; s < row->step_tally.count; s++) {

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "review_impl.h"
@@ -19,8 +20,7 @@ static const char *const result_words[] = {
     [OBJECTIVE_MET] = "met",
     [OBJECTIVE_MISSED] = "missed",
 };
-const struct name_table names_objective_result = {result_words,
-                                                  sizeof(result_words) / sizeof(result_words[0])};
+const struct name_table names_objective_result = {result_words, ARRAY_COUNT(result_words)};
 
 const char *offset_text(char *out, int64_t ns)
 {

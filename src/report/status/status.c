@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -38,7 +39,7 @@ static const struct status_section *next_section(enum output output, unsigned *p
 {
     const struct status_section *next = NULL;
     unsigned after = *position;
-    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(sections); i++) {
         unsigned own = sections[i].positions[output];
         if (own > after && (next == NULL || own < *position)) {
             next = sections[i].section;
@@ -164,7 +165,7 @@ void status_metrics(const struct model *model, const struct metric *metrics, siz
         prom_head(out, metrics[m].name, metrics[m].help, metrics[m].words);
         for (size_t i = 0; i < rows; i++) {
             struct metric_row row = read(model, i);
-            FS_ASSERT(m < sizeof(row.samples) / sizeof(row.samples[0]));
+            FS_ASSERT(m < ARRAY_COUNT(row.samples));
             prom_sample(out, metrics[m].name, &row.labels, row.samples[m]);
         }
     }

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_kube.h"
 #include "section.h"
@@ -204,7 +205,7 @@ static const struct metric metrics[] = {
      "ExternalSecrets that the other region refreshed over an interval later", NULL},
     {"farshore_kubernetes_external_secrets", "ExternalSecrets in the watched namespaces", NULL},
 };
-#define METRICS (sizeof(metrics) / sizeof(metrics[0]))
+#define METRICS ARRAY_COUNT(metrics)
 #define CLUSTERS_MOST 16 /* the model's limit of regions */
 
 /* A view takes time in proportion to the cluster's size, so each is read once for all metrics. */

@@ -214,10 +214,11 @@ static void judge_mirrors(const struct model *model, struct judgement *out)
                      limit == LIMIT_BREAK ? "the origin of mirror %.70s was" : "mirror %.70s",
                      name);
             status_raise(out, STATUS_WARNING, what,
-                         limit == LIMIT_BREAK    ? name_of(&names_origin_break, mirror.origin_break)
-                         : limit == LIMIT_UNDETERMINED ? "is behind by an amount that is not known yet"
-                         : is_reported               ? "is over its lag limit"
-                                                 : name_of(&names_mirror_state, mirror.state));
+                         limit == LIMIT_BREAK ? name_of(&names_origin_break, mirror.origin_break)
+                         : limit == LIMIT_UNDETERMINED
+                             ? "is behind by an amount that is not known yet"
+                         : is_reported ? "is over its lag limit"
+                                       : name_of(&names_mirror_state, mirror.state));
         }
     }
 }

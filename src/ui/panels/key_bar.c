@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #include "ui/widgets/screen.h"
@@ -176,17 +177,17 @@ static void draw_replay_keys(const struct screen *screen, struct line *line)
         {ACTION_HELP, ACTION_NONE, 1},
         {ACTION_QUIT, ACTION_NONE, 9},
     };
-    struct segment parts[sizeof(keys) / sizeof(keys[0])];
+    struct segment parts[ARRAY_COUNT(keys)];
     char text[64];
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         replay_key_text(screen, &keys[i], text, sizeof(text));
         segment_set(&parts[i], i == 0 ? ROLE_TITLE : ROLE_KEY_TEXT, keys[i].rank, text);
     }
     line->at = 1;
-    (void)segments_fit(parts, (int)(sizeof(keys) / sizeof(keys[0])), 2, 2, line_left(line) - 1,
+    (void)segments_fit(parts, (int)(ARRAY_COUNT(keys)), 2, 2, line_left(line) - 1,
                        screen->root.grid->is_ascii);
-    line_segments(line, parts, (int)(sizeof(keys) / sizeof(keys[0])), 2);
+    line_segments(line, parts, (int)(ARRAY_COUNT(keys)), 2);
 }
 
 /* What stands before a prompt's text, and while that is empty behind it. */

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/connections.h"
 #include "farshore/core/view_account.h"
@@ -140,7 +141,7 @@ static void draw_row(const struct screen *screen, struct line *line, const struc
     list_text(line, ROLE_TEXT, at->server, row->server);
     list_text(line, ROLE_TEXT, at->region, row->region);
     list_text(line, ROLE_DIM, at->address, (int)strlen(address) < at->address ? address : row->ip);
-    for (size_t i = 0; i < sizeof(cells) / sizeof(cells[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cells); i++) {
         struct value value = value_of(screen, row, cells[i].number);
         if (cells[i].cols > 0) {
             line_value(line, cells[i].form, cells[i].cols, &value);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/timeline.h"
 
@@ -108,14 +109,14 @@ static int help_legend(const struct area *area, int y)
 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "LEGEND");
-    for (size_t i = 0; i < sizeof(glyphs) / sizeof(glyphs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(glyphs); i++) {
         line = line_begin(area, y++);
         line_to(&line, 2);
         line_severity(&line, glyphs[i].severity);
         line_to(&line, 11);
         line_put(&line, ROLE_TEXT, glyphs[i].text);
     }
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
         line = line_begin(area, y++);
         line_to(&line, 2);
         line_put(&line, ROLE_TEXT, lines[i]);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_raft.h"
 #include "farshore/core/view_topology.h"
@@ -182,7 +183,7 @@ static void put_members(const struct screen *screen, struct line *line, uint32_t
     bool is_ascii = line->area.grid->is_ascii;
     int least = 0; /* a further list is begun only where its state and a name fit */
 
-    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(order); i++) {
         struct names names = {.state = order[i]};
         char text[sizeof(names.text) + 16];
         view_raft_members(screen->model, id, add_name, &names);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
@@ -125,7 +126,7 @@ static void put_legend(struct line *line)
         {"#", " up  "}, {"+", " degraded  "}, {".", " down  "}, {"?", " unknown"}};
 
     line_put(line, ROLE_DIM, "5s a cell, oldest first:  ");
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         line_history(line, keys[i][0]);
         line_put(line, ROLE_DIM, keys[i][1]);
     }

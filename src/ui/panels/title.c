@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 
 #include "farshore/core/view_stretch.h"
@@ -26,7 +27,7 @@ static enum severity mirrors_trouble(const struct model *model, char *out, size_
     for (size_t i = 0; i < view_mirrors(model); i++) {
         counts[view_mirror_state(model, i)]++;
     }
-    for (size_t i = 0; i < sizeof(worst_first) / sizeof(worst_first[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(worst_first); i++) {
         size_t count = counts[worst_first[i]];
         if (count > 0) {
             (void)snprintf(out, out_bytes, "%zu %s %s", count, count == 1 ? "mirror" : "mirrors",

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -32,7 +33,7 @@ void lost_text(const struct model *model, char *out, size_t out_bytes)
     size_t used = 0;
 
     out[0] = '\0';
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         if (parts[i].count > 0 && used < out_bytes) {
             int more =
                 snprintf(out + used, out_bytes - used, "%s %llu %s", used == 0 ? "NOT SHOWN:" : ",",

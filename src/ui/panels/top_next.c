@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -118,7 +119,7 @@ static void put_part(struct line *line, const struct segment *part, const struct
     int cols = grid_text_cols(part->text, is_ascii);
 
     line_words(line, part->role, cols < line_left(line) ? cols : line_left(line), part->text);
-    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(labels); i++) {
         const char *at = labels[i][0] != '\0' ? strstr(part->text, labels[i]) : NULL;
         if (at != NULL && cols <= line_left(&start)) {
             struct line key = start;

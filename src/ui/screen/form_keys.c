@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -322,7 +323,7 @@ static bool control(struct ui *ui, const char *key)
                 {"<Ctrl-g>", {FORM_KEY_CHECKS}, true},
                 {"<Ctrl-r>", {FORM_KEY_STEPS}, true}};
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         if (strcmp(key, keys[i].key) == 0) {
             if (keys[i].shows_others) {
                 ui->form_view.scroll = 0;

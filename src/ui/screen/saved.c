@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -27,7 +28,7 @@ static const char *const prompt_words[] = {
     [PROMPT_MARK] = "mark",
 };
 
-_Static_assert(sizeof(prompt_words) / sizeof(prompt_words[0]) == UI_PROMPTS, "a word is missing");
+_Static_assert(ARRAY_COUNT(prompt_words) == UI_PROMPTS, "a word is missing");
 
 /* ---- what is only named ---- */
 

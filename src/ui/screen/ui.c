@@ -105,8 +105,8 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
 static void on_stall(void *context, bool is_given_up)
 {
     ui_show_message(context, SEV_WARN,
-           is_given_up ? "paste ignored: its end never arrived"
-                       : "waiting for the rest of a paste; ESC cancels it");
+                    is_given_up ? "paste ignored: its end never arrived"
+                                : "waiting for the rest of a paste; ESC cancels it");
 }
 
 static void on_mode(void *context, int mode, int setting)

@@ -9,14 +9,15 @@ static const struct builtin themes[] = {
 
 static const struct builtin keymaps[] = {
 #include "builtin_keymaps.h"
+#include "farshore/base/array.h"
 };
 
 const struct builtin *builtin_theme(size_t n)
 {
-    return n < sizeof(themes) / sizeof(themes[0]) ? &themes[n] : NULL;
+    return n < ARRAY_COUNT(themes) ? &themes[n] : NULL;
 }
 
 const struct builtin *builtin_keymap(size_t n)
 {
-    return n < sizeof(keymaps) / sizeof(keymaps[0]) ? &keymaps[n] : NULL;
+    return n < ARRAY_COUNT(keymaps) ? &keymaps[n] : NULL;
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #include "color.h"
@@ -82,7 +83,7 @@ static const char *tilde_key(long number)
         {19, "<F8>"},  {20, "<F9>"},    {21, "<F10>"},   {23, "<F11>"}, {24, "<F12>"},
     };
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         if (keys[i].number == number) {
             return keys[i].key;
         }
@@ -102,7 +103,7 @@ static const char *letter_key(char letter)
         {'Q', "<F2>"},  {'R', "<F3>"},   {'S', "<F4>"},    {'Z', "<S-Tab>"},
     };
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         if (keys[i].letter == letter) {
             return keys[i].key;
         }

@@ -25,6 +25,7 @@
 #include <unistd.h>
 #include <wchar.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #include "color.h"
@@ -69,7 +70,7 @@ static bool is_modern_name(const char *name)
     static const char *const old[] = {"dumb",    "linux", "vt",     "ansi",   "cons", "sun",
                                       "unknown", "hurd",  "pcansi", "cygwin", "mach"};
 
-    for (size_t i = 0; i < sizeof(old) / sizeof(old[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(old); i++) {
         if (strncmp(name, old[i], strlen(old[i])) == 0) {
             return strcmp(name, "vte") == 0 || strncmp(name, "vte-", 4) == 0;
         }

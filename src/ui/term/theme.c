@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -98,15 +99,15 @@ static const char *const color_names[] = {
     "bright-green", "bright-yellow", "bright-blue", "bright-magenta", "bright-cyan",
     "bright-white", "default",
 };
-#define COLOR_NAMES (sizeof(color_names) / sizeof(color_names[0]))
+#define COLOR_NAMES ARRAY_COUNT(color_names)
 #define COLOR_NAMED 16
 
 static const char *const attribute_names[] = {"bold", "dim", "underline", "reverse"};
-#define ATTRIBUTES (sizeof(attribute_names) / sizeof(attribute_names[0]))
+#define ATTRIBUTES ARRAY_COUNT(attribute_names)
 
 static const char *const background_names[] = {
     [BACKGROUND_DARK] = "dark", [BACKGROUND_LIGHT] = "light", [BACKGROUND_ANY] = "any"};
-#define BACKGROUND_NAMES (sizeof(background_names) / sizeof(background_names[0]))
+#define BACKGROUND_NAMES ARRAY_COUNT(background_names)
 
 /* What one file has set so far. */
 struct theme_file {
@@ -259,7 +260,7 @@ static void derive_headlines(struct theme_style *styles, const bool *is_set)
                  {ROLE_HEADLINE_WARN, ROLE_WARN},
                  {ROLE_HEADLINE_CRIT, ROLE_CRIT}};
 
-    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
         struct theme_style style = styles[pairs[i].severity];
         bool is_bar = style.background.kind != COLOR_KIND_DEFAULT;
         if (is_set[pairs[i].severity] && !is_set[pairs[i].headline]) {

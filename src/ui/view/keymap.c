@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/ui/builtin.h"
@@ -30,7 +31,7 @@ static const char *const key_names[] = {
     "<Hash>",  "<Lt>",   "<F1>",   "<F2>",    "<F3>",    "<F4>",        "<F5>",     "<F6>",
     "<F7>",    "<F8>",   "<F9>",   "<F10>",   "<F11>",   "<F12>",
 };
-#define KEY_NAMES (sizeof(key_names) / sizeof(key_names[0]))
+#define KEY_NAMES ARRAY_COUNT(key_names)
 
 bool key_is_valid(const char *key)
 {

@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
+
 #define MIRRORS_MOST 64
 
 struct area wall_area(const struct wall *wall, enum wall_band band, int half)
@@ -101,7 +103,7 @@ void wall_draw(struct screen *screen)
     struct wall_wants wants = wants_of(&wall);
     wall_layout_compute(&wall.layout, screen->root.cols, screen->root.rows, &wants);
     draw_bars(&wall);
-    for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
         draw_rule(&wall, rules[i]);
     }
     wall_draw_header(&wall);

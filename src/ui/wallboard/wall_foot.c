@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -235,7 +236,7 @@ static void draw_keys(const struct wall *wall)
     struct line line = line_begin(&area, 0);
 
     line_to(&line, wall->layout.is_wide ? 3 : area.cols > 20 ? 1 : 0);
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         line_put(&line, ROLE_KEY, keys[i][0]);
         line_put(&line, ROLE_DIM, keys[i][1]);
     }
@@ -274,7 +275,7 @@ void wall_draw_help(const struct wall *wall)
     struct area area = area_part(root, 0, top, root->cols, root->rows - top);
 
     area_fill(&area, 0, 0, area.cols, area.rows, ROLE_TEXT);
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
         struct line line = line_begin(&area, (int)i + (area.rows > 15 ? 1 : 0));
         line_to(&line, wall->layout.is_wide ? 3 : area.cols > 20 ? 1 : 0);
         line_field(&line, i == 0 ? ROLE_TITLE : ROLE_TEXT, line_left(&line), lines[i]);

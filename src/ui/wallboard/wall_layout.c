@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "ui/widgets/big.h"
 
 #define STEP_BANDS 4
@@ -122,7 +123,7 @@ static int stretch(struct wall_layout *layout, int left)
     static const enum wall_band bands[] = {BAND_VERDICT, BAND_NUMBERS};
 
     for (int scale = 2; scale <= layout->most_x; scale++) {
-        for (size_t i = 0; i < sizeof(bands) / sizeof(bands[0]); i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(bands); i++) {
             if (left >= BIG_ROWS && layout->rows[bands[i]] == BIG_ROWS * (scale - 1)) {
                 left = take(layout, bands[i], BIG_ROWS, left);
             }
@@ -158,11 +159,11 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     left = take(out, BAND_OTHERS, wants->others, left);
     left = take(out, BAND_NOTICE, wants->notices, left);
     left = take(out, BAND_KUBERNETES, wants->has_kube ? 1 : 0, left);
-    left = take_steps(out, first_steps, sizeof(first_steps) / sizeof(first_steps[0]), left);
+    left = take_steps(out, first_steps, ARRAY_COUNT(first_steps), left);
     if (out->rows[BAND_MIRRORS] > 0 && table + 1 >= WALL_TABLE_ROWS && table <= left) {
         left = take(out, BAND_MIRRORS, table, left);
     }
-    left = take_steps(out, later_steps, sizeof(later_steps) / sizeof(later_steps[0]), left);
+    left = take_steps(out, later_steps, ARRAY_COUNT(later_steps), left);
     left = stretch(out, left);
     if (out->rows[BAND_CHANGES] > 0 && left >= CHANGES_MOST - out->rows[BAND_CHANGES]) {
         left = take(out, BAND_CHANGES, CHANGES_MOST - out->rows[BAND_CHANGES], left);

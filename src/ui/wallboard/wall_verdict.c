@@ -139,8 +139,8 @@ static void well_segments(const struct wall_region *region, bool is_wide, struct
     }
     segment_set(&parts[0],
                 !region->has_responded ? ROLE_UNKNOWN
-                : is_short        ? ROLE_WARN
-                                  : ROLE_TEXT,
+                : is_short             ? ROLE_WARN
+                                       : ROLE_TEXT,
                 1, text);
     clients_text(region, is_wide, clients, sizeof(clients));
     (void)snprintf(text, sizeof(text), "clients %s", clients);

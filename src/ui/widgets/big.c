@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "draw.h"
+#include "farshore/base/array.h"
 
 /* Rows from top to bottom, a '/' between. */
 struct letter {
@@ -74,7 +75,7 @@ static const char *letter_of(char character, bool is_narrow)
 {
     int upper = toupper((unsigned char)character);
 
-    for (size_t i = 0; i < sizeof(letters) / sizeof(letters[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(letters); i++) {
         if (letters[i].character == upper) {
             return is_narrow ? letters[i].narrow : letters[i].wide;
         }
@@ -102,7 +103,7 @@ bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struc
 
     for (int y = most_y; y >= 1; y--) {
         for (int x = 2 * y < most_x ? 2 * y : most_x; x >= y; x--) {
-            for (size_t i = 0; i < sizeof(styles) / sizeof(styles[0]); i++) {
+            for (size_t i = 0; i < ARRAY_COUNT(styles); i++) {
                 *out = styles[i];
                 out->scale_x = x;
                 out->scale_y = y;

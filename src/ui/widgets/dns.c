@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
@@ -128,8 +129,7 @@ void dns_progress_text(const struct dns_record_view *record, int cols, char *out
 {
     bool is_of_zone = record->old_gone_ns < 0;
     const struct form *forms = is_of_zone ? zone_forms : cache_forms;
-    size_t count = is_of_zone ? sizeof(zone_forms) / sizeof(zone_forms[0])
-                              : sizeof(cache_forms) / sizeof(cache_forms[0]);
+    size_t count = is_of_zone ? ARRAY_COUNT(zone_forms) : ARRAY_COUNT(cache_forms);
     char left[DURATION_TEXT_BYTES] = "";
 
     if (!is_of_zone) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
@@ -258,7 +259,7 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
         !fate_has(&view->fate, FATE_EXTERNAL)) {
         return print_left_out(&view->fate, out, out_bytes);
     }
-    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(forms); i++) {
         print_loss(view, &forms[i], has_verb, out, out_bytes);
         if ((int)strlen(out) <= cols) {
             break;

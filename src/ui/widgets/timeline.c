@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -21,7 +22,7 @@
 #define ROWS_TALL 30 /* screens from here on have room for every row of the strip */
 
 static const int64_t zooms_ns[] = {0, HOUR_NS, 10 * NS_PER_MINUTE};
-#define ZOOMS ((int)(sizeof(zooms_ns) / sizeof(zooms_ns[0])))
+#define ZOOMS ((int)(ARRAY_COUNT(zooms_ns)))
 
 enum row_kind {
     ROW_VERDICT,
@@ -64,7 +65,7 @@ static int64_t column_step(int64_t least_ns)
                                   30,  40,  45,  50,  60,  75,   90,   120,  150,  180, 240, 300,
                                   360, 480, 600, 720, 900, 1200, 1500, 1800, 2400, 3600};
 
-    return round_step(steps_s, sizeof(steps_s) / sizeof(steps_s[0]), least_ns);
+    return round_step(steps_s, ARRAY_COUNT(steps_s), least_ns);
 }
 
 /* Times that stand under the columns are round ones of the clock. */
@@ -73,7 +74,7 @@ static int64_t tick_step(int64_t least_ns)
     static const int steps_s[] = {10,  15,   30,   60,   120,   300,   600,
                                   900, 1800, 3600, 7200, 10800, 21600, 43200};
 
-    return round_step(steps_s, sizeof(steps_s) / sizeof(steps_s[0]), least_ns);
+    return round_step(steps_s, ARRAY_COUNT(steps_s), least_ns);
 }
 
 struct ui_replay_window timeline_window(int columns, int zoom, int64_t position_ns,
@@ -137,8 +138,7 @@ static struct span loss_span(const struct ui_replay_column *column)
     if (column->loss < 0) {
         return (struct span){"unknown", ".", ROLE_UNKNOWN, 0};
     }
-    for (int64_t loss = column->loss; loss > 0 && digits + 1 < sizeof(words) / sizeof(words[0]);
-         loss /= 10) {
+    for (int64_t loss = column->loss; loss > 0 && digits + 1 < ARRAY_COUNT(words); loss /= 10) {
         digits++;
     }
     return (struct span){words[digits], digits > 0 ? "=" : ".", digits > 0 ? ROLE_TEXT : ROLE_DIM,
@@ -179,7 +179,7 @@ int timeline_help(const struct area *area, int y)
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "TIMELINE");
     line_put(&line, ROLE_DIM, "  each column shows the worst state in its time span");
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         line = line_begin(area, y++);
         line_to(&line, 2);
         line_field(&line, ROLE_KEY, 9, rows[i][0]);

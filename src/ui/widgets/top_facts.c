@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -122,7 +123,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);
     }
-    for (size_t i = 0; i < sizeof(worst_first) / sizeof(worst_first[0]) && out->mirrors == 0; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(worst_first) && out->mirrors == 0; i++) {
         out->mirrors = mirror_counts[worst_first[i]];
         out->mirror_state = worst_first[i];
     }

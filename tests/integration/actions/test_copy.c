@@ -71,7 +71,7 @@ static void run(struct test *test, char **words, const struct plan_step *step)
         .steps = story != NULL ? &story->steps[0].plan : step,
         .step_count = 1,
         .logged = story,
-        .hooks = {.context = test, .reported = told, .reached = reached}};
+        .hooks = {.context = test, .on_progress = told, .reached = reached}};
     run_steps(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);

@@ -181,7 +181,7 @@ static void run(struct api *api, char **words, bool is_resumed)
                                         .steps = steps,
                                         .step_count = count,
                                         .logged = story,
-                                        .hooks = {.reported = told, .reached = reached}};
+                                        .hooks = {.on_progress = told, .reached = reached}};
     run_steps(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);

@@ -169,7 +169,7 @@ static void run(struct test *test, char **words)
         .skips = (const char *const[]){is_skip ? words[5] : NULL},
         .skip_count = is_skip ? 1 : 0,
         .max_wait_ns = INT64_C(30000000000),
-        .hooks = {.context = test, .judge = judge, .reported = told, .reached = reached}};
+        .hooks = {.context = test, .judge = judge, .on_progress = told, .reached = reached}};
     (is_reread ? run_reread : run_steps)(&options, &report);
     (void)printf("%s %s\n", names_run_result.words[report.result], report.text);
     lock_give(lock);

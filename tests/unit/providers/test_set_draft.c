@@ -29,9 +29,10 @@ static void values_are_sorted_and_each_is_there_once(void **state)
         put(&draft, "www.example.org.", "A", i % 2 == 0 ? "192.0.2.2" : "192.0.2.1");
     }
     put(&draft, "API.example.org", "A", "192.0.2.1");
-    draft_describe(&draft, 2,
-               &(struct record_set){
-                   .ttl_s = 30, .note = "by \033[1m", .how = "weighted", .detail = "{\"id\":1}"});
+    draft_describe(
+        &draft, 2,
+        &(struct record_set){
+            .ttl_s = 30, .note = "by \033[1m", .how = "weighted", .detail = "{\"id\":1}"});
     assert_int_equal(draft_end(&draft, &sets, NULL), ST_OK);
     assert_int_equal(sets.count, 3);
     assert_string_equal(sets.sets[0].name, "www.example.org.");

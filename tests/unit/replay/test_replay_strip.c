@@ -61,8 +61,8 @@ static void happen(struct logged *story, const char *kind, const char *text)
 }
 
 /* The rows as text, a character a column: verdict's first letter, loss in tens, mark, fault, action. */
-static void expect(struct logged *story, const struct ui_replay_window *window, const char *verdicts,
-                   const char *losses, const char *events)
+static void expect(struct logged *story, const struct ui_replay_window *window,
+                   const char *verdicts, const char *losses, const char *events)
 {
     struct ui_replay_column columns[64];
     char path[WORLD_PATH_BYTES];

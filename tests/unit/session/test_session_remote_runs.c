@@ -61,11 +61,12 @@ static int read_run(enum act_state state, enum act_step_state first, int64_t age
     int before = told;
     remote_run_filter_put(&filter, &event);
     for (int i = 0; i < 2; i++) {
-        remote_run_filter_put(&filter, &(struct event){.type = EVT_STEP,
-                                                 .u.step = {.run = ID,
-                                                            .id = i == 0 ? "fence.A" : "promote.A",
-                                                            .index = i,
-                                                            .state = i == 0 ? first : 0}});
+        remote_run_filter_put(&filter,
+                              &(struct event){.type = EVT_STEP,
+                                              .u.step = {.run = ID,
+                                                         .id = i == 0 ? "fence.A" : "promote.A",
+                                                         .index = i,
+                                                         .state = i == 0 ? first : 0}});
     }
     return told - before;
 }
@@ -74,11 +75,11 @@ static int read_lock(int64_t age_ns)
 {
     int before = told;
     remote_run_filter_put(&filter, &(struct event){.type = EVT_LOCK,
-                                             .u.lock = {.state = LOCK_OTHERS,
-                                                        .operator_name = "ana",
-                                                        .host = "bastion-2",
-                                                        .run = ID,
-                                                        .age_ns = age_ns}});
+                                                   .u.lock = {.state = LOCK_OTHERS,
+                                                              .operator_name = "ana",
+                                                              .host = "bastion-2",
+                                                              .run = ID,
+                                                              .age_ns = age_ns}});
     return told - before;
 }
 

@@ -54,8 +54,8 @@ static struct {
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
 enum fs_status __wrap_api_publish(struct api *api, const struct permit *permit,
-                               const struct api_request *request, struct api_reply *reply,
-                               struct err *err);
+                                  const struct api_request *request, struct api_reply *reply,
+                                  struct err *err);
 const char *__wrap_api_route_to(struct api *api, const char *region);
 enum fs_status __wrap_lock_read(struct api *api, const char *region, const char *run,
                                 struct lock_view *out, struct err *err);
@@ -79,8 +79,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
 }
 
 enum fs_status __wrap_api_publish(struct api *api, const struct permit *permit,
-                               const struct api_request *request, struct api_reply *reply,
-                               struct err *err)
+                                  const struct api_request *request, struct api_reply *reply,
+                                  struct err *err)
 {
     (void)api;
     assert_int_equal(permit_check(permit, err), ST_OK);

@@ -299,12 +299,13 @@ static void stop_behind_a_fence(bool is_living, const char *skip, const struct w
     };
     struct journal_step known[3] = {{.state = STEP_DONE, .sent = 1}, {.state = STEP_DONE}};
     const struct journal_state story = {.steps = known, .step_count = 3};
-    const struct run_options options = {.steps = steps,
-                                        .step_count = 3,
-                                        .skips = &skip,
-                                        .skip_count = skip != NULL ? 1 : 0,
-                                        .logged = skip != NULL ? &story : NULL,
-                                        .hooks = {.judge = refuse_the_last, .reported = hear_undone}};
+    const struct run_options options = {
+        .steps = steps,
+        .step_count = 3,
+        .skips = &skip,
+        .skip_count = skip != NULL ? 1 : 0,
+        .logged = skip != NULL ? &story : NULL,
+        .hooks = {.judge = refuse_the_last, .on_progress = hear_undone}};
     told_undone = 0;
     memcpy(steps, made, sizeof(steps));
     steps[1].is_read = is_living;

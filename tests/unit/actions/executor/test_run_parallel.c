@@ -134,7 +134,8 @@ static void run(size_t parallel)
         .logged = &story,
         .parallel = parallel,
         .is_stopping = &world.is_stopping,
-        .hooks = {.judge = judge, .reported = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
+        .hooks = {
+            .judge = judge, .on_progress = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
     run_steps(&options, &world.report);
     assert_false(world.is_out_of_order);
     assert_int_equal(world.report.result, RESULT_STOPPED);

@@ -111,8 +111,11 @@ void __wrap_stream_reader_close(struct stream_reader *reader)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
-static const struct copying_options options = {
-    .stream = "OLD", .region = "rg1", .successor = "HEIR", .successor_region = "rg2", .successor_seq = 10};
+static const struct copying_options options = {.stream = "OLD",
+                                               .region = "rg1",
+                                               .successor = "HEIR",
+                                               .successor_region = "rg2",
+                                               .successor_seq = 10};
 
 static struct copy_counts compare(const char *of_heir)
 {

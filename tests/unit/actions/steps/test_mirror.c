@@ -171,10 +171,12 @@ static void a_create_that_left_no_stream_is_sent_again(void **state)
     (void)state;
     const enum outcome answers[] = {OUTCOME_OK, OUTCOME_UNKNOWN};
     for (size_t i = 0; i < 2; i++) {
-        assert_int_equal(make(&(struct world){.lost = 1, .lost_outcome = answers[i]}), STEP_CHECK_YES);
+        assert_int_equal(make(&(struct world){.lost = 1, .lost_outcome = answers[i]}),
+                         STEP_CHECK_YES);
         assert_int_equal(world.made, 2);
         assert_int_equal(world.deleted, 0);
-        assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}), STEP_CHECK_NO);
+        assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}),
+                         STEP_CHECK_NO);
         assert_int_equal(world.made, 3);
         /* This mirror starts with one replica, and the update that adds the others is refused. */
         const struct world dropped = {.lost = 1, .lost_outcome = answers[i], .has_dropped = true};

@@ -265,7 +265,7 @@ static void hear(void *context, const struct run_news *news)
 {
     (void)context;
     if (!news->has_ended && news->text != NULL) {
-        snprintf(world.reported, sizeof(world.reported), "%s", news->text);
+        snprintf(world.told, sizeof(world.told), "%s", news->text);
         atomic_store(&world.is_stopping, world.stops);
     }
 }
@@ -283,7 +283,7 @@ static void go(struct journal *journal, const struct journal_state *story)
         .provider_count = 2,
         .operator_ = "anna",
         .is_stopping = &world.is_stopping,
-        .hooks = {.judge = judge, .reported = hear, .served = ask_servers}};
+        .hooks = {.judge = judge, .on_progress = hear, .served = ask_servers}};
     run_steps(&options, &world.report);
     journal_close(journal);
 }
@@ -448,7 +448,7 @@ static void a_provider_is_waited_for_as_long_as_it_says(void **state)
     run();
     assert_int_equal(world.report.result, RESULT_DONE);
     assert_int_equal(served.swaps, 2);
-    assert_non_null(strstr(world.reported, "main is rate limiting requests: retrying at "));
+    assert_non_null(strstr(world.told, "main is rate limiting requests: retrying at "));
     assert_int_equal(world.judgements, 2);
 }
 
@@ -548,7 +548,7 @@ static void a_throttled_read_is_repeated_when_the_provider_says(void **state)
         run();
         assert_int_equal(world.report.result, RESULT_DONE);
         assert_int_equal(served.swaps, 1);
-        assert_non_null(strstr(world.reported, "main is rate limiting requests: retrying at "));
+        assert_non_null(strstr(world.told, "main is rate limiting requests: retrying at "));
         assert_int_equal(world.judgements, read < 3 ? 2 : 1); /* again, unless it was sent before */
         (void)end(state);
         (void)begin(state);

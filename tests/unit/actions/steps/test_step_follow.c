@@ -52,7 +52,8 @@ static void it_has_come_with_its_leader_and_all_replicas(void **state)
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg2\",\"leader\":\"b\",\"replicas\":[" YES "," YES "]}}"),
         STEP_CHECK_NO);
-    assert_int_equal(look(CONFIG "{\"name\":\"rg1\",\"replicas\":[" YES "," YES "]}}"), STEP_CHECK_NO);
+    assert_int_equal(look(CONFIG "{\"name\":\"rg1\",\"replicas\":[" YES "," YES "]}}"),
+                     STEP_CHECK_NO);
     assert_int_equal(
         look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" YES "," NO "]}}"),
         STEP_CHECK_NO);

@@ -113,8 +113,9 @@ static enum fs_status run(const char *const *infos)
                                    .expect = "west",
                                    .values = {{PLAN_SOURCE, "\"east\""}},
                                    .value_count = 1};
-    struct step_ctx ctx = {
-        .step = &step, .body = "{\"placement\":{\"cluster\":\"west\"}}", .on_status = note_progress};
+    struct step_ctx ctx = {.step = &step,
+                           .body = "{\"placement\":{\"cluster\":\"west\"}}",
+                           .on_status = note_progress};
     struct api_reply reply = {0};
     world.infos = infos;
     world.err = (struct err){0};

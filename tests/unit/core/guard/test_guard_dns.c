@@ -31,7 +31,7 @@ static void judge_at(enum plan_verb verb, const char *to, const char *step)
     assert_non_null(plan);
     assert_null(plan->lack);
     guard_evaluate(world.model, &dns_facts, plan,
-                step != NULL ? plan_find_step(plan, step) : GUARD_ALL, alloc_heap(), &report);
+                   step != NULL ? plan_find_step(plan, step) : GUARD_ALL, alloc_heap(), &report);
     assert_false(report.has_failed);
 }
 

@@ -363,7 +363,7 @@ static void a_server_of_an_alias_is_asked_where_it_leads(void **state)
                                                             .values = rows[i].values,
                                                             .ttl_s = 60}});
         view_dns_servers(world.model, wanted, 1, &view);
-        assert_int_equal(view.reported, rows[i].reported);
+        assert_int_equal(view.reported, rows[i].told);
         assert_int_equal(view.agree, rows[i].agree);
     }
 }

@@ -132,7 +132,7 @@ static void die(struct dead *dead, unsigned lag)
         second_of(&dead->written, RATE);
     }
     dead->mirrored = dead->written - lag;
-    dead->contact_ns = world.now_ns;
+    dead->heard_ns = world.now_ns;
     world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
     world_conn(&world, "rg1", CONN_LOST);
 }
@@ -141,7 +141,7 @@ static void watch(const struct dead *dead, unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
         world_second(&world);
-        mirror_is_at(dead->mirrored, world.now_ns - dead->contact_ns);
+        mirror_is_at(dead->mirrored, world.now_ns - dead->heard_ns);
     }
 }
 
@@ -204,7 +204,7 @@ static void what_a_region_wrote_while_we_were_blind_is_in_the_range(void **state
             be_blind(seconds, seconds % 2 == 0);
             dead.written += (uint64_t)RATE * seconds;
             dead.mirrored += (uint64_t)RATE * cut;
-            dead.contact_ns += cut * NS_PER_S;
+            dead.heard_ns += cut * NS_PER_S;
             for (unsigned times = 0; times < 3; times++) {
                 watch(&dead, 6);
                 assert_holds(&dead);
@@ -223,7 +223,7 @@ static void a_region_that_came_back_unseen_by_us_is_in_the_range(void **state)
         struct dead dead;
         die(&dead, 100);
         watch(&dead, 8);
-        dead.contact_ns = world.now_ns + 2 * NS_PER_S;
+        dead.heard_ns = world.now_ns + 2 * NS_PER_S;
         be_blind(seconds, seconds % 2 == 0);
         dead.written += (uint64_t)RATE * (seconds - 2);
         watch(&dead, 6);

@@ -318,7 +318,8 @@ static void a_fenced_origin_comes_home(void **state)
     assert_non_null(strstr(plan_world_ids(plan), "verify.AGENTESE_MIRROR prove.AGENTESE_MIRROR "
                                                  "remove.AGENTESE_MIRROR mirror.AGENTESE_MIRROR"));
     assert_string_equal(plan_world_step(plan, "snapshot.AGENTESE")->region, "rg1");
-    assert_string_equal(plan_world_step(plan, "remove.AGENTESE")->values[0].name, PLAN_SUCCESSOR_SEQ);
+    assert_string_equal(plan_world_step(plan, "remove.AGENTESE")->values[0].name,
+                        PLAN_SUCCESSOR_SEQ);
     assert_int_equal(plan_world_step(plan, "remove.AGENTESE_MIRROR")->value_count, 0);
     const struct plan_step *step = plan_world_step(plan, "promote.AGENTESE_MIRROR");
     assert_string_equal(step->stream, "AGENTESE");

@@ -438,11 +438,12 @@ static void the_swap_goes_on_when_the_region_returns(void **state)
     world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
     world_seconds(&world, 3);
     guard_report_end(&report);
-    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(),
+                   &report);
     expect("G3", GUARD_STOP, "");
     guard_report_end(&report);
     guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X_M"), alloc_heap(),
-                &report);
+                   &report);
     assert_true(finding("G1") == NULL && finding("G3") == NULL && finding("G21") != NULL);
 }
 

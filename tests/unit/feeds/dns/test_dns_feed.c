@@ -24,7 +24,7 @@
 #define PATIENCE_S 60.
 
 /* Who was heard last, by name. */
-struct received {
+struct heard {
     char server[80], values[80], region[16], detail[80];
     enum dns_role role;
     enum dns_outcome outcome;
@@ -38,7 +38,7 @@ struct fixture {
     struct ev_loop *loop;
     struct dns_peer zone[2], cache;
     struct dns_feed *feed;
-    struct received heard[HEARD];
+    struct heard heard[HEARD];
     unsigned records, notes;
     const char *servers[2], *resolvers[1];
     struct dns_feed_target targets[2];
@@ -46,13 +46,13 @@ struct fixture {
     const char *resolv_conf;
 };
 
-static struct received *heard_of(struct fixture *fixture, const char *server)
+static struct heard *heard_of(struct fixture *fixture, const char *server)
 {
-    struct received *heard = fixture->received;
+    struct heard *heard = fixture->heard;
     while (heard->server[0] != '\0' && strcmp(heard->server, server) != 0) {
         heard++;
     }
-    assert_true(heard < fixture->received + HEARD);
+    assert_true(heard < fixture->heard + HEARD);
     text_copy(heard->server, sizeof(heard->server), server);
     return heard;
 }
@@ -61,12 +61,12 @@ static void take(void *context, const struct event *event)
 {
     struct fixture *fixture = context;
     if (event->type == EVT_DNS_SERVER) {
-        struct received *heard = heard_of(fixture, event->u.dns_server.server);
+        struct heard *heard = heard_of(fixture, event->u.dns_server.server);
         heard->role = event->u.dns_server.role;
         heard->is_asked = event->u.dns_server.is_asked;
     } else if (event->type == EVT_DNS_ANSWER) {
         const struct evt_dns_answer *answer = &event->u.dns_answer;
-        struct received *heard = heard_of(fixture, answer->server);
+        struct heard *heard = heard_of(fixture, answer->server);
         assert_string_equal(answer->name, NAME);
         assert_true(heard->is_asked && heard->role == answer->role);
         heard->outcome = answer->outcome;
@@ -81,7 +81,7 @@ static void take(void *context, const struct event *event)
     } else if (event->type == EVT_DNS_RECORD) {
         fixture->records++;
     } else if (event->type == EVT_DNS_OWNER) {
-        struct received *heard = heard_of(fixture, OWNER);
+        struct heard *heard = heard_of(fixture, OWNER);
         heard->answers++;
         text_copy(heard->values, sizeof(heard->values), event->u.dns_owner.owner);
         text_copy(heard->detail, sizeof(heard->detail), event->u.dns_owner.txt_name);
@@ -152,10 +152,10 @@ static void on_late(struct ev_loop *loop, ev_timer *timer, int events)
 }
 
 /* Until this one has answered so many times. */
-static struct received *await(struct fixture *fixture, const char *server, unsigned answers)
+static struct heard *await(struct fixture *fixture, const char *server, unsigned answers)
 {
     ev_timer late;
-    struct received *heard = heard_of(fixture, server);
+    struct heard *heard = heard_of(fixture, server);
     ev_timer_init(&late, on_late, PATIENCE_S, 0.);
     ev_timer_start(fixture->loop, &late);
     while (heard->answers < answers) {
@@ -170,8 +170,8 @@ static void servers_of_the_zone_and_resolvers_are_asked(void **state)
     struct fixture *fixture = *state;
     fixture->zone[0].serial = 17;
     open_feed(fixture);
-    const struct received *one = await(fixture, fixture->zone[0].address, 1);
-    const struct received *cache = await(fixture, fixture->cache.address, 1);
+    const struct heard *one = await(fixture, fixture->zone[0].address, 1);
+    const struct heard *cache = await(fixture, fixture->cache.address, 1);
     assert_true(one->role == DNS_ROLE_AUTH && one->outcome == DNS_ANSWER_OK);
     assert_true(one->serial == 17 && one->ttl_s == 30);
     assert_string_equal(one->values, ONE);
@@ -189,7 +189,7 @@ static void each_server_says_what_is_wrong_with_it(void **state)
     open_feed(fixture);
     assert_int_equal(await(fixture, fixture->zone[0].address, 1)->outcome, DNS_ANSWER_TIMEOUT);
     assert_int_equal(await(fixture, fixture->zone[1].address, 1)->outcome, DNS_ANSWER_NOT_AUTH);
-    const struct received *cache = await(fixture, fixture->cache.address, 1);
+    const struct heard *cache = await(fixture, fixture->cache.address, 1);
     assert_int_equal(cache->outcome, DNS_ANSWER_SERVFAIL);
     assert_string_equal(cache->values, "?");
     assert_int_equal(fixture->zone[0].by_type[WIRE_A], 0); /* it did not answer the first one */
@@ -202,7 +202,7 @@ static void a_name_that_is_gone_is_an_empty_set_for_as_long_as_denials_live(void
     fixture->zone[1].records[0].type = WIRE_AAAA;
     fixture->zone[1].records[0].value = "::1";
     open_feed(fixture);
-    const struct received *one = await(fixture, fixture->zone[0].address, 1);
+    const struct heard *one = await(fixture, fixture->zone[0].address, 1);
     assert_int_equal(one->outcome, DNS_ANSWER_NXDOMAIN);
     assert_string_equal(one->values, "");
     assert_int_equal(one->ttl_s, 5);
@@ -216,7 +216,7 @@ static void a_change_is_seen_and_nobody_is_asked_too_often(void **state)
     int64_t first_ns = await(fixture, fixture->zone[0].address, 1)->mono_ns;
     dns_feed_hurry(fixture->feed);
     fixture->zone[0].records[0].value = TWO;
-    const struct received *one = await(fixture, fixture->zone[0].address, 2);
+    const struct heard *one = await(fixture, fixture->zone[0].address, 2);
     assert_string_equal(one->values, TWO);
     assert_true(one->mono_ns - first_ns >= DNS_SOON_NS - 500 * NS_PER_MS);
 }
@@ -239,7 +239,7 @@ static void the_zones_servers_are_found_by_a_resolver(void **state)
     dns_peer_set(&fixture->cache, 3, "ns1.example.org.", WIRE_A, 60, "127.0.0.1");
     open_feed(fixture);
     unlink(path);
-    const struct received *lost = await(fixture, "ns2.example.org", 1);
+    const struct heard *lost = await(fixture, "ns2.example.org", 1);
     assert_int_equal(lost->outcome, DNS_ANSWER_UNREACHABLE);
     assert_string_equal(lost->detail, "its host name does not resolve");
     assert_true(heard_of(fixture, "ns1.example.org 127.0.0.1")->is_asked);
@@ -257,7 +257,7 @@ static void without_a_delegation_the_providers_own_server_is_asked(void **state)
     fixture->cache.zone = "."; /* nobody has that zone */
     fixture->cache.records[0].name = NULL;
     open_feed(fixture);
-    const struct received *own = await(fixture, fixture->zone[0].address, 1);
+    const struct heard *own = await(fixture, fixture->zone[0].address, 1);
     assert_string_equal(own->values, ONE);
     assert_int_equal(fixture->notes, 1);
 }
@@ -304,7 +304,7 @@ static void addresses_of_an_alias_are_told_as_it(void **state)
     dns_peer_set(&fixture->zone[0], 1, NAME, WIRE_A, 30, "192.0.2.12"); /* nobody told it yet */
     fixture->zone[1].records[0].value = "203.0.113.1";
     open_feed(fixture);
-    const struct received *one = await(fixture, fixture->zone[0].address, 1);
+    const struct heard *one = await(fixture, fixture->zone[0].address, 1);
     assert_string_equal(one->values, "alias:Z1/eu.example.net.");
     assert_string_equal(await(fixture, fixture->zone[1].address, 1)->values, "203.0.113.1");
     assert_string_equal(await(fixture, fixture->cache.address, 1)->values,

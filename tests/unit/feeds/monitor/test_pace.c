@@ -20,7 +20,7 @@ static void put(void *context, const struct event *event)
 {
     struct world *world = context;
     assert_int_equal(event->type, EVT_PACE);
-    world->reported++;
+    world->told++;
     world->last = event->u.pace;
 }
 
@@ -89,9 +89,9 @@ static void back_to_small_the_interval_is_told_and_taken(void **state)
     struct world *world = *state;
     feed_pace_streams(world->region, 5000);
     cost(world, 1, ASK_STREAMS, 80 * NS_PER_MS);
-    int told = world->reported;
+    int told = world->told;
     feed_pace_streams(world->region, 10);
-    assert_true(world->reported > told);
+    assert_true(world->told > told);
     assert_int_equal(world->region->pace[ASK_STREAMS].interval_ns, NS_PER_S);
     assert_false(world->region->pace[ASK_STREAMS].is_slowed);
 }

@@ -176,7 +176,7 @@ static enum fs_status come_back(uint32_t replicas, struct err *err)
                                                .stream_count = 1,
                                                .wait_ns = 60 * NS_PER_S,
                                                .is_over = is_over,
-                                               .reported = told};
+                                               .on_progress = told};
     return lab_return(&options, err);
 }
 

@@ -163,7 +163,8 @@ static void what_left_is_told_with_its_reply(void **state)
     (void)state;
     struct err err = {0};
     struct sink sink;
-    struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+    struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+                             .changed = PTHREAD_COND_INITIALIZER};
     struct nats_conn *conn = NULL;
     char url[64];
     const char *urls[] = {url};

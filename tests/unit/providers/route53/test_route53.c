@@ -152,7 +152,7 @@ static void names_are_compared_without_their_escapes(void **state)
         struct strbuf text;
         strbuf_init(&text, alloc_heap());
         strbuf_put_parts(
-            &text, (const char *const[]){"<Name>", rows[i].reported, "</Name><Type>A</Type>", NULL});
+            &text, (const char *const[]){"<Name>", rows[i].told, "</Name><Type>A</Type>", NULL});
         const struct xml_part set = {text.text, text.length};
         assert_int_equal(route53_is_named(&set, rows[i].name, "A"), rows[i].is_same);
         assert_false(route53_is_named(&set, rows[i].name, "AAAA"));
