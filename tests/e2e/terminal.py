@@ -25,6 +25,8 @@ def become_session_leader(slave_name):
     fcntl.ioctl(descriptor, termios.TIOCSCTTY, 0)
     os.close(descriptor)
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    for number in (signal.SIGINT, signal.SIGQUIT):  # a shell starts background jobs with both ignored
+        signal.signal(number, signal.SIG_DFL)
 
 
 # What a shell with job control does for a command: a process group of its own, in the foreground.
