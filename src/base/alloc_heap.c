@@ -26,7 +26,7 @@ const struct fs_alloc *alloc_heap(void)
     return &heap;
 }
 
-/* Never realloc(): it may leave the old block's bytes behind. */
+/* Avoids realloc(), which may free the old block without wiping it. */
 static void *wiped_resize(void *context, void *block, size_t old_bytes, size_t new_bytes)
 {
     (void)context;

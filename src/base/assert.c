@@ -1,9 +1,8 @@
 /*
- * assert.c - say which of our own rules broke, and stop.
+ * assert.c - report a failed assertion and abort.
  *
- * Why:   a console that goes on with a broken rule may show a wrong state.
- * How:   what was handed in gives the terminal back; then one line in one write(2), without the
- *        heap or stdio's buffers, then abort().
+ * Why:   a console that continues after a broken invariant may show a wrong state.
+ * How:   the hook restores the terminal; then one write(2), without heap or stdio buffers.
  * See:   tests/unit/base/test_assert.c
  */
 #include "farshore/base/assert.h"
@@ -12,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Whoever fails an assertion has nothing in hand; set once, before there are threads. */
+/* Global because an assertion has no context. Set once, before threads start. */
 static void (*before_print)(void);
 
 void fs_assert_before_print(void (*hook)(void))

@@ -35,7 +35,7 @@ struct timespec clock_after_ns(int64_t ns)
     return (struct timespec){.tv_sec = until_ns / NS_PER_S, .tv_nsec = until_ns % NS_PER_S};
 }
 
-/* A thread may be put aside between two reads, which only makes it more: the least is nearest. */
+/* Preemption between the two reads inflates the difference, so take the smallest of three. */
 int64_t clock_suspended_ns(void)
 {
     int64_t least_ns = INT64_MAX;

@@ -23,7 +23,7 @@ struct duration_unit {
     int64_t ns;
 };
 
-/* A name that begins another one stands after it. */
+/* A name must follow any longer name that starts with it. */
 static const struct duration_unit duration_units[] = {
     {"ns", 1},
     {"us", NS_PER_US},
@@ -130,7 +130,7 @@ static size_t put_two_digits(char *out, int64_t value, const char *after)
     return length + put_number(out + length, value, after);
 }
 
-/* tenths as "2.9" with the unit behind. */
+/* Print 29 tenths as "2.9", followed by the unit. */
 static size_t put_tenths(char *out, int64_t tenths, const char *unit)
 {
     size_t length = put_number(out, tenths / 10, ".");

@@ -86,7 +86,7 @@ bool file_read_at(int fd, int64_t offset, void *out, size_t count)
     return offset >= 0 && read_loop(fd, offset, out, count) == (ssize_t)count;
 }
 
-/* Asks for one byte beyond the limit, which tells a file that fits from one that does not. */
+/* Reads one byte beyond the limit to detect a file that is too long. */
 static enum fs_status read_to_end(int fd, size_t left, struct strbuf *out)
 {
     while (strbuf_reserve(out, READ_STEP_BYTES)) {

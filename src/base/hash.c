@@ -31,10 +31,10 @@ uint64_t hash_block(uint64_t hash, const void *bytes, size_t count)
     for (; count >= 8; at += 8, count -= 8) {
         uint64_t word = 0;
         for (unsigned int i = 0; i < 8; i++) {
-            word |= (uint64_t)at[i] << (8 * i); /* one load, where bytes lie so */
+            word |= (uint64_t)at[i] << (8 * i); /* one load on little-endian machines */
         }
         hash = (hash ^ word) * FNV_PRIME;
-        hash ^= hash >> 32; /* or what differs high in a word would stay there */
+        hash ^= hash >> 32; /* mix the high bits into the low ones */
     }
     return hash_bytes(hash, at, count);
 }

@@ -1,11 +1,9 @@
 /*
  * log.c - the program's own log.
  *
- * Why:   the screen belongs to the console; what a library or the lab has to say goes here.
- * How:   one line is built on the stack and leaves in one O_APPEND write under one mutex.
- * Rules: the state below is the program's only mutable global: a log that had to be handed to every
- *        function would be used by none. What cannot be written is counted, and the count stands in
- *        the next line that can be.
+ * How:   a line is built on the stack and written with one O_APPEND write under a mutex.
+ * Rules: the state is global, so that no function needs a log argument. Lines that cannot be
+ *        written are counted, and the count is logged before the next line.
  * See:   tests/unit/base/test_log.c
  */
 #include "farshore/base/log.h"
@@ -114,7 +112,7 @@ static bool write_whole(const char *line, size_t count)
     return written >= 0 && (size_t)written == count;
 }
 
-/* With the mutex held: say first how many lines are missing, if any. */
+/* Call with the mutex held. First logs the number of lost lines, if any. */
 static void write_line(const char *line, size_t count)
 {
     if (log_state.lost > 0) {

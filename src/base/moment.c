@@ -1,10 +1,7 @@
 /*
- * moment.c - a place in a recording as people type it.
+ * moment.c - parse a position in a recording as people type it, such as 03:10.
  *
- * Why:   whoever asks "what was at ten past three?" types 03:10, in the console and in a shell, and
- *        must not think of dates, seconds or zones.
- * How:   every form is filled up to a whole RFC 3339 time; of a time of day the days around are
- *        tried.
+ * How:   every form is completed to RFC 3339; a time of day is tried on three adjacent days.
  * Rules: pure.
  * See:   tests/unit/base/test_moment.c
  */
@@ -55,8 +52,8 @@ static bool is_within(const struct typed *typed, const struct moment_range *rang
     return typed->at_ns > range->first_at_ns - typed->for_ns && typed->at_ns <= range->last_at_ns;
 }
 
-/* A file may claim any time; what is left here can be added to without overflow. */
-static int64_t sane(int64_t at_ns)
+/* A file may contain any time: clamp it so that additions cannot overflow. */
+static int64_t clamp_time(int64_t at_ns)
 {
     return at_ns < 0 ? 0 : at_ns > INT64_MAX / 2 ? INT64_MAX / 2 : at_ns;
 }
@@ -66,7 +63,7 @@ static int64_t distance(int64_t a_ns, int64_t b_ns)
     return a_ns > b_ns ? a_ns - b_ns : b_ns - a_ns;
 }
 
-/* A time of day: of the days around here the nearest one that lies in the range, else any. */
+/* Tries the current and both adjacent days, and prefers the nearest match within the range. */
 static bool parse_time_of_day(const char *text, const struct moment_range *range, struct typed *out)
 {
     bool is_found = false;
@@ -95,7 +92,7 @@ static bool parse_date_time(const char *text, struct typed *out)
            parse_on_day(text, text + DATE_BYTES + 1, out);
 }
 
-static enum fs_status say_outside(const struct moment_range *range, struct err *err)
+static enum fs_status out_of_range_error(const struct moment_range *range, struct err *err)
 {
     char first[DURATION_TEXT_BYTES];
     char last[DURATION_TEXT_BYTES];
@@ -111,27 +108,27 @@ static enum fs_status say_outside(const struct moment_range *range, struct err *
 enum fs_status moment_parse(const char *text, const struct moment_range *range, struct moment *out,
                             struct err *err)
 {
-    const struct moment_range sound = {.first_at_ns = sane(range->first_at_ns),
-                                       .last_at_ns = sane(range->last_at_ns),
-                                       .here_at_ns = sane(range->here_at_ns)};
+    const struct moment_range clamped = {.first_at_ns = clamp_time(range->first_at_ns),
+                                         .last_at_ns = clamp_time(range->last_at_ns),
+                                         .here_at_ns = clamp_time(range->here_at_ns)};
     struct typed typed;
     int64_t ns;
 
     *out = (struct moment){.is_offset = false};
     if (strcmp(text, "start") == 0 || strcmp(text, "end") == 0) {
-        out->ns = text[0] == 's' ? sound.first_at_ns : sound.last_at_ns;
+        out->ns = text[0] == 's' ? clamped.first_at_ns : clamped.last_at_ns;
         return ST_OK;
     }
     if ((text[0] == '-' || text[0] == '+') && duration_parse(text + 1, strlen(text + 1), &ns)) {
         *out = (struct moment){.is_offset = true, .ns = text[0] == '-' ? -ns : ns};
         return ST_OK;
     }
-    if (!parse_date_time(text, &typed) && !parse_time_of_day(text, &sound, &typed)) {
+    if (!parse_date_time(text, &typed) && !parse_time_of_day(text, &clamped, &typed)) {
         return err_set(err, ST_INVALID, "expected 03:12, 03:12:44, 2026-11-23T03:12Z, -5m or +90s");
     }
-    if (!is_within(&typed, &sound)) {
-        return say_outside(&sound, err);
+    if (!is_within(&typed, &clamped)) {
+        return out_of_range_error(&clamped, err);
     }
-    out->ns = typed.at_ns < sound.first_at_ns ? sound.first_at_ns : typed.at_ns;
+    out->ns = typed.at_ns < clamped.first_at_ns ? clamped.first_at_ns : typed.at_ns;
     return ST_OK;
 }

@@ -1,8 +1,8 @@
 /*
- * spawn.c - start a process that cannot outlive the one who started it.
+ * spawn.c - start a process that cannot outlive its parent.
  *
- * Why:   a lab and a drill are killed all day; what they leave running breaks the next one.
- * How:   PR_SET_PDEATHSIG in each child; a pipe that closes with exec tells whether it came so far.
+ * Why:   labs and drills are often killed, and leftover processes break the next run.
+ * How:   PR_SET_PDEATHSIG in each child; a close-on-exec pipe reports a failed exec.
  * See:   prctl(2)
  */
 #include "farshore/base/spawn.h"
@@ -41,7 +41,7 @@ static void child_descriptors(const struct process_spawn *spawn, int report_fd)
         child_fail(report_fd);
     }
     for (int i = 0; i < 3; i++) {
-        /* First out of the way of 0 … 2, then into place. */
+        /* Move above 0 to 2 first, so that dup2() cannot overwrite a source. */
         wanted[i] = fcntl(wanted[i] >= 0 ? wanted[i] : null_fd, F_DUPFD_CLOEXEC, 10);
         if (wanted[i] < 0) {
             child_fail(report_fd);
@@ -68,7 +68,7 @@ static void child_run(const struct process_spawn *spawn, pid_t parent, int repor
         child_fail(report_fd);
     }
     if (getppid() != parent) {
-        _exit(127); /* the parent died before the promise was made */
+        _exit(127); /* the parent died before prctl() */
     }
     int kept = fcntl(report_fd, F_DUPFD_CLOEXEC, 20);
     if (kept < 0) {

@@ -1,8 +1,8 @@
 /*
- * alloc.h - memory as a function that is handed in.
+ * alloc.h - the allocator interface.
  *
- * core never calls malloc: whoever creates a thing gives it an allocator. The heap allocator is
- * alloc_heap(); tests hand in one that counts or fails.
+ * core never calls malloc: the caller passes an allocator to each object that it creates. Tests
+ * pass an allocator that counts or fails.
  */
 #ifndef FARSHORE_BASE_ALLOC_H
 #define FARSHORE_BASE_ALLOC_H
@@ -21,13 +21,13 @@ struct fs_alloc {
 /* The C library's heap. Thread: any. */
 const struct fs_alloc *alloc_heap(void);
 
-/* The same for secrets: what is given back, also by growing, is overwritten. Thread: any. */
+/* A heap for secrets: wipes blocks that are freed or moved. Thread: any. */
 const struct fs_alloc *alloc_wiped(void);
 
 /* New zeroed block of count × size bytes; NULL on exhaustion, overflow and 0 bytes. */
 void *alloc_zeroed(const struct fs_alloc *alloc, size_t count, size_t size);
 
-/* Give back a block of exactly the bytes that were asked for; NULL is fine. */
+/* Free a block; bytes must be its allocated size. Accepts NULL. */
 void alloc_release(const struct fs_alloc *alloc, void *block, size_t bytes);
 
 /* Copy of a NUL-terminated text; its block is strlen + 1 bytes. NULL on exhaustion. */

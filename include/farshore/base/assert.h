@@ -1,9 +1,8 @@
 /*
  * assert.h - checks for our own bugs; on in every build, NDEBUG or not.
  *
- * Outside data is never asserted, it is checked (CONTRIBUTING.md). A failing assertion prints one
- * line and aborts. Whoever holds the terminal hands in how to give it back first: a line on the
- * alternate screen is gone with it.
+ * Outside data is validated, never asserted (CONTRIBUTING.md). A failed assertion prints one line
+ * and aborts. The terminal's owner sets a hook that first leaves the alternate screen.
  */
 #ifndef FARSHORE_BASE_ASSERT_H
 #define FARSHORE_BASE_ASSERT_H

@@ -13,13 +13,13 @@
 int64_t clock_mono_ns(void);
 int64_t clock_mono_ms(void);
 
-/* The moment so far from now on the monotonic clock, as conditions and joins with a limit take it. */
+/* The monotonic time ns from now, as a deadline for timed waits and joins. */
 struct timespec clock_after_ns(int64_t ns);
 
 /* Nanoseconds that the machine was suspended since it started; exact to some microseconds. */
 int64_t clock_suspended_ns(void);
 
-/* As clock_mono_ns(), but it goes on while the machine sleeps: for what others wait for, too. */
+/* Like clock_mono_ns(), but includes time in suspend: for deadlines shared with other hosts. */
 static inline int64_t clock_boot_ns(void)
 {
     return clock_mono_ns() + clock_suspended_ns();

@@ -74,7 +74,7 @@ void file_close(int fd);
 
 /* A file that is written under a temporary name, so that a reader sees all of it or nothing. */
 struct file_draft {
-    int fd; /* write here; whoever closes it, as fclose() does, sets it to -1 */
+    int fd; /* a caller that closes it, as with fclose(), must set it to -1 */
     int dir_fd;
     char path[FILE_PATH_BYTES];
     char temp_path[FILE_PATH_BYTES];

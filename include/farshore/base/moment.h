@@ -9,7 +9,7 @@
 
 #include "farshore/base/err.h"
 
-/* What can be meant: UTC, nanoseconds. here is where one stands: first of it, or last. */
+/* The recording's first and last time, and the current position. UTC nanoseconds. */
 struct moment_range {
     int64_t first_at_ns, last_at_ns, here_at_ns;
 };
@@ -20,15 +20,14 @@ struct moment {
 };
 
 /*
- * Read one of: "start", "end"; "-5m", "+90s" (duration_parse(), from here); "03:12", "3:12:44" (the
- * one nearest to here that lies in the range); RFC 3339, also with a blank for the T, without
- * seconds, and without a zone: all is UTC then.
+ * Parse "start", "end"; an offset from the current position ("-5m", "+90s"); a time of day
+ * ("03:12", "3:12:44": the nearest within the range); or RFC 3339, where the T may be a space and
+ * seconds and zone (UTC) are optional.
  *
- * A time without seconds means its whole minute, so that it may begin before the range does; what
- * comes out never does. Offsets are not held against the range: clamp where they lead.
+ * A time without seconds matches its whole minute, and is clamped to the start of the range. The
+ * caller must clamp offsets.
  *
- * Returns   ST_OK, or ST_INVALID: err says what was expected, or from when to when the range goes,
- *           and leaves it to the caller to name the text.
+ * Returns ST_OK, or ST_INVALID: err gives the expected forms or the range, but not the text.
  */
 enum fs_status moment_parse(const char *text, const struct moment_range *range, struct moment *out,
                             struct err *err);

@@ -14,7 +14,7 @@
 bool number_parse_u64(const char *text, size_t count, uint64_t *out);
 bool number_parse_i64(const char *text, size_t count, int64_t *out);
 
-/* "4GiB", "512 MiB", "1000B": a whole number and its unit, which may only be missing behind 0. */
+/* "4GiB", "512 MiB", "1000B": an integer and a unit. Only 0 may omit the unit. */
 bool number_parse_bytes(const char *text, size_t count, int64_t *out);
 
 /* Plain decimal digits; returns the length. out must hold NUMBER_TEXT_BYTES. */

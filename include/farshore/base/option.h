@@ -2,8 +2,8 @@
  * option.h - command-line options: a table describes them, and the parser and --help both read it.
  *
  * `--name value` and `--name=value` are the same, options and operands may be mixed, and `--` ends
- * the options. A name is never abbreviated, so a new option cannot break a script; getopt_long(3)
- * cannot be told that, and keeps its state in globals.
+ * the options. Unlike getopt_long(3), the parser has no globals and accepts no abbreviations, so a
+ * new option cannot break a script.
  *
  * Values go into the caller's struct, which starts zeroed: zero always means "not given". Texts
  * point into argv. Nothing is allocated, and nothing is printed except by option_print().

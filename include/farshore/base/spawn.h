@@ -1,5 +1,5 @@
 /*
- * spawn.h - start a process that cannot outlive the one who started it.
+ * spawn.h - start a process that cannot outlive its parent.
  */
 #ifndef FARSHORE_BASE_SPAWN_H
 #define FARSHORE_BASE_SPAWN_H
@@ -19,13 +19,11 @@ struct process_spawn {
 };
 
 /*
- * Fork and exec. The child dies with the calling process (PR_SET_PDEATHSIG), whatever ends that
- * one; call it from the main thread, because the kernel ties the promise to the calling thread. It
- * gets no descriptor but the three, an empty signal mask and default signal actions.
+ * Fork and exec. The child is killed when the calling thread ends (PR_SET_PDEATHSIG), so call this
+ * from the main thread. The child gets only descriptors 0 to 2, an empty signal mask and default
+ * signal actions. name is used in err.
  *
- * name  of the process, for err.
- *
- * Returns ST_IO when fork or exec fails: an exec that fails is reported here, not by a dead child.
+ * Returns ST_IO if fork or exec fails.
  */
 enum fs_status spawn_process(const struct process_spawn *spawn, const char *name, pid_t *out,
                              struct err *err);

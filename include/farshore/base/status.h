@@ -1,5 +1,5 @@
 /*
- * status.h - how every function that can fail says so.
+ * status.h - the result code of every function that can fail.
  */
 #ifndef FARSHORE_BASE_STATUS_H
 #define FARSHORE_BASE_STATUS_H
@@ -12,11 +12,11 @@ enum fs_status {
     ST_CORRUPT,     /* stored data is damaged */
     ST_NOT_FOUND,   /* a file, a name or a record that is not there */
     ST_FULL,        /* a limit that the caller knows was reached */
-    ST_NO_MEMORY,   /* the allocator gave nothing */
+    ST_NO_MEMORY,   /* allocation failed */
     ST_IO,          /* the operating system refused; err holds errno's text */
     ST_TIMEOUT,     /* no answer in time: the outcome is unknown */
-    ST_REFUSED,     /* a peer said no */
-    ST_UNSUPPORTED, /* this build, server or terminal cannot */
+    ST_REFUSED,     /* a peer rejected the request */
+    ST_UNSUPPORTED, /* not supported by this build, server or terminal */
 };
 
 #endif

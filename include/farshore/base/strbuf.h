@@ -1,10 +1,9 @@
 /*
- * strbuf.h - a growing text.
+ * strbuf.h - a growable string.
  *
- * Owner: whoever calls strbuf_init(); strbuf_destroy() gives the memory back. The text is always
- * NUL-terminated and never NULL. An allocation that fails sets has_failed and drops what did not
- * fit; callers check it once at the end. Locale-free: no function here prints through printf but
- * strbuf_printf(), which core must not use.
+ * The text is always NUL-terminated and never NULL; strbuf_destroy() frees it. A failed allocation
+ * sets has_failed and drops what did not fit, so callers check once at the end. Only
+ * strbuf_printf() depends on the locale, and core must not use it.
  */
 #ifndef FARSHORE_BASE_STRBUF_H
 #define FARSHORE_BASE_STRBUF_H

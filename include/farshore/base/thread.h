@@ -1,9 +1,8 @@
 /*
  * thread.h - threads that leave signals to the loop.
  *
- * Every thread starts with the signals blocked that others send: those belong to the loop thread.
- * What a thread brings upon itself (a fault, an abort) stays open, so that the handler that gives
- * the terminal back runs wherever it happens; blocked, the kernel would end the process at once.
+ * Every thread starts with asynchronous signals blocked. Faults and aborts stay unblocked, so that
+ * the handler that restores the terminal runs on any thread.
  */
 #ifndef FARSHORE_BASE_THREAD_H
 #define FARSHORE_BASE_THREAD_H
@@ -31,7 +30,7 @@ void thread_block_signals(sigset_t *before);
 enum fs_status thread_start(pthread_t *out, void *(*entry)(void *context), void *context,
                             struct err *err);
 
-/* Join it if it ends until then (clock_mono_ns()). Returns whether it did; else it is still to be joined. */
+/* Join with a clock_mono_ns() deadline. On false, the thread must still be joined. */
 bool thread_join_until(pthread_t thread, int64_t until_mono_ns);
 
 #endif
