@@ -111,7 +111,7 @@ void strbuf_put_i64(struct strbuf *buf, int64_t value)
     strbuf_put_bytes(buf, text, length);
 }
 
-/* The escape of one byte below U+0080, or NULL when it stands for itself. */
+/* The escape sequence of an ASCII byte, or NULL if it needs none. */
 static const char *json_escape(unsigned char byte, char scratch[8])
 {
     static const char hex[] = "0123456789abcdef";
@@ -146,7 +146,7 @@ void strbuf_put_json(struct strbuf *buf, const char *text)
         return;
     }
     size_t count = strlen(text);
-    size_t plain = 0; /* where the run of bytes begins that goes out as it is */
+    size_t plain = 0; /* start of the bytes that need no escaping */
     strbuf_put_char(buf, '"');
     for (size_t i = 0; i < count;) {
         if (text[i] >= ' ' && text[i] <= '~' && text[i] != '"' && text[i] != '\\') {

@@ -1,7 +1,7 @@
 /*
- * strbuf_printf.c - the one way into a strbuf that goes through printf.
+ * strbuf_printf.c - printf into a strbuf.
  *
- * Why:   apart from strbuf.c, so that core, which must not print through printf, links none of it.
+ * Why:   separate from strbuf.c, so that core, which must not use printf, does not link it.
  * See:   include/farshore/base/strbuf.h; tests/unit/base/test_strbuf.c
  */
 #include <stdarg.h>

@@ -62,7 +62,7 @@ static int open_input(const char *input)
  * PR_SET_PDEATHSIG would reach only the program, and not its children. The watchdog has a name of its own, so that
  * it survives a `pkill farshore`. It calls only what is safe after a fork in a process with threads.
  */
-static _Noreturn void watch(int fd)
+static _Noreturn void run_watchdog(int fd)
 {
     sigset_t all;
     char byte = 0;
@@ -86,7 +86,7 @@ static int start_watchdog(struct child *child)
     }
     pid_t pid = fork();
     if (pid == 0) {
-        watch(life[0]);
+        run_watchdog(life[0]);
     }
     int cause = pid < 0 || setpgid(pid, pid) != 0 ? errno : 0;
     child->watchdog = pid > 0 ? pid : 0;
@@ -274,7 +274,7 @@ enum fs_status subprocess_run(const struct subprocess *program, struct subproces
         result->exit_status = child.exit.si_code == CLD_EXITED ? child.exit.si_status : -1;
     }
     if (child.watchdog > 0) {
-        (void)kill(child.watchdog, SIGKILL); /* alone: a job that succeeded may leave a daemon */
+        (void)kill(child.watchdog, SIGKILL); /* not its group: a job may leave a daemon */
         reap(child.watchdog);
     }
     close_fd(&child.life_fd);

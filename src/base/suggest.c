@@ -1,11 +1,9 @@
 /*
  * suggest.c - the nearest of a list of valid names.
  *
- * Why:   a message that names the right key saves the look into the manual.
- * How:   optimal string alignment distance (insert, delete, replace, swap of neighbours) with
- *        three rows on the stack.
- * Rules: bytes, not characters: the names that we offer are ASCII. Words beyond WORD_LIMIT bytes
- *        have no neighbours. Pure; core may use it.
+ * How:   optimal string alignment distance (insert, delete, replace, swap of neighbours).
+ * Rules: compares bytes, because valid names are ASCII. Words longer than WORD_LIMIT bytes get no
+ *        suggestion. Pure; core may use it.
  * See:   tests/unit/base/test_suggest.c
  */
 #include "farshore/base/suggest.h"

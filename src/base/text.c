@@ -1,13 +1,11 @@
 /*
- * text.c - text from outside, made harmless once.
+ * text.c - sanitize untrusted text for the terminal.
  *
- * Why:   a stream's name or a server's error text may hold escape sequences, and whoever chose it
- *        is not whoever watches the terminal.
- * How:   decode UTF-8 strictly; copy what a terminal only prints; show each byte of the rest as
- *        \xNN. A table lists what is neither printed nor harmless: controls, invisible and
- *        direction-changing characters, tags, noncharacters. Variation selectors stay: they only
- *        choose a glyph.
- * Rules: pure; core may use all of it. A backslash stays itself, so cleaning is not reversible.
+ * Why:   a stream name or a server's error text may contain escape sequences.
+ * How:   decode UTF-8 strictly, and show each byte of an unsafe sequence as \xNN. Unsafe are
+ *        controls, invisible and bidi characters, tags and noncharacters. Variation selectors stay,
+ *        because they only choose a glyph.
+ * Rules: pure; core may use all of it. A backslash is not escaped, so cleaning is not reversible.
  * See:   https://www.unicode.org/reports/tr36/; tests/unit/base/test_text.c
  */
 #include "farshore/base/text.h"

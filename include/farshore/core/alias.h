@@ -1,8 +1,8 @@
 /*
- * alias.h - a value that is no address but another record to answer with: "alias:ZONE/NAME".
+ * alias.h - Route 53 alias values: "alias:ZONE/NAME".
  *
- * Route 53 has such records: users get the addresses of a load balancer, and never see its name. ZONE is the id of the hosted
- * zone that the balancer's name is in, as AWS tells it beside the name.
+ * An alias record resolves to the addresses of a load balancer, and clients never see its name.
+ * ZONE is the id of the balancer's hosted zone, which AWS lists next to the name.
  */
 #ifndef FARSHORE_CORE_ALIAS_H
 #define FARSHORE_CORE_ALIAS_H
@@ -14,14 +14,13 @@
 
 #define ALIAS_WORD "alias:"
 
-/* The name in an alias, up to the value's end; NULL: it is none. */
+/* The NAME part, which runs to the end of the value; NULL if the value is not an alias. */
 const char *alias_name(const char *value, size_t length);
 
-/* The same of a whole text; NULL is none. */
+/* True if the string is an alias; false for NULL. */
 bool alias_is(const char *value);
 
-/* Append it so that two spellings of one are equal: the name in lower case, with its last dot. False: it is no alias, and
- * nothing was appended. */
+/* Append the canonical form: a lower-case name with its final dot. False if it is not an alias. */
 bool alias_put(struct strbuf *out, const char *value, size_t length);
 
 #endif

@@ -1,14 +1,13 @@
 /*
  * edit.h - change named members of a JSON object and nothing else of its text.
  *
- * A stream's configuration is sent back to the server that told it with one or two members changed.
- * Whatever else stands there, numbers of 19 digits, fields of servers not yet written, order, white
- * space and escapes, is copied byte for byte: nothing is parsed into values and printed again.
+ * A stream's config is sent back to the server with one or two members changed. All else is copied
+ * byte for byte: 19-digit numbers, fields of future servers, order, white space and escapes.
  *
- *   struct edit edits[] = {{"subjects", "[\"_FENCED.ORDERS.>\"]"}, {"mirror", NULL}};
- *   status = edit_object(raw, strlen(raw), edits, 2, &out, &err);
+ *     struct edit edits[] = {{"subjects", "[\"_FENCED.ORDERS.>\"]"}, {"mirror", NULL}};
+ *     status = edit_object(raw, strlen(raw), edits, 2, &out, &err);
  *
- * Thread: any. Memory: out's alone.
+ * Thread: any. Memory: only that of out.
  */
 #ifndef FARSHORE_CORE_EDIT_H
 #define FARSHORE_CORE_EDIT_H
@@ -20,23 +19,20 @@
 #include "farshore/base/strbuf.h"
 
 struct edit {
-    const char *name; /* of a member of the object itself; those of nested objects are left alone */
-    const char *value; /* one JSON value as it is to stand there; NULL: no such member */
+    const char *name;  /* a top-level member; nested objects are not searched */
+    const char *value; /* the new value as JSON; NULL removes the member */
 };
 
 /*
- * Append the edited object to out.
+ * Append the edited object to out, which is unchanged on failure. Edits are idempotent.
  *
- * raw     one JSON object, white space around it allowed and kept.
- * edits   each name once. A member that is there gets its new value in its place; one that is not
- *         is added behind the last; one to be removed goes with one comma.
- * out     appended to; left as it was unless ST_OK.
- * err     may be NULL.
+ * raw    one JSON object; surrounding white space is preserved.
+ * edits  each name at most once. An existing member is changed in place, a new one is added at the
+ *        end, and a removed one takes one comma with it.
+ * err    may be NULL.
  *
- * Returns  ST_OK, also when nothing had to change (the text is then equal, byte for byte, and so it
- *          is when the same edits are made again); ST_INVALID for what is no JSON object, for a
- *          value that is no JSON, and for an object that names one member twice: which of the two
- *          a server would take is not known. ST_NO_MEMORY.
+ * Returns ST_OK, even if nothing changed; ST_NO_MEMORY; ST_INVALID if raw is not a JSON object, a
+ * value is not JSON, or a member occurs twice (a server might use either).
  */
 enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit *edits,
                            size_t edit_count, struct strbuf *out, struct err *err);

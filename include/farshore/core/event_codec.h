@@ -19,7 +19,7 @@
 /* Append the event without a line feed. Check buf->has_failed once at the end. */
 void event_encode(const struct event *event, struct strbuf *buf);
 
-/* Room for the texts of one decoded event; borrowed by the event until the next decode. */
+/* Storage for the texts of one decoded event; valid until the next decode. */
 struct event_texts {
     char bytes[EVENT_TEXT_BYTES];
     size_t used;

@@ -1,17 +1,17 @@
 /*
  * event_delta.h - events as JSON lines that leave out what has not changed, and back.
  *
- * A second of a healthy deployment is two hundred events that say almost what the second before
- * said. What is new stands in a line of its own, readable without the lines before:
+ * A healthy deployment yields about 200 events a second, which barely change. An event with new
+ * values gets its own line, readable without the earlier lines:
  *
  *   {"type":"stream","server":"rg1-n2","account":"APP","stream":"EVENTS","leader":"rg1-n3"}
  *
- * Events of which only the numbers moved stand together in one line, by the number of their kind:
+ * Events in which only numbers changed share one line, a "run", identified by kind number:
  *
  *   {"type":"stream","of":[[17,0,9,6195,9,794],0,0,[21,0,2,890,2]]}
  *
- * What is left out, and what it then is: docs/FORMATS.md "Recording". Both sides keep the last
- * event of each kind by the same rules and the same limits.
+ * Writer and reader both cache the last event of each kind, by the same rules and limits. See
+ * docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_CORE_EVENT_DELTA_H
 #define FARSHORE_CORE_EVENT_DELTA_H
@@ -25,9 +25,9 @@
 #include "farshore/core/event.h"
 #include "farshore/core/event_codec.h"
 
-#define DELTA_KINDS 4096            /* kept; events of further kinds are complete lines */
-#define DELTA_TEXT_BYTES 4096       /* a longer text is not kept and always written */
-#define DELTA_TEXTS_BYTES (4 << 20) /* of all kept texts together; then as with the kinds */
+#define DELTA_KINDS 4096            /* cached kinds; further kinds are written in full */
+#define DELTA_TEXT_BYTES 4096       /* a longer text is not cached */
+#define DELTA_TEXTS_BYTES (4 << 20) /* limit for all cached texts together */
 
 struct event_delta;
 
@@ -35,25 +35,25 @@ struct event_delta;
 struct event_delta *event_delta_create(const struct fs_alloc *alloc);
 void event_delta_destroy(struct event_delta *delta);
 
-/* Forget all: a frame begins. */
+/* Clear the cache at the start of a frame. */
 void event_delta_reset(struct event_delta *delta);
 
 /*
- * Append what the event makes of lines, each with its line feed.
+ * Append the event's lines, each with its line feed.
  *
- * A line that may take further events in is kept back until event_delta_end(). lines->has_failed
- * also says that there was no memory to know this event by: then a frame must begin.
+ * An open run is buffered until event_delta_end(). lines->has_failed is also set if there was no
+ * memory to cache the event; the caller must then start a new frame.
  */
 void event_delta_write(struct event_delta *delta, const struct event *event, struct strbuf *lines);
 
-/* Append the line that is kept back, if there is one. */
+/* Append the buffered run, if any. */
 void event_delta_end(struct event_delta *delta, struct strbuf *lines);
 
 /*
- * Begin to read one line, without its line feed; it must live until event_delta_next() ends.
+ * Start reading one line, without its line feed. It must outlive the event_delta_next() calls.
  *
- * Returns  ST_OK; ST_UNSUPPORTED for an event of a type that a newer program knows: pass over it
- * and go on; ST_INVALID for what is no line of an event.
+ * Returns ST_OK; ST_UNSUPPORTED for an event type of a newer version, which the caller should skip;
+ * ST_INVALID if the line is not an event.
  */
 enum fs_status event_delta_line(struct event_delta *delta, const char *line, size_t length,
                                 struct err *err);

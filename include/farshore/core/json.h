@@ -67,10 +67,10 @@ bool json_has_element(struct json_reader *in);
 bool json_key_is(const struct json_reader *in, const char *name);
 bool json_token_equals(const struct json_reader *in, const char *text, size_t length);
 
-/* Pass over the value that follows a key, however deep. */
+/* Skip the value that follows a key, however deep. */
 bool json_skip(struct json_reader *in);
 
-/* Pass over the rest of the value whose first token was already taken by json_next/json_element. */
+/* Skip the rest of a value whose first token json_next() or json_element() returned. */
 bool json_skip_rest(struct json_reader *in, enum json_token first);
 
 /*
@@ -96,7 +96,7 @@ bool json_read_duration(struct json_reader *in, int64_t *out_ns);
 bool json_enter_object(struct json_reader *in);
 bool json_enter_array(struct json_reader *in);
 
-/* Pass over the value that follows a key and give its bytes as they stand in the text. */
+/* Skip the value that follows a key, and return its raw bytes. */
 bool json_read_raw(struct json_reader *in, const char **bytes, size_t *count);
 
 /* Decode and clean the current string token into out; returns its length as text_clean() does. */

@@ -22,7 +22,7 @@
 
 struct json_out {
     struct strbuf *buf;
-    bool needs_comma; /* set it to go on with an object whose first members are written already */
+    bool needs_comma; /* set it to continue an object that already has members */
 };
 
 /* A writer that appends to buf. */

@@ -1,9 +1,8 @@
 /*
- * listed.h - the configs of streams in a server's own list of them.
+ * listed.h - the stream configs in a server's JSZ reply.
  *
- * A server tells each stream that it holds with the config that it knows itself ("config" of JSZ, over
- * the system account or its monitoring port). After a return that may be an old one, whatever the meta
- * group has.
+ * Each server reports its local copy of a config. After a region returns, that copy may be older
+ * than the meta group's.
  */
 #ifndef FARSHORE_CORE_LISTED_H
 #define FARSHORE_CORE_LISTED_H
@@ -14,9 +13,9 @@
 struct listed_config {
     const char *account, *stream; /* clean */
     const char *account_key;      /* the name, where the server reports no other */
-    const char *config;           /* the server's own bytes; no NUL behind them */
+    const char *config;           /* the server's raw bytes; not NUL-terminated */
     size_t length;
-    const char *state; /* its numbers, the same way; NULL: not told */
+    const char *state; /* raw like config; NULL if not reported */
     size_t state_length;
 };
 
@@ -33,7 +32,7 @@ void listed_configs(const char *data, size_t length,
 bool listed_is_stream(const struct listed_config *row, const char *key, const char *account,
                       const char *stream);
 
-/* Are all its subjects ones that a fence leaves a stream with? False where it has none. */
+/* True if the config has subjects, and all of them are parking subjects of a fence. */
 bool config_is_fenced(const char *config, size_t length);
 
 #endif

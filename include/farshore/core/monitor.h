@@ -1,8 +1,8 @@
 /*
  * monitor.h - the limits that operators gave a stream for the nats CLI's checks.
  *
- * They stand in the stream's metadata as io.nats.monitor.*, and their values are texts. Where they
- * are given they go before our own objective, in live status, in panels and in the check alike.
+ * They are strings in the stream's metadata, under io.nats.monitor.*. They override farshore's own
+ * objective in live status, panels and the readiness check.
  */
 #ifndef FARSHORE_CORE_MONITOR_H
 #define FARSHORE_CORE_MONITOR_H
@@ -16,7 +16,7 @@ struct monitor_limits {
     int64_t lag_critical;     /* messages; -1 not given */
     int64_t seen_critical_ns; /* -1 not given */
     int64_t peer_expect;      /* -1 not given */
-    bool is_bad;              /* one is given and cannot be read */
+    bool is_bad;              /* a limit is set but cannot be parsed */
 };
 
 void monitor_clear(struct monitor_limits *limits);

@@ -63,14 +63,14 @@ enum move_stage {
     MOVE_FOREIGN,     /* no run leaves the two streams like this */
     MOVE_NOT_BEGUN,   /* the source is still the mirror of the old target */
     MOVE_IN_SNAPSHOT, /* before 2.12: the source was deleted for its promotion, and not restored */
-    MOVE_PROMOTED,    /* the source takes the writes, and the old target is fenced */
+    MOVE_PROMOTED,    /* the source accepts writes, and the old target is fenced */
     MOVE_ERASED,      /* there is no target, or only what an interrupted restore left */
     MOVE_COPYING,     /* the target mirrors the source */
-    MOVE_SWAPPED,     /* the target takes the writes, and the source is fenced */
+    MOVE_SWAPPED,     /* the target accepts writes, and the source is fenced */
     MOVE_REMOVED,     /* the source is deleted, and may be the target's mirror by now */
 };
 
-/* Has it the subject that a restore gives a stream? A restore may break off at any point. */
+/* True if the config has the temporary subject of a restore, which may have been interrupted. */
 bool move_is_half_restored(struct json_span config);
 
 /* region: where the new target belongs. */

@@ -1,11 +1,11 @@
 /*
- * readiness.h - would a failover work now? One row a check, from the model and the survey's facts.
+ * readiness.h - would a failover work now? One row per check, from the model and the survey.
  *
- * ready_judge() is pure: the same model and facts give the same report. Each check is one
- * struct ready_check_def. Its result is a guard's: GO; WARN works, but costs or risks something; STOP
- * would fail or lose what nobody accepted; UNKNOWN could not be told, which is never GO.
+ * ready_judge() is pure. Each check is a struct ready_check_def, with the results of a guard: GO;
+ * WARN works, at a cost or risk; STOP would fail, or lose data that is not accepted as lost;
+ * UNKNOWN could not be determined, and never counts as GO.
  *
- * Source  docs/SETUP.md "Check readiness" is the contract of ids, words and exit codes.
+ * Source  docs/SETUP.md "Check readiness" defines the ids, names and exit codes.
  */
 #ifndef FARSHORE_CORE_READINESS_H
 #define FARSHORE_CORE_READINESS_H
@@ -24,7 +24,7 @@ enum ready_result {
     READY_WARN,
     READY_UNKNOWN,
     READY_STOP
-}; /* in the order in which they outrank each other */
+}; /* in ascending precedence */
 
 extern const struct name_table names_ready_result;
 
@@ -41,7 +41,7 @@ struct ready_check {
     enum ready_result result;
     bool is_unchecked;      /* a part could not be verified; a GO is then shown as NOT CHECKED */
     bool is_waivable;       /* a STOP that an operator may waive by naming the streams */
-    int64_t age_ns;         /* of the oldest thing it rests on; -1 nothing was ever seen */
+    int64_t age_ns;         /* of its oldest input; -1 if it has none */
     struct strbuf evidence; /* one line */
     struct strbuf remedy;   /* one line; empty when there is nothing to do */
     struct ready_item *items;
@@ -56,13 +56,13 @@ struct ready_report {
     struct ready_check checks[READY_CHECKS_MOST];
     size_t count;
     enum ready_result worst;
-    bool has_failed; /* memory ran out: not to be believed */
+    bool has_failed; /* out of memory: the report is unreliable */
 };
 
 /*
- * Judge everything. The report is filled anew and given to ready_report_end().
+ * Run all checks. Overwrites out; free it with ready_report_end().
  *
- * facts    settled; facts->mono_ns on the model's clock.
+ * facts  after ready_facts_settle(); facts->mono_ns is on the model's clock.
  */
 void ready_judge(const struct model *model, const struct ready_facts *facts,
                  const struct fs_alloc *alloc, struct ready_report *out);

@@ -18,7 +18,7 @@ enum ready_login_kind {
 
 enum ready_login_state {
     READY_LOGIN_ABSENT,   /* not in the configuration */
-    READY_LOGIN_UNTESTED, /* on purpose: why says it */
+    READY_LOGIN_UNTESTED, /* on purpose; `why` has the reason */
     READY_LOGIN_WORKS,
     READY_LOGIN_REFUSED, /* could not be fetched, or the server refuses it */
     READY_LOGIN_UNABLE,  /* connected, but may not do its work */

@@ -13,7 +13,7 @@ struct ready_control_plane {
     const char *aws_region; /* where that provider's control plane runs */
     /* Where the primary runs; "none": not in AWS; "": unknown. */
     char primary[READY_AWS_REGION_BYTES];
-    const char *source; /* what says so: "its name" */
+    const char *source; /* how `primary` was derived: "its name" */
 };
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * readiness_facts.h - what a readiness check knows beside the model: asked once, slowly, on demand.
+ * readiness_facts.h - slow-changing inputs of the readiness checks, collected on demand.
  *
- * Whether a failover would work also depends on what changes rarely: every stream's subjects and
- * retention, consumers, disks, logins, places. A survey (feeds/survey.h) fills it.
- * Owner   the caller of ready_facts_begin(); texts live until ready_facts_end().
- * Rules   texts are clean (base/text.h) and never a secret. Numbers that were not said are -1.
+ * A survey (feeds/survey.h) collects subjects, retention, consumers, disks, logins and directories.
+ * Owner  the caller of ready_facts_begin(); texts live until ready_facts_end().
+ * Rules: texts are clean (base/text.h) and never secret. Unreported numbers are -1.
  */
 #ifndef FARSHORE_CORE_READINESS_FACTS_H
 #define FARSHORE_CORE_READINESS_FACTS_H
@@ -42,7 +41,7 @@ struct ready_tail {
     const char *error; /* of its source; NULL none */
 };
 
-/* One stream, by account key and name: its leader's words where a leader answered. */
+/* One stream, by account key and name, as its leader reported it if the leader responded. */
 struct ready_stream {
     const char *account, *name, *region, *leader; /* leader NULL: none */
     const char *subjects, *sources;               /* joined by blanks; NULL none */
@@ -50,7 +49,7 @@ struct ready_stream {
     const char *retention, *storage;              /* NULL without config */
     int64_t msgs, bytes, replicas, peers;
     int64_t consumers;         /* that the stream counts */
-    int64_t consumers_known;   /* whose definition came along */
+    int64_t consumers_known;   /* with a known config */
     int64_t consumers_durable; /* of those */
     int64_t max_consumers;
     uint64_t first_seq, last_seq;
@@ -62,8 +61,8 @@ struct ready_stream {
     bool has_counters, has_schedules;
     /* The operators' own thresholds, metadata io.nats.monitor.*; -1 not given. */
     int64_t lag_critical, seen_critical_ns, peer_expect;
-    bool is_leader, has_config, has_bad_monitor, is_filtered; /* a mirror that takes a part */
-    uint32_t first_copy, next_copy; /* rows from 1 that mirror it; 0 ends. By settle. */
+    bool is_leader, has_config, has_bad_monitor, is_filtered; /* a mirror of only some subjects */
+    uint32_t first_copy, next_copy; /* list of its mirrors: 1-based rows, 0 ends */
 };
 
 /* A durable consumer of an application. */
@@ -77,7 +76,7 @@ struct ready_consumer {
 
 struct ready_server {
     const char *name, *region;
-    bool has_jetstream, has_store, has_clock, has_listed; /* all its streams */
+    bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
     int64_t offset_ns;                                    /* its clock minus ours */
     int64_t error_ns; /* half the round trip: the offset may be off by this much */
     int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;

@@ -1,5 +1,5 @@
 /*
- * stream_limits.h - what kind of stream a name stands for, and how two streams' limits differ.
+ * stream_limits.h - classify streams and consumers, and compare the limits of two streams.
  */
 #ifndef FARSHORE_CORE_STREAM_LIMITS_H
 #define FARSHORE_CORE_STREAM_LIMITS_H

@@ -1,10 +1,10 @@
 /*
- * witness.h - who says what about a region, and what is concluded from it.
+ * witness.h - health signals of a region, and the verdict that follows from them.
  *
- * A witness is one way to know whether a region lives: our connection, a probe, another region's
- * gateways. Classes are independent of each other; a verdict of DOWN needs two. verdict_conclude()
- * is a pure function of the witnesses' words, so that their order does not matter and one more
- * that agrees never makes a verdict milder; holds and clear times are the model's.
+ * A witness is one health signal: our connection, a probe, another region's gateways. Witness
+ * classes are independent of each other, and DOWN needs two. verdict_conclude() is pure: the order
+ * of witnesses does not matter, and another one that agrees never makes a verdict milder. The model
+ * applies the hold-down and clear times.
  *
  * Source  ARCHITECTURE.md
  */
@@ -29,12 +29,12 @@
 #define VERDICT_DISSENT_BYTES 48
 
 struct witness_view {
-    char id[8]; /* "W1", "C2": the place in the list */
+    char id[8]; /* "W1", "C2": its position in the list */
     char name[WITNESS_NAME_BYTES];
     enum witness_class class;
     enum witness_says says;
-    bool is_dissent;     /* says the contrary of the verdict */
-    int64_t age_ns;      /* of the sample that it rests on; -1 never */
+    bool is_dissent;     /* contradicts the verdict */
+    int64_t age_ns;      /* of its last sample; -1 never */
     int64_t life_age_ns; /* of the last sign of life that it saw; -1 never */
     char detail[WITNESS_DETAIL_BYTES];
 };
@@ -42,21 +42,21 @@ struct witness_view {
 /* What is concluded about a region, beside region_view.verdict. */
 struct verdict_view {
     enum confidence confidence;
-    uint32_t agree, of;                  /* witnesses that say something */
-    char dissent[VERDICT_DISSENT_BYTES]; /* "W5, W7"; "" nobody */
-    char change[VERDICT_CHANGE_BYTES];   /* the one thing that would change it; "" nothing named */
+    uint32_t agree, of;                  /* of the witnesses that have a result */
+    char dissent[VERDICT_DISSENT_BYTES]; /* "W5, W7"; "" none */
+    char change[VERDICT_CHANGE_BYTES];   /* what would change the verdict, or "" */
     int64_t hold_left_ns;                /* until DOWN, if silence goes on; -1 no hold runs */
     int64_t clear_left_ns;               /* until OK, if nothing happens; -1 no clear time runs */
     int64_t silent_ns;                   /* since the last sign of life; -1 not silent, or never */
 };
 
-/* A write probe's last word. */
+/* The last result of a write probe. */
 struct write_view {
     const char *via, *subject;
     const char *account, *account_key; /* in which it was probed; NULL unknown */
     bool is_repeated;                  /* the same subject is probed in another account, too */
     enum write_result result;
-    const char *stream; /* that takes the writes; NULL none */
+    const char *stream; /* that accepts the writes; NULL none */
     int64_t code;
     int64_t rtt_ns; /* -1 unknown */
     int64_t age_ns; /* -1 never */
@@ -64,7 +64,7 @@ struct write_view {
     const char *detail; /* NULL none */
 };
 
-/* A verdict's change, for whoever writes EVT_VERDICT. */
+/* A change of verdict, with the data for EVT_VERDICT. */
 struct transition_view {
     const char *region;
     enum verdict before, after;
@@ -73,7 +73,7 @@ struct transition_view {
     const char *inputs;
 };
 
-/* Fills out with what witnesses of the region say now, in a fixed order; returns how many. */
+/* The region's witnesses, in a fixed order. Returns their number. */
 size_t view_witnesses(const struct model *model, size_t region_index,
                       struct witness_view out[WITNESSES_MOST]);
 
@@ -88,7 +88,7 @@ size_t view_controls(const struct model *model, struct witness_view out[CONTROLS
 void view_verdict(const struct model *model, size_t region_index, struct verdict_view *out);
 
 /*
- * Write probes, each a way and a subject, in the order in which they were first heard of.
+ * Write probes, one per route and subject, in order of first appearance.
  *
  * index  below view_writes(); texts are borrowed until the model's next event.
  */
@@ -102,37 +102,37 @@ void view_write(const struct model *model, size_t index, struct write_view *out)
 uint64_t view_transitions(const struct model *model);
 bool view_transition(const struct model *model, uint64_t number, struct transition_view *out);
 
-/* What this model knows of a region's past, to be handed on (EVT_PAST); texts are borrowed. */
+/* A region's state for handover to another process (EVT_PAST); texts are borrowed. */
 void view_past(const struct model *model, size_t region_index, struct evt_past *out);
 
 /* ---- the conclusion itself ---- */
 
-/* One witness' words, as the conclusion needs them. */
+/* One witness's result, as input to verdict_conclude(). */
 struct witness_word {
     enum witness_class class;
     enum witness_says says;
-    uint32_t source;      /* whose testimony: the region's number; the region itself for class A */
-    bool is_main;         /* the region's own servers: without their word nothing is OK */
+    uint32_t source;      /* index of the reporting region; for class A, the region itself */
+    bool is_main;         /* the region's own servers, which OK requires */
     int64_t life_age_ns;  /* of the last sign of life that it saw; -1 never */
-    int64_t fresh_ns;     /* how long one is fresh, where it looks less often than others; else 0 */
-    int64_t life_span_ns; /* the sign may be so much older: it was seen between two looks */
+    int64_t fresh_ns;     /* overrides the default for a slow witness; else 0 */
+    int64_t life_span_ns; /* the sign of life may be this much older */
 };
 
 struct conclusion {
-    enum verdict verdict; /* of this moment: never DOWN or FLAPPING, which need time */
-    bool is_downable;     /* silent by class A and by another: DOWN after the hold */
-    bool is_cut;          /* somebody has lost it: what flapping is counted by */
-    bool is_own;          /* class A saw trouble itself */
-    bool is_apart;        /* we see its servers live, and no other region that says a thing does */
+    enum verdict verdict;   /* of this moment: never DOWN or FLAPPING, which need time */
+    bool is_downable;       /* silent by class A and by another: DOWN after the hold */
+    bool is_cut;            /* a witness lost contact; counts toward flapping */
+    bool is_own;            /* class A saw trouble itself */
+    bool is_apart;          /* we reach its servers, but no reporting region does */
     bool is_seen_elsewhere; /* another region sees it alive */
 };
 
 /*
- * Conclude from what is said at this moment.
+ * The verdict of this moment.
  *
- * count        may be 0: UNKNOWN, or BLIND when is_blind.
- * is_blind     our own link fails.
- * fresh_ns     how young a sign of life must be to contradict silence (two and a half intervals).
+ * count     may be 0: UNKNOWN, or BLIND when is_blind.
+ * is_blind  our own link fails.
+ * fresh_ns  how recent a sign of life must be to contradict silence (2.5 intervals).
  */
 struct conclusion verdict_conclude(const struct witness_word *words, size_t count, bool is_blind,
                                    int64_t fresh_ns);

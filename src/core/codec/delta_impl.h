@@ -12,11 +12,11 @@
 
 struct event_delta {
     struct delta_kinds kinds;
-    struct delta_record *last; /* the kind of the event before; NULL none */
-    bool has_stamps;           /* of the event before */
+    struct delta_record *last; /* kind of the previous event; NULL none */
+    bool has_stamps;           /* of the previous event */
     uint64_t seq;
     int64_t mono_ns, at_ns;
-    /* Writing: the line that is kept back. */
+    /* Writing: the buffered run. */
     struct strbuf run;
     enum event_type run_type;
     /* Reading: the line whose events are handed out. */
@@ -24,7 +24,7 @@ struct event_delta {
     size_t length;
     enum event_type type;
     bool is_run, is_done;
-    struct json_reader in; /* stands in "of" */
+    struct json_reader in; /* positioned inside "of" */
 };
 
 /* The records that hold an event's fields; NULL where there is none. */
@@ -33,7 +33,7 @@ struct delta_pair {
     struct delta_record *shared;
 };
 
-/* Has the type fields that all tellers share? */
+/* True if the type has FIELD_SHARED fields. */
 bool delta_has_shared(const struct event_info *info);
 
 struct delta_pair delta_find(const struct event_delta *delta, const struct event *event);
@@ -41,15 +41,15 @@ struct delta_pair delta_find(const struct event_delta *delta, const struct event
 const struct delta_record *delta_record_of(const struct delta_pair *pair,
                                            const struct event_field *field);
 
-/* Keep what the event says, as the one that was last. */
+/* Cache the event as the last of its kind. */
 enum fs_status delta_store(struct event_delta *delta, const struct event *event,
                            const struct delta_pair *pair);
 
-/* The event was of this kind, or of none that is kept: the next one may follow it. */
+/* Record own (NULL if not cached) as the successor of the previous kind, to predict the next. */
 void delta_follow(struct event_delta *delta, const struct event_info *info,
                   struct delta_record *own);
 
-/* The event's stamps are those of the event before. */
+/* Remember the event's sequence and timestamps as the base for the next event. */
 void delta_stamp(struct event_delta *delta, const struct event *event);
 
 /* What the field would be now if nothing but time had passed since the record. */

@@ -39,9 +39,9 @@ static void release_text(struct delta_kinds *kinds, struct event *event,
     }
 }
 
-/* ST_FULL: by the limits it is not kept. */
-static enum fs_status keep_text(struct delta_kinds *kinds, struct event *event,
-                                const struct event_field *field, const char *text)
+/* Returns ST_FULL if the text exceeds the cache limits. */
+static enum fs_status cache_text(struct delta_kinds *kinds, struct event *event,
+                                 const struct event_field *field, const char *text)
 {
     if (text == NULL) {
         release_text(kinds, event, field);
@@ -165,7 +165,7 @@ struct delta_record *delta_kinds_find(const struct delta_kinds *kinds, const str
     return row != ROW_NONE ? kinds->places[row].record : NULL;
 }
 
-static bool make_room(struct delta_kinds *kinds)
+static bool reserve_record(struct delta_kinds *kinds)
 {
     if (kinds->count < kinds->capacity) {
         return true;
@@ -194,7 +194,7 @@ static enum fs_status take_keys(struct delta_kinds *kinds, struct delta_record *
             continue;
         }
         if (field->kind == FIELD_TEXT) {
-            status = keep_text(kinds, &record->event, field, delta_text(event, field));
+            status = cache_text(kinds, &record->event, field, delta_text(event, field));
         } else {
             memcpy((char *)&record->event + field->offset, (const char *)event + field->offset,
                    delta_value_bytes(field));
@@ -222,7 +222,7 @@ enum fs_status delta_kinds_add(struct delta_kinds *kinds, const struct event *ev
         return ST_FULL;
     }
     struct delta_record *record = alloc_zeroed(kinds->alloc, 1, sizeof(*record));
-    if (record == NULL || !make_room(kinds)) {
+    if (record == NULL || !reserve_record(kinds)) {
         alloc_release(kinds->alloc, record, sizeof(*record));
         return ST_NO_MEMORY;
     }
@@ -260,7 +260,7 @@ enum fs_status delta_record_store(struct delta_kinds *kinds, struct delta_record
         }
         enum fs_status kept = ST_OK;
         if (field->kind == FIELD_TEXT) {
-            kept = keep_text(kinds, &record->event, field, delta_text(event, field));
+            kept = cache_text(kinds, &record->event, field, delta_text(event, field));
             status = kept == ST_NO_MEMORY ? kept : status;
         } else {
             memcpy((char *)&record->event + field->offset, (const char *)event + field->offset,

@@ -1,10 +1,9 @@
 /*
- * delta_kinds.h - the last event of each kind, as the delta codec keeps it.
+ * delta_kinds.h - the delta codec's cache of the last event of each kind.
  *
- * A kind is a type with the values of its KEY and TELLER fields. Types with SHARED fields have one
- * more record for each thing that is told of, whoever told: it is keyed by the KEYs alone and holds
- * the SHARED fields. Writer and reader add, keep and refuse by the same rules, so that both hold
- * the same at every line.
+ * A kind is a type plus the values of its KEY and TELLER (reporter) fields. SHARED fields are in a
+ * second record, keyed by the KEY fields alone, which all reporters share. Writer and reader follow
+ * the same rules, so their caches are equal after every line.
  */
 #ifndef FARSHORE_CORE_DELTA_KINDS_H
 #define FARSHORE_CORE_DELTA_KINDS_H
@@ -13,12 +12,12 @@
 #include "farshore/core/event_delta.h"
 #include "farshore/core/event_table.h"
 
-#define DELTA_FIELDS 32 /* an event has at most */
+#define DELTA_FIELDS 32 /* maximum per event */
 
 struct delta_record {
     bool is_shared;
     uint32_t number;           /* of the kind, from 1 in order of appearance; 0: in no run */
-    uint32_t unkept;           /* one bit a field that it holds: nothing is known of it */
+    uint32_t unkept;           /* one bit per field whose value is not cached */
     struct delta_record *next; /* the kind that followed the last time; NULL not known */
     /* Reading: the record that holds this kind's shared fields, once it was looked for. */
     struct delta_record *shared;
@@ -66,7 +65,7 @@ bool delta_record_holds(const struct delta_record *record, const struct event_fi
 bool delta_record_agrees(const struct delta_record *record, const struct event *event,
                          const struct event_info *info, size_t field);
 
-/* Take the event's values in. ST_NO_MEMORY leaves some of them unkept. */
+/* Cache the event's values. After ST_NO_MEMORY, some are marked in `unkept`. */
 enum fs_status delta_record_store(struct delta_kinds *kinds, struct delta_record *record,
                                   const struct event *event);
 

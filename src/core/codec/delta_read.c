@@ -89,7 +89,7 @@ static enum fs_status complete(struct event_delta *delta, const struct delta_pai
 
 /* ---- a line of members ---- */
 
-/* Numbers beyond those that are known are a newer program's. in stands inside the array. */
+/* The reader is inside the array. Extra numbers come from a newer version and are skipped. */
 static bool take_moves(struct json_reader *in, int64_t moves[DELTA_FIELDS])
 {
     enum json_token token;
@@ -203,17 +203,15 @@ static struct delta_record *shared_of(const struct event_delta *delta, struct de
     return own->shared;
 }
 
-/*
- * An event of which only numbers moved is its record, moved: no text is looked at. False when the
- * records do not hold all of it; nothing happened then.
- */
+/* Fast path: apply numeric deltas to the cached records. Returns false, and changes nothing, if the
+ * records lack a field. */
 static bool move_records(struct event_delta *delta, const struct delta_pair *pair,
                          struct parts *parts)
 {
     struct event *event = parts->event;
     struct delta_record *shared = pair->shared != NULL ? pair->shared : pair->own;
     size_t move = 0;
-    /* Behind the limits there is no shared record. */
+    /* Once the cache is full, there may be no shared record. */
     if ((pair->own->unkept | shared->unkept) != 0 ||
         (pair->shared == NULL && delta_has_shared(parts->info))) {
         return false;
@@ -295,20 +293,20 @@ static bool find_type(const char *name, size_t length, enum event_type *type)
     return false;
 }
 
-/* A run as our writer writes it, {"type":"tick","of":[…]}: most lines are. False: look closer. */
+/* Fast path for a run as our writer prints it: {"type":"tick","of":[…]}. False for other lines. */
 static bool begin_plain_run(struct event_delta *delta)
 {
     static const char before[] = "{\"type\":\"";
-    static const char behind[] = "\",\"of\":";
+    static const char after[] = "\",\"of\":";
     const size_t head = sizeof(before) - 1;
-    const size_t middle = sizeof(behind) - 1;
+    const size_t middle = sizeof(after) - 1;
     if (delta->length <= head || memcmp(delta->line, before, head) != 0) {
         return false;
     }
     const char *name = delta->line + head;
     const char *end = memchr(name, '"', delta->length - head);
     size_t left = end != NULL ? delta->length - (size_t)(end - delta->line) : 0;
-    if (left <= middle || memcmp(end, behind, middle) != 0 || end == name ||
+    if (left <= middle || memcmp(end, after, middle) != 0 || end == name ||
         !find_type(name, (size_t)(end - name), &delta->type)) {
         return false;
     }
@@ -316,8 +314,8 @@ static bool begin_plain_run(struct event_delta *delta)
     return json_next(&delta->in) == JSON_ARRAY;
 }
 
-/* A line of an unknown type is one event, whose stamps the next ones go on from. */
-static enum fs_status pass_over(struct event_delta *delta, struct err *err)
+/* A line of an unknown type is one event, whose stamps are the base for the next event. */
+static enum fs_status skip_unknown_event(struct event_delta *delta, struct err *err)
 {
     struct event event = {.type = EVENT_TYPES};
     struct parts parts = {.event = &event};
@@ -352,7 +350,7 @@ enum fs_status event_delta_line(struct event_delta *delta, const char *line, siz
         return ST_OK;
     }
     if (!codec_find_type(line, length, &delta->type, err)) {
-        return codec_has_type(line, length) ? pass_over(delta, err) : ST_INVALID;
+        return codec_has_type(line, length) ? skip_unknown_event(delta, err) : ST_INVALID;
     }
     delta->is_run = enter_run(delta);
     delta->is_done = false;

@@ -1,10 +1,9 @@
 /*
  * delta_write.c - events to lines that leave out what has not changed.
  *
- * How:   an event becomes members for what changed and moves for the numbers that moved by whole
- *        steps; without members it joins the run of its type.
- * Rules: keys, tellers and the type stand in every line of members, so that what is noteworthy can
- *        be read without the lines before.
+ * How:   changed fields become members, and numbers that changed by whole steps become deltas
+ *        ("moves"). An event without members joins the run of its type.
+ * Rules: a line of members always has the type, keys and reporter, so it is readable on its own.
  * See:   docs/FORMATS.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include <string.h>
@@ -13,7 +12,7 @@
 #include "farshore/core/event_delta.h"
 
 #define AFTER_MOST_MS 1000000
-#define RUN_BYTES 65536 /* a run ends there */
+#define RUN_BYTES 65536 /* maximum length of a run */
 
 struct draft {
     struct delta_pair pair;
@@ -24,8 +23,7 @@ struct draft {
     size_t move_count;           /* up to the last that is not 0 */
 };
 
-/* By how many steps the field differs from what the record knows; false when it cannot be told so.
- */
+/* The field's change since the record, in steps. False if it cannot be expressed in steps. */
 static bool steps_between(const struct delta_record *record, const struct event *event,
                           const struct event_info *info, size_t field, int64_t *out)
 {
@@ -68,11 +66,11 @@ static void draft_event(const struct event_delta *delta, const struct event *eve
         const struct event_field *field = &info->fields[i];
         const struct delta_record *record = delta_record_of(&draft->pair, field);
         bool is_key = field->part == FIELD_KEY || field->part == FIELD_TELLER;
-        bool is_reported = (is_key && draft->pair.own != NULL) ||
-                           steps_between(record, event, info, i, &draft->moves[count]) ||
-                           (!is_key && !field->is_clock && record != NULL &&
-                            delta_record_agrees(record, event, info, i));
-        draft->members |= is_reported ? 0 : UINT32_C(1) << i;
+        bool is_implied = (is_key && draft->pair.own != NULL) ||
+                          steps_between(record, event, info, i, &draft->moves[count]) ||
+                          (!is_key && !field->is_clock && record != NULL &&
+                           delta_record_agrees(record, event, info, i));
+        draft->members |= is_implied ? 0 : UINT32_C(1) << i;
         count += field->step != 0 ? 1 : 0;
     }
     while (count > 0 && draft->moves[count - 1] == 0) {

@@ -195,7 +195,7 @@ static enum fs_status take_field(struct json_reader *in, enum json_token token, 
     return ST_INVALID;
 }
 
-/* The stamps stand in every event; false when the key is none of them. */
+/* Reads seq, mono_ns or at_ns, which every event has. False for any other key. */
 static bool take_stamp(struct json_reader *in, struct event *event, bool *is_valid)
 {
     if (json_key_is(in, "seq")) {

@@ -25,7 +25,7 @@ bool codec_has_type(const char *line, size_t length);
 const struct event_field *codec_find_field(const struct json_reader *in,
                                            const struct event_info *info);
 
-/* Read the value behind the key into the field of event, whose type is set. */
+/* Read the value after the key into a field of event, whose type must be set. */
 enum fs_status codec_take_value(struct json_reader *in, struct event *event,
                                 const struct event_field *field, struct event_texts *texts,
                                 struct err *err);

@@ -81,7 +81,7 @@ uint64_t delta_expected(const struct delta_record *record, const struct event_fi
     return number;
 }
 
-/* The limits hold on both sides: what they refuse is no failure. */
+/* A full cache is not an error, because reader and writer have the same limits. */
 static enum fs_status store_in(struct event_delta *delta, const struct event *event,
                                struct delta_record **record, bool is_shared)
 {

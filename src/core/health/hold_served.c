@@ -55,7 +55,7 @@ static bool has_probe(const struct model *model, uint32_t region)
     return false;
 }
 
-/* A leader that was elected during the outage never heard the peer: then its offline flag must tell. */
+/* A leader elected during the outage has no last-seen time, so its offline flag decides. */
 static bool are_peers_silent(const struct model *model, uint32_t region, bool is_running)
 {
     const struct claim *claim = hold_leader_claim(model);

@@ -1,10 +1,10 @@
 /*
- * hold_served.h - has a region without URLs been silent for the hold before farshore started?
+ * hold_served.h - was a region without URLs silent for the hold before farshore started?
  *
- * The hold counts only while farshore watches, because its own connection and its probes may reach a region
- * that the other servers have lost. For a region without URLs and probes it has neither: all that it can
- * learn in a hold comes from the other servers, and the meta leader reports how long it has not heard each
- * peer. That report counts as the hold. G3 still wants its 10 s of observation.
+ * The hold normally counts only while farshore watches, because its connection or probes may reach
+ * a region that other servers have lost. Without URLs and probes, all evidence comes from the other
+ * servers, so the meta leader's last-seen time of each peer counts as the hold. G3 still requires
+ * 10 s of observation.
  */
 #ifndef FARSHORE_CORE_HOLD_SERVED_H
 #define FARSHORE_CORE_HOLD_SERVED_H

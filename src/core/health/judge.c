@@ -1,12 +1,12 @@
 /*
  * judge.c - states of servers and links from samples.
  *
- * Why:   silence is not an event; who does not answer is found by the tick that judges everything.
- * How:   server: by the age of its last answer. Link A->B: by how many answering servers of A list
- *        an outbound to B. Regions, mirrors and the meta group have files of their own.
- * Rules: a state change is logged once, with what it rests on. Time in which this process stood
- *        still counts for nothing (model_age). What is not known is UNKNOWN, never OK. Source
- *        ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts".
+ * Why:   silence is not an event, so each tick checks which servers have stopped responding.
+ * How:   a server's state follows from the age of its last response. That of link A->B follows from
+ *        how many responding servers of A list an outbound connection to B.
+ * Rules: a state change is logged once. Time in which this process was suspended does not count
+ *        (model_age). Missing data gives UNKNOWN, never OK.
+ * See:   ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts".
  */
 #include "judge.h"
 
@@ -47,7 +47,7 @@ static enum server_state state_of_server(const struct model *model, const struct
     }
     bool is_blind = model->regions[row->region].verdict == VERDICT_BLIND;
     bool is_stale = model_age(model, last_ns) < SERVER_DOWN_NS ||
-                    (is_blind && row->state != SERVER_DOWN); /* nothing is concluded */
+                    (is_blind && row->state != SERVER_DOWN); /* never DOWN while blind */
     return is_stale ? SERVER_STALE : SERVER_DOWN;
 }
 
@@ -195,7 +195,7 @@ static char bar_of_link(enum link_state state)
     return bars[state];
 }
 
-/* The worst of a step is kept: a link that was down for a second must be seen. */
+/* Each step shows its worst state, so that a one-second outage stays visible. */
 static void draw_bar(const struct model *model, struct link_row *link)
 {
     static const char order[] = " #?+.";
@@ -212,7 +212,7 @@ static void draw_bar(const struct model *model, struct link_row *link)
     }
 }
 
-/* The link is as old as its oldest connection: younger than before means that it was gone. */
+/* A link is as old as its oldest connection. If that is newer than before, the link reconnected. */
 static void note_healing(const struct model *model, struct link_row *link)
 {
     int64_t oldest = NEVER;

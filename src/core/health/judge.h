@@ -1,7 +1,7 @@
 /*
- * judge.h - states from samples, between the files that judge.
+ * judge.h - derive health states from samples; internal to core.
  *
- * Each judge_x() logs what it changes; the others only look.
+ * The functions that take a mutable model log each change of state. The others only read.
  */
 #ifndef FARSHORE_CORE_JUDGE_H
 #define FARSHORE_CORE_JUDGE_H
@@ -9,14 +9,14 @@
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 
-/* A sleeping mirror retries within about a minute of its origin's return (facts 9.6). */
+/* A mirror in back-off retries within about a minute of its origin's return. */
 #define ASLEEP_NS (90 * NS_PER_S)
 
 void judge_server(struct model *model, uint32_t server);
 void judge_links_of(struct model *model, uint32_t region);
 void judge_regions(struct model *model);
 void judge_region(struct model *model, uint32_t region);
-/* A sign of life came: at once where something else is said; else the next tick judges. */
+/* On a sign of life: re-evaluates the region at once, unless it is OK or DEGRADED. */
 void judge_life(struct model *model, uint32_t region);
 void judge_meta(struct model *model);
 /* Followers know the size of their meta group before a leader has reported it. */
@@ -26,47 +26,44 @@ bool judge_is_meta_leader(const struct model *model, uint32_t server);
 void judge_mirror(struct model *model, uint32_t mirror);
 /* Is the stream listed under objectives.accept_loss? */
 bool judge_is_loss_accepted(const struct model *model, const char *account, const char *stream);
-/* Where names of the configuration lead. */
+/* Evaluate where the configured DNS names point. */
 void judge_dns(struct model *model);
-/* Have all servers of a region that answer told their streams? */
+/* True if all responding servers of a region have listed their streams. */
 bool judge_has_reported(const struct model *model, uint32_t region);
 /* Does the true leader list this server as a peer of the meta group? */
 enum tri judge_lists_peer(const struct model *model, uint32_t server);
 
-/* Does the meta leader list a peer of this name that it does not hear? */
+/* True if the meta leader lists a peer of this name and has no contact with it. */
 bool judge_is_peer_silent(const struct model *model, const char *name);
 
 /* Is it the only region, and do its hosts refuse connections on every NATS port? */
 bool judge_is_refusing(const struct model *model, uint32_t region);
 
-/* Is the server current with the meta group, by the word of its leader? */
+/* Does the meta leader report the server as current? */
 enum tri judge_is_current(const struct model *model, uint32_t server);
 enum tri judge_survives(const struct model *model, uint32_t region);
 /* When the region came back, or its gateways with the other, whichever was last; NEVER. */
 int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other);
-/*
- * Has what came over the gateways from one region to another since they last came back ended,
- * though those that answer say that they stand? A black hole looks so for half a minute. Where
- * nothing came yet, nothing is proved.
- */
+/* True if traffic between two regions has stopped while their gateways still report up. A black
+ * hole looks like this for about 30 s. False if nothing has arrived since they last reconnected. */
 bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other);
 
-/* SUSPECT or worse, so that it is no witness of others. */
+/* True if the region is SUSPECT or worse, and so cannot be a witness of other regions. */
 bool judge_is_in_doubt(const struct model *model, const struct region_row *row);
-/* Silent: what its servers said last may be true no more. */
+/* True if the region is silent, so its servers' last reports may be outdated. */
 bool judge_is_dying(const struct region_row *row);
-/* What the true meta leader hears of a region's peers; false without a leader or such peers. */
+/* The meta leader's contact with a region's peers. judge_peers_of() is false without either. */
 struct peer_reports {
     uint32_t leader_region;
     uint32_t known, alive;
-    bool is_young; /* the leader: may not have heard anyone yet */
+    bool is_young; /* the leader is too new to have contact */
     int64_t claim_mono_ns;
-    int64_t newest_mono_ns; /* when it last heard one of them; NEVER */
+    int64_t newest_mono_ns; /* its last contact with any of them, or NEVER */
 };
 bool judge_peers_of(const struct model *model, uint32_t region, struct peer_reports *out);
 bool judge_answers(const struct model *model, uint32_t region);
 bool judge_is_deaf(const struct model *model);
-/* Of a server; while its region is silent and we heard none, what another farshore heard. NEVER. */
+/* A server's last response, or NEVER. For a silent region, falls back to the handed-over time. */
 int64_t judge_last_answer(const struct model *model, const struct server_row *row);
 bool judge_is_silent(const struct model *model, const struct server_row *row);
 int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64_t *lag_ns,
@@ -78,10 +75,10 @@ void apply_past(struct model *model, const struct event *any);
 
 /* ---- judge_dns.c ---- */
 
-/* When a cache drops what was told then. */
+/* When an answer that was given at that time expires from caches. */
 int64_t dns_end(int64_t reported_mono_ns, int64_t ttl_s);
 
-/* The region that all values are of; else ROW_NONE (of none), DNS_MANY or DNS_NOWHERE. */
+/* The region that has all the values; else ROW_NONE (none has any), DNS_MANY or DNS_NOWHERE. */
 uint32_t dns_place(const struct dns_row *record, const char *values);
 
 /* Is `values` not empty, and each of them in `set`? */
@@ -102,11 +99,11 @@ bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *
 /* How far an answer can be believed now. */
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row);
 
-/* What all answers together say: view_dns.h has what the members mean. */
+/* The combined result of all answers; view_dns.h describes the members. */
 struct dns_look {
     enum dns_verdict verdict;
-    uint32_t region;    /* ROW_NONE not one alone */
-    uint32_t to;        /* DNS_MIXED: where the zone's newest set leads, as dns_place() says */
+    uint32_t region;    /* ROW_NONE unless exactly one */
+    uint32_t to;        /* DNS_MIXED: dns_place() of the zone's newest values */
     bool is_unresolved; /* the zone has it, and no resolver finds it */
     uint32_t auth_agree, auth_of, cache_agree, cache_of;
     int64_t ttl_s, old_gone_ns, age_ns;
@@ -118,7 +115,7 @@ struct dns_look {
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);
 enum severity dns_severity(const struct model *model, const struct dns_look *look);
 
-/* Where users belong: the region where all streams take their writes. ROW_NONE: a part does here, and a part there. */
+/* The region where all streams accept writes; ROW_NONE if writes are split between regions. */
 uint32_t dns_home(const struct model *model);
 
 /* Logs a verdict that changed. */

@@ -1,12 +1,12 @@
 /*
- * judge_dns.c - where users of a name are sent, by all who answer for it.
+ * judge_dns.c - which region a DNS name points to, from all answers for it.
  *
- * How:   each answer that can be believed leads to one region, to several, to none or to nobody. Where all
- *        agree the record does, too. The words of a server that fell silent count only when nobody else
- *        of the zone says anything.
- * Rules: what nobody told is UNKNOWN. A cache that may still have the old answer is one that differs. So may ours, by
- *        which a page is found: what it says before the old answers are gone counts for nothing.
- *        Where DNS cannot show the target (a private zone, a proxied record, a flattened CNAME), the provider's API does.
+ * How:   each trusted answer points to one region, several, a foreign address or nothing. If all
+ *        agree, that is the record's verdict. A silent authoritative server counts only if no other
+ *        one responds.
+ * Rules: no answer gives UNKNOWN. A cache that may still have the old answer counts as differing,
+ *        and HTTP probes are ignored until old answers expire. Where DNS cannot show the target
+ *        (private zone, proxied record, flattened CNAME), the provider's API decides.
  * See:   include/farshore/core/view_dns.h; source_dns.c
  */
 #include <string.h>
@@ -17,7 +17,7 @@
 #include "farshore/base/text.h"
 #include "judge.h"
 
-#define MISSED 3 /* questions in the calm pace, after which an answer is old */
+#define MISSED 3 /* slow poll intervals until an answer is outdated */
 
 /* ---- sets ---- */
 
@@ -143,7 +143,7 @@ enum trust dns_trust(const struct model *model, const struct dns_answer_row *row
     return is_reported ? TRUST_OK : TRUST_STALE;
 }
 
-static bool is_asked(const struct dns_row *record, enum dns_role role)
+static bool has_role(const struct dns_row *record, enum dns_role role)
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
         if (record->answers[i].role == role && dns_is_relevant(record, &record->answers[i])) {
@@ -167,7 +167,7 @@ static void add_place(struct sum *sum, uint32_t place)
     sum->count++;
 }
 
-/* Those of a role that are believed at least so far. */
+/* Add the answers of one role whose trust is `least` or better. */
 static void add_role(const struct model *model, const struct dns_row *record, enum dns_role role,
                      enum trust least, struct sum *sum)
 {
@@ -204,8 +204,8 @@ static enum dns_verdict verdict_of(const struct model *model, const struct sum *
                                                                                 : DNS_STANDBY;
 }
 
-/* The name's page is there, and is none that a region has. */
-static bool has_strange_page(const struct dns_row *record)
+/* True if the name serves a page that belongs to no region. */
+static bool has_foreign_page(const struct dns_row *record)
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
@@ -228,11 +228,11 @@ static struct sum sum_answers(const struct model *model, const struct dns_row *r
     if (sum.count > 0 && !sum.is_empty) {
         add_role(model, record, DNS_ROLE_RESOLVER, TRUST_STALE, &sum);
     }
-    if (is_asked(record, DNS_ROLE_HTTP) && !sum.is_empty) {
+    if (has_role(record, DNS_ROLE_HTTP) && !sum.is_empty) {
         struct sum page = {.place = ROW_NONE};
         add_role(model, record, DNS_ROLE_HTTP, TRUST_LAST_KNOWN, &page);
-        /* Who stands before a name hides where it leads; a stranger has it for himself. */
-        sum = page.count > 0 || !has_strange_page(record) ? page : sum;
+        /* The page decides, because a proxy hides the target. A foreign page leaves it to DNS. */
+        sum = page.count > 0 || !has_foreign_page(record) ? page : sum;
     }
     return sum;
 }
@@ -249,7 +249,7 @@ static struct sum sum_role(const struct model *model, const struct dns_row *reco
 static enum dns_basis basis_of(const struct model *model, const struct dns_row *record,
                                const struct dns_look *look)
 {
-    enum dns_basis usual = is_asked(record, DNS_ROLE_HTTP) ? DNS_BASIS_HTTP : DNS_BASIS_DNS;
+    enum dns_basis usual = has_role(record, DNS_ROLE_HTTP) ? DNS_BASIS_HTTP : DNS_BASIS_DNS;
     struct sum zone = sum_role(model, record, DNS_ROLE_AUTH, TRUST_STALE);
     if (zone.is_empty) {
         return usual;
@@ -316,7 +316,7 @@ static bool is_older(const struct dns_row *record, const struct dns_answer_row *
            !dns_is_same(record, row->values, record->values);
 }
 
-/* When the last old answer ends that a cache may have; NEVER when nobody can say it. */
+/* When the last old answer expires from caches; NEVER if that is unknown. */
 static int64_t end_of_old(const struct model *model, const struct dns_row *record)
 {
     int64_t end_ns = wide_later(record->old_mono_ns, 0);
@@ -326,7 +326,7 @@ static int64_t end_of_old(const struct model *model, const struct dns_row *recor
             continue;
         }
         if (is_older(record, row) && dns_trust(model, row) == TRUST_OK) {
-            return NEVER; /* it still gives it away */
+            return NEVER; /* the server still returns the old answer */
         }
         if (is_older(record, row)) {
             end_ns = wide_later(end_ns, dns_end(row->reported_mono_ns, row->ttl_s));
@@ -336,7 +336,9 @@ static int64_t end_of_old(const struct model *model, const struct dns_row *recor
     return end_ns;
 }
 
-/* Their old answers have ended: a signature that expired lets the zone's servers answer on, and nobody find the name. */
+/*
+ * True if resolvers fail while the zone's servers may still respond, as with an expired signature.
+ */
 static bool is_unresolved(const struct model *model, const struct dns_row *record)
 {
     bool is_any = false;
@@ -397,14 +399,14 @@ static bool is_down(const struct model *model, uint32_t region)
     return region < model->region_count && model->regions[region].verdict == VERDICT_DOWN;
 }
 
-/* Each screen asks: moved_count() counts once an interval. */
+/* Called for every frame, so it uses the counts that moved_count() updates once per interval. */
 uint32_t dns_home(const struct model *model)
 {
     struct role_pair roles = model_roles(model);
     if (roles.primary == ROW_NONE || roles.standby == ROW_NONE) {
         return roles.primary;
     }
-    if (sourcing_is_virtual(model)) { /* while both regions live, either takes writes */
+    if (sourcing_is_virtual(model)) { /* both regions accept writes while they are up */
         return is_down(model, roles.primary)   ? roles.standby
                : is_down(model, roles.standby) ? roles.primary
                                                : ROW_NONE;
@@ -436,10 +438,10 @@ enum severity dns_severity(const struct model *model, const struct dns_look *loo
         return SEV_CRIT; /* users are sent to a dead region */
     }
     enum verdict region = model->regions[look->region].verdict;
-    /* One that is cut off from others, or from us, lives and serves them. */
-    bool is_in_doubt = region == VERDICT_SUSPECT || region == VERDICT_FLAPPING;
+    /* A partitioned or unreachable region is still up and serves its users. */
+    bool is_suspect = region == VERDICT_SUSPECT || region == VERDICT_FLAPPING;
     uint32_t home = dns_home(model);
-    if (is_in_doubt || (home != ROW_NONE && look->region != home)) {
+    if (is_suspect || (home != ROW_NONE && look->region != home)) {
         return SEV_WARN;
     }
     return look->is_unresolved ? SEV_WARN : look->trust == TRUST_LAST_KNOWN ? SEV_UNKNOWN : SEV_OK;
@@ -457,7 +459,7 @@ void dns_judge(struct model *model, struct dns_row *record)
     model_begin_since(model, &record->since);
     enum severity severity = dns_severity(model, &look);
     if (before == DNS_UNKNOWN && severity == SEV_OK) {
-        return; /* it is as it should be */
+        return; /* a healthy first verdict is not logged */
     }
     const char *region = look.region != ROW_NONE ? model->regions[look.region].name : NULL;
     CHANGE(model, severity == SEV_OK ? SEV_INFO : severity, "DNS ", record->name, " ", record->type,

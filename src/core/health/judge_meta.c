@@ -1,15 +1,13 @@
 /*
- * judge_meta.c - the JetStream meta group: who leads it, is there a quorum, would it survive a
- * region.
+ * judge_meta.c - the JetStream meta group: its leader, its quorum, and region-loss tolerance.
  *
- * Why:   without a meta quorum nothing can be promoted, and two equal regions lose it with either
- *        one; that must be said before the incident.
- * Rules: a leader is named only while it says so itself, its last word is fresh, its server has
- *        not gone, and it hears a quorum. Alive = 1 + peers with 0 < active < 3 s: `active` 0
- *        means never heard. A leader younger than 3 s may not have heard anyone yet: then nothing
- *        is concluded. A leader that missed two asks, or whose region is suspect, is not named; it
- *        may be dead already. Each JetStream domain has its own group; model->meta is then the one
- *        that most needs attention, of those in living regions.
+ * Why:   no stream can be promoted without a meta quorum, and two equal regions lose it with either
+ *        one. Operators must know that before an incident.
+ * Rules: a leader is named only while its own claim is fresh, its server is up, and it has contact
+ *        with a quorum. Alive = 1 + peers with 0 < active < 3 s; `active` 0 means never seen. A
+ *        leader younger than 3 s may have no contact yet, so its quorum is unknown. A leader that
+ *        missed two polls, or whose region is suspect, is not named. Each JetStream domain has its
+ *        own group; model->meta then shows the least healthy one in a live region.
  */
 #include <string.h>
 
@@ -22,8 +20,8 @@ static bool is_peer_alive(const struct peer_row *peer)
     return !peer->is_offline && peer->active_ns > 0 && peer->active_ns < PEER_ALIVE_NS;
 }
 
-/* A young leader may hear it yet; from an older one it is dead. */
-static bool is_peer_unheard(const struct peer_row *peer)
+/* A peer that the leader has never seen. It counts as dead unless the leader is new. */
+static bool is_peer_unseen(const struct peer_row *peer)
 {
     return !peer->is_offline && peer->active_ns <= 0;
 }
@@ -37,13 +35,13 @@ static int64_t alive_of(const struct claim *claim)
     return alive;
 }
 
-static int64_t unheard_of(const struct claim *claim)
+static int64_t count_unseen(const struct claim *claim)
 {
-    int64_t unheard = 0;
+    int64_t unseen = 0;
     for (uint32_t i = 0; i < claim->peer_count; i++) {
-        unheard += is_peer_unheard(&claim->peers[i]) ? 1 : 0;
+        unseen += is_peer_unseen(&claim->peers[i]) ? 1 : 0;
     }
-    return unheard;
+    return unseen;
 }
 
 static bool is_young(const struct model *model, const struct claim *claim)
@@ -84,23 +82,23 @@ static const struct claim *best_claim(const struct model *model, uint32_t domain
 enum tri judge_lists_peer(const struct model *model, uint32_t server)
 {
     const struct server_row *row = &model->servers[server];
-    if (wiring_is_standalone(model, row->region)) { /* the server that answers has replaced it */
+    if (wiring_is_standalone(model, row->region)) { /* a responding server has replaced any other */
         return row->state == SERVER_UP ? TRI_YES : TRI_NO;
     }
     const struct claim *claim = best_claim(model, row->domain);
     if (claim == NULL || is_young(model, claim) || alive_of(claim) < claim->quorum) {
         return TRI_UNKNOWN;
     }
-    bool has_stranger = false;
+    bool has_unknown_peer = false;
     for (uint32_t i = 0; i < claim->peer_count; i++) {
         if (claim->peers[i].server == server ||
             text_equal(claim->peers[i].name, model->servers[server].name)) {
             return TRI_YES;
         }
-        has_stranger = has_stranger || claim->peers[i].server == ROW_NONE;
+        has_unknown_peer = has_unknown_peer || claim->peers[i].server == ROW_NONE;
     }
     bool is_whole = (int64_t)claim->peer_count + 1 == claim->size;
-    return claim->server == server ? TRI_YES : has_stranger || !is_whole ? TRI_UNKNOWN : TRI_NO;
+    return claim->server == server ? TRI_YES : has_unknown_peer || !is_whole ? TRI_UNKNOWN : TRI_NO;
 }
 
 enum tri judge_is_current(const struct model *model, uint32_t server)
@@ -133,7 +131,7 @@ bool judge_peers_of(const struct model *model, uint32_t region, struct peer_repo
 {
     const struct claim *claim = best_claim(model, model_domain(model, region));
     if (claim == NULL || alive_of(claim) < claim->quorum) {
-        return false; /* one without a quorum may be cut off itself */
+        return false; /* a leader without a quorum may itself be cut off */
     }
     *out = (struct peer_reports){.leader_region = model->servers[claim->server].region,
                                  .is_young = is_young(model, claim),
@@ -152,7 +150,7 @@ bool judge_peers_of(const struct model *model, uint32_t region, struct peer_repo
     return out->known > 0;
 }
 
-/* May it live though we hear nothing of it? What others have lost too does not. */
+/* True if the region may be up although we cannot reach it: other regions have not lost it. */
 static bool is_out_of_sight(const struct region_row *region)
 {
     bool is_lost = region->verdict == VERDICT_DOWN || region->said.is_downable;
@@ -164,7 +162,9 @@ struct peers_seen {
     int64_t answering, out_of_sight;
 };
 
-/* Peers that answer us, for when no leader speaks, and those that may without our hearing it. */
+/*
+ * Without a leader: count the peers that respond to us, and those that may be up but unreachable.
+ */
 static struct peers_seen count_seen(const struct model *model, uint32_t domain)
 {
     struct peers_seen seen = {0};
@@ -193,7 +193,7 @@ static enum tri quorum_without_leader(const struct model *model, const struct do
     if (model_age(model, known->sized_mono_ns) <= MISSES * model->interval_ns) {
         return TRI_UNKNOWN; /* not all could have answered yet */
     }
-    /* Enough may be there: an election goes on, or we do not see the leader. */
+    /* With enough possible peers, an election may be running, or the leader is unreachable. */
     return seen->answering + seen->out_of_sight < known->quorum ? TRI_NO : TRI_UNKNOWN;
 }
 
@@ -223,7 +223,7 @@ static struct group read_group(const struct model *model, uint32_t domain, struc
         group.known.has_quorum = TRI_YES;
         return group;
     }
-    bool may_reach = is_young(model, claim) && group.alive + unheard_of(claim) >= claim->quorum;
+    bool may_reach = is_young(model, claim) && group.alive + count_unseen(claim) >= claim->quorum;
     group.known.has_quorum = may_reach ? TRI_UNKNOWN : TRI_NO;
     return group;
 }
@@ -238,7 +238,7 @@ static void show_group(struct model *model, const struct group *group)
     meta->judged_mono_ns = group->claim != NULL ? group->claim->mono_ns : meta->judged_mono_ns;
 }
 
-static void say_leader(struct model *model, uint32_t leader)
+static void update_leader(struct model *model, uint32_t leader)
 {
     struct meta_state *meta = &model->meta;
     if (leader == meta->leader) {
@@ -257,7 +257,7 @@ static void say_leader(struct model *model, uint32_t leader)
     }
 }
 
-static void say_quorum(struct model *model, enum tri has_quorum)
+static void update_quorum(struct model *model, enum tri has_quorum)
 {
     struct meta_state *meta = &model->meta;
     if (has_quorum == meta->has_quorum) {
@@ -293,7 +293,7 @@ enum tri judge_survives(const struct model *model, uint32_t region)
     if (claim == NULL) {
         return TRI_UNKNOWN;
     }
-    bool may_hear = is_young(model, claim);
+    bool is_new_leader = is_young(model, claim);
     int64_t sure = model->servers[claim->server].region != region ? 1 : 0;
     int64_t unsure = 0;
     for (uint32_t i = 0; i < claim->peer_count; i++) {
@@ -303,7 +303,7 @@ enum tri judge_survives(const struct model *model, uint32_t region)
         if (is_peer_alive(peer)) {
             sure += is_elsewhere ? 1 : 0;
             unsure += peer->server == ROW_NONE ? 1 : 0;
-        } else if (may_hear && is_peer_unheard(peer)) {
+        } else if (is_new_leader && is_peer_unseen(peer)) {
             unsure += is_elsewhere || peer->server == ROW_NONE ? 1 : 0;
         }
     }
@@ -311,7 +311,7 @@ enum tri judge_survives(const struct model *model, uint32_t region)
     return sure >= claim->quorum ? TRI_YES : sure + unsure >= claim->quorum ? TRI_UNKNOWN : TRI_NO;
 }
 
-static void say_survival(struct model *model)
+static void update_survival(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count && i < 16 && !wiring_is_single(model); i++) {
         enum tri survives = judge_survives(model, i);
@@ -441,10 +441,10 @@ void judge_meta(struct model *model)
     }
     struct group group = read_group(model, 0, known_of(&model->meta));
     show_group(model, &group);
-    say_leader(model, group.leader);
-    say_quorum(model, group.known.has_quorum);
+    update_leader(model, group.leader);
+    update_quorum(model, group.known.has_quorum);
     if (group.leader != ROW_NONE) {
-        say_survival(model);
+        update_survival(model);
     }
 }
 
@@ -497,7 +497,7 @@ void view_meta(const struct model *model, struct meta_view *out)
     out->quorum = (struct value){.number = meta->quorum, .age_ns = age, .trust = trust};
     out->alive = (struct value){.number = meta->alive, .age_ns = age, .trust = trust};
     if (meta->is_alive_counted && meta->size > 0) {
-        out->alive.age_ns = 0; /* our own count, now; what it lacks is the leader's word */
+        out->alive.age_ns = 0; /* our own current count, not the leader's */
     }
     out->has_quorum = meta->has_quorum;
     out->is_absent = meta->size == 0 && model->region_count > 0 &&

@@ -18,7 +18,7 @@
 #include "farshore/base/duration.h"
 #include "witness_impl.h"
 
-/* Where a stream's sequence stood at a time between its last two samples. */
+/* Interpolate a stream's sequence between its last two samples. */
 static uint64_t seq_between(const struct stream_row *row, int64_t mono_ns)
 {
     bool is_between = row->prev_mono_ns != NEVER && mono_ns < row->sample_mono_ns &&
@@ -35,11 +35,10 @@ static uint64_t seq_between(const struct stream_row *row, int64_t mono_ns)
 }
 
 /*
- * The true lag in messages and in time, at the older one of the two samples.
+ * The true lag in messages and in time, at the older of the two samples.
  *
- * The two are not taken at one instant. Where the other stood then is worked out from its samples,
- * so that a fast stream neither looks behind by the time between two answers, nor caught up because
- * its mirror was asked later.
+ * The newer sample is interpolated back to that time. Otherwise the gap between the two responses
+ * would make a fast stream look behind, or caught up.
  */
 int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64_t *lag_ns,
                   bool *is_at_least)
@@ -49,7 +48,7 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
     *lag_ns = 0;
     *is_at_least = false;
     if (row->is_partial && (row->report_mono_ns == NEVER || row->lag <= 0)) {
-        return 0; /* it stands still until the next message that its filter takes */
+        return 0; /* a filtered mirror advances only on a matching message */
     }
     int64_t then = mirror->sample_mono_ns < origin->sample_mono_ns ? mirror->sample_mono_ns
                                                                    : origin->sample_mono_ns;
@@ -68,7 +67,7 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
         *lag_ns = then > passed ? then - passed : 0;
     }
     if (*is_at_least && origin->last_ts_ns > 0 && mirror->last_ts_ns > 0) {
-        /* Both stamps are the origin's own: the mirror keeps them. */
+        /* A mirror preserves its origin's timestamps, so the two are comparable. */
         int64_t apart_ns = wide_add(origin->last_ts_ns, -mirror->last_ts_ns);
         *lag_ns = apart_ns > *lag_ns ? apart_ns : *lag_ns;
     }
@@ -82,10 +81,7 @@ static bool is_origin_silent(const struct model *model, const struct stream_row 
                               MISSES * interval);
 }
 
-/*
- * Is the server's retry still backing off? Only while the mirror has not heard its origin since the
- * origin or the link to it came back.
- */
+/* True if the mirror may still be in back-off: no contact since the origin or its link returned. */
 static bool is_just_back(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -103,11 +99,8 @@ static bool is_just_back(const struct model *model, const struct mirror_row *row
            !judge_is_way_quiet(model, origin->region, mirror->region);
 }
 
-/*
- * Are the origin's numbers another farshore's, while nothing speaks against its region? Then ours
- * are on their way, and it is not silent.
- */
-static bool is_unmet(const struct model *model, const struct stream_row *origin)
+/* True if the origin's numbers were just handed over and our first sample is still due. */
+static bool awaits_first_sample(const struct model *model, const struct stream_row *origin)
 {
     const struct region_row *region =
         origin->region != ROW_NONE ? &model->regions[origin->region] : NULL;
@@ -115,7 +108,7 @@ static bool is_unmet(const struct model *model, const struct stream_row *origin)
            model_age(model, origin->past_mono_ns) <= MISSES * model->interval_ns;
 }
 
-/* How long it had not heard its origin when it last told. A new leader begins to count anew. */
+/* Time without contact to the origin, at the last report. A new leader resets `active`. */
 static int64_t silence_of(const struct mirror_row *row)
 {
     if (row->active_ns >= 0) {
@@ -134,7 +127,7 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
         return MIRROR_LAST_KNOWN; /* deleted: what it held is all that is known */
     }
     if (mirror->sample_mono_ns == NEVER || origin->sample_mono_ns == NEVER ||
-        is_unmet(model, origin)) {
+        awaits_first_sample(model, origin)) {
         return MIRROR_UNKNOWN;
     }
     int64_t interval = judge_streams_interval(model, mirror->region);
@@ -144,20 +137,20 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
         return MIRROR_LAST_KNOWN;
     }
     if (row->report_mono_ns == NEVER) {
-        return MIRROR_UNKNOWN; /* whether it has contact, its leader has not said */
+        return MIRROR_UNKNOWN; /* its leader has not reported on contact yet */
     }
     if (origin->is_interim && row->contact_mono_ns == NEVER &&
         model_age(model, row->since.mono_ns) <= MISSES * interval && row->state == MIRROR_UNKNOWN) {
         return MIRROR_UNKNOWN; /* the copy that reclaims a name was just created, and is connecting */
     }
-    /* A leader that says nothing more, while replicas report, has no contact to speak of. */
+    /* If the leader stops reporting while replicas continue, assume that it has no contact. */
     bool is_unreported = model_age(model, row->report_mono_ns) > MISSES * interval;
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {
         return is_just_back(model, row) ? MIRROR_ASLEEP : MIRROR_STALLED;
     }
     if (judge_lag(model, row, &lag_ns, &is_at_least) > 0 && is_at_least &&
         lag_ns <= LAG_BEHIND_NS) {
-        return MIRROR_UNKNOWN; /* behind since before we looked: by how much will show */
+        return MIRROR_UNKNOWN; /* behind since before we started; the time lag is not known yet */
     }
     return lag_ns > LAG_BEHIND_NS ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
 }
@@ -184,7 +177,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
 {
     struct mirror_row *row = &model->mirrors[mirror];
     if (row->is_gone) {
-        return; /* nobody sees it, so nobody hears of it */
+        return; /* it is not shown, so its changes are not logged */
     }
     enum mirror_state state = state_of_mirror(model, row);
     draw_lags(model, row, state);

@@ -1,14 +1,14 @@
 /*
  * judge_region.c - a region's verdict over time: hold, clear time, flapping.
  *
- * Why:   one moment's words (verdict.c) would call a blip a death and a returning region well.
- * How:   a conclusion of each moment; DOWN when the silence that two classes agree on has lasted
- * the hold; DEGRADED instead of OK until the clear time after doubt has passed; FLAPPING when it
- *        was lost and found again too often.
- * Rules: ARCHITECTURE.md. The hold counts from the last sign of life that anybody saw, and only while
- * we watched and were not blind. A link counts against the region at whose end the trouble is.
- *        Trouble shorter than an interval is a reply on its way.
- * See:   witness.c; docs/CONCEPTS.md "Verdicts"; tests/unit/core/sources/test_model_regions.c
+ * Why:   one instant (verdict.c) would turn a blip into DOWN and a returning region into OK.
+ * How:   DOWN when two witness classes agree on silence for the hold; DEGRADED instead of OK until
+ *        the clear time has passed; FLAPPING when the region was lost too often.
+ * Rules: the hold counts from the last sign of life that any witness saw, and only while we watched
+ *        and were not blind. A link problem counts against the region at whose end it is. A gap
+ *        shorter than an interval is taken for a reply in flight.
+ * See:   ARCHITECTURE.md; witness.c; docs/CONCEPTS.md "Verdicts";
+ *        tests/unit/core/sources/test_model_regions.c
  */
 #include <string.h>
 
@@ -20,7 +20,7 @@
 #define FLAPS_MANY 3
 #define PAST_FRESH_NS (3 * NS_PER_S)
 #define PAST_KEPT_NS (5 * NS_PER_S)
-#define STARTS_NS (20 * NS_PER_S) /* no region starts, elects, and takes writes for long in less */
+#define STARTS_NS (20 * NS_PER_S)      /* too short for a region to start and accept many writes */
 #define FLAP_WINDOW_NS (60 * NS_PER_S) /* at least; else ten times the hold */
 
 bool judge_answers(const struct model *model, uint32_t region)
@@ -31,8 +31,8 @@ bool judge_answers(const struct model *model, uint32_t region)
 
 bool judge_is_in_doubt(const struct model *model, const struct region_row *row)
 {
-    /* Before it is called so. Of two regions that lost each other each is a witness of the other.
-     */
+    /* Uses the conclusion too, which precedes the verdict. Two partitioned regions still witness
+     * each other. */
     bool is_alone = row->said.verdict == VERDICT_PARTITION;
     if (model->region_count == 2 && (is_alone || row->verdict == VERDICT_PARTITION)) {
         return false;
@@ -46,7 +46,7 @@ bool judge_is_dying(const struct region_row *row)
            (row->verdict == VERDICT_FLAPPING && row->said.verdict == VERDICT_SUSPECT);
 }
 
-/* Is nothing at all heard from anywhere, after something was? Then it may be our own link. */
+/* True if all servers have stopped responding, which may be a failure of our own link. */
 bool judge_is_deaf(const struct model *model)
 {
     return model->last_answer_mono_ns != NEVER &&
@@ -72,25 +72,25 @@ uint32_t judge_count_flaps(const struct model *model, const struct region_row *r
     return count;
 }
 
-/* Too short to be more than a reply on its way, or a gateway that reconnects. */
+/* True while the gap may be just a reply in flight, or a gateway that reconnects. */
 static bool is_young_cut(const struct model *model, const struct region_row *row)
 {
     return model_age(model, row->cut_mono_ns) <= model->interval_ns / 2 * 3;
 }
 
-/* All gateways may have led to one server that died: they need a second to lead elsewhere. */
+/* If all gateways led to one server that died, they need a second to reconnect. */
 static bool is_young_partition(const struct model *model, const struct region_row *row)
 {
     return model_age(model, row->alone_mono_ns) < 2 * model->interval_ns;
 }
 
-/* A region that returns may be heard by others first: our own answer is on its way. */
+/* Other regions may see a returning region before our own request is answered. */
 static bool is_young_return(const struct model *model, const struct region_row *row)
 {
     return model_age(model, row->elsewhere_mono_ns) < model->interval_ns / 2 * 3;
 }
 
-/* An edge is only one between two things that we saw, and that lasted. */
+/* Count a flap only for a lasting change between two states that were both observed. */
 static void note_edges(struct model *model, struct region_row *row, const struct conclusion *now)
 {
     bool is_seen = now->verdict != VERDICT_BLIND && now->verdict != VERDICT_UNKNOWN;
@@ -130,7 +130,7 @@ static bool is_flapping(const struct model *model, const struct region_row *row)
 
 /* ---- hold and clear time ---- */
 
-/* Others watch it: a short pause of theirs is a sample on its way. */
+/* Track since when other witnesses have watched the region. A short pause does not restart that. */
 static void note_watch_of_others(struct model *model, struct region_row *row, bool is_watched)
 {
     bool is_paused = model_age(model, row->watched_mono_ns) > MISSES * model->interval_ns;
@@ -187,16 +187,14 @@ static enum verdict verdict_of_life(const struct model *model, struct region_row
     return now->verdict;
 }
 
-/* What another process handed on holds until our own samples could have come. */
+/* A handed-over verdict is valid until our own samples are due. */
 static bool is_past_valid(const struct model *model, const struct region_row *row)
 {
     return row->past_mono_ns != NEVER && model_age(model, row->past_mono_ns) <= PAST_KEPT_NS;
 }
 
-/*
- * Did the others lose it while it lived? Then their silence goes on to prove nothing, however we
- * lose it and whatever comes in between, until one of them sees it again or all is well with it.
- */
+/* If other regions lost the region while it was up, their silence no longer proves an outage. That
+ * lasts until one of them sees the region again, or it is OK. */
 static void note_apart(const struct model *model, struct region_row *row,
                        const struct conclusion *now)
 {
@@ -213,7 +211,7 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
     enum verdict verdict = now->verdict;
     switch (now->verdict) {
     case VERDICT_BLIND:
-        row->watch_mono_ns = model->mono_ns; /* the hold counts only what we could have heard */
+        row->watch_mono_ns = model->mono_ns; /* restart the hold while we are blind */
         row->silence_mono_ns = NEVER;
         return VERDICT_BLIND;
     case VERDICT_UNKNOWN:
@@ -222,7 +220,7 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
         }
         if (judge_is_clearing(model, row) &&
             witness_is_within(model, row->life_mono_ns, witness_fresh_ns(model))) {
-            verdict = VERDICT_DEGRADED; /* it is coming back: its servers were not asked yet */
+            verdict = VERDICT_DEGRADED; /* returning: its servers were not polled yet */
             break;
         }
         row->silence_mono_ns = NEVER;
@@ -257,8 +255,8 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
     return verdict;
 }
 
-static void give_reason(struct model *model, uint32_t region, const struct witness *witnesses,
-                        size_t count)
+static void update_reason(struct model *model, uint32_t region, const struct witness *witnesses,
+                          size_t count)
 {
     struct region_row *row = &model->regions[region];
     reason_give(model, region, witnesses, count);
@@ -280,16 +278,16 @@ static void change_verdict(struct model *model, uint32_t region, enum verdict ve
     }
     row->verdict = verdict;
     model_begin_since(model, &row->since);
-    give_reason(model, region, witnesses, count);
+    update_reason(model, region, witnesses, count);
     witness_note_transition(model, region, before, before_for_ns, witnesses, count);
     CHANGE(model, severity_of_verdict(verdict), "region ", row->name, " ",
            name_of(&names_verdict, before), " -> ", name_of(&names_verdict, verdict), "  (",
            row->reason, ")");
 }
 
-/* Of those who call it silent only mirrors know for how long: gateways tell of this moment. */
-static bool is_remembered(const struct region_row *row, const struct witness *witnesses,
-                          size_t count)
+/* True if mirrors report silence. Only they know its duration; gateways report just the present. */
+static bool has_silent_mirrors(const struct region_row *row, const struct witness *witnesses,
+                               size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         if (witnesses[i].kind == WITNESS_MIRRORS && witnesses[i].says == SAYS_SILENT &&
@@ -301,20 +299,20 @@ static bool is_remembered(const struct region_row *row, const struct witness *wi
 }
 
 /*
- * A time in which we were blind is one in which it may have lived. Not so where it was silent for
- * all before, and its mirrors heard nothing of it since; but in a long one it may have come back
- * for as long as they sleep.
+ * The region may have been up while we were blind, unless it was silent for all witnesses before
+ * and its mirrors had no contact since. After a long blind period, it may still have been up during
+ * the mirrors' back-off.
  */
 static void note_quiet(const struct model *model, struct region_row *row,
                        const struct conclusion *now, const struct witness *witnesses, size_t count)
 {
     int64_t life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
     if (now->verdict != VERDICT_SUSPECT || !judge_is_downable(row, now) ||
-        !is_remembered(row, witnesses, count)) {
+        !has_silent_mirrors(row, witnesses, count)) {
         return;
     }
     if (row->watch_mono_ns > row->quiet_mono_ns) {
-        /* Two reports of one contact lie apart by their ways to us. */
+        /* Two reports of the same contact differ by their transit times. */
         bool was_quiet = row->quiet_mono_ns != NEVER &&
                          life_ns <= wide_add(row->quiet_life_ns, model->interval_ns / 2 * 3);
         if (!was_quiet) {
@@ -385,7 +383,7 @@ void judge_region(struct model *model, uint32_t region)
     if (verdict != row->verdict) {
         change_verdict(model, region, verdict, witnesses, count);
     } else {
-        give_reason(model, region, witnesses, count);
+        update_reason(model, region, witnesses, count);
     }
 }
 
@@ -404,9 +402,9 @@ void judge_regions(struct model *model)
     }
 }
 
-/* ---- the past that another process hands on ---- */
+/* ---- handover from another process ---- */
 
-/* Did this model see it live, or conclude more than that it is silent? */
+/* True if this model has seen the region respond, or has concluded more than silence. */
 static bool is_judged(const struct region_row *row)
 {
     bool is_only_silent = row->verdict == VERDICT_SUSPECT && row->life_mono_ns == NEVER;
@@ -424,8 +422,8 @@ void apply_past(struct model *model, const struct event *any)
     int64_t for_ns = wide_clamp(event->for_ns, 0, MONO_MAX_NS);
     int64_t then_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     bool is_own =
-        event->verdict == VERDICT_UNREACHABLE; /* its own way was broken, not the region */
-    /* Also of one that is well here: it has to prove it for a while. */
+        event->verdict == VERDICT_UNREACHABLE; /* the sender's link failed, not the region */
+    /* The clear time also applies to a region that looks healthy here. */
     if (event->trouble_ns >= 0 && (!is_own || !is_judged(row))) {
         row->trouble_mono_ns = wide_later(row->trouble_mono_ns,
                                           then_ns - wide_clamp(event->trouble_ns, 0, MONO_MAX_NS));
@@ -434,7 +432,7 @@ void apply_past(struct model *model, const struct event *any)
         event->verdict == VERDICT_BLIND) {
         return;
     }
-    if (event->verdict > VERDICT_DEGRADED) { /* nothing is well before it was sampled here */
+    if (event->verdict > VERDICT_DEGRADED) { /* a healthy verdict needs our own samples */
         row->verdict = event->verdict;
         row->past_mono_ns = model->mono_ns;
         row->since = (struct since){.mono_ns = then_ns - for_ns,

@@ -1,7 +1,7 @@
 /*
- * moved.h - between the files that fold: where a returning origin ended, and what its servers say.
+ * moved.h - model internals for failed-over streams: their last sequence and their configs.
  *
- * See: moved.c; include/farshore/core/view_moved.h
+ * See:   moved.c; include/farshore/core/view_moved.h
  */
 #ifndef FARSHORE_CORE_MOVED_H
 #define FARSHORE_CORE_MOVED_H
@@ -19,7 +19,7 @@ struct stream_row;
 /* The living stream that took this one's place; ROW_NONE: none did, or it is a mirror again. */
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin);
 
-/* What a keeper told is about this silence: then it counts, also when that came first. */
+/* Adopt the last sequence that a fence watchdog reported for this outage, even if it came first. */
 void moved_settle_end(struct stream_row *row);
 
 /* Any replica's numbers, before the row takes them in. */
@@ -31,10 +31,10 @@ void moved_note_config(struct model *model, struct stream_row *row,
                        const struct evt_stream_config *event);
 void moved_note_list(struct model *model, uint32_t server, const struct evt_streams *event);
 
-/* Its leader says that it is a mirror: if it took its origin's place once, it gave it back. */
+/* The leader reports a mirror: if the stream was promoted before, it has been failed back. */
 void moved_note_mirror(struct model *model, const struct mirror_row *mirror);
 
-/* Before a stream is named as another one's heir. */
+/* Call before a stream is recorded as the origin's successor. */
 void moved_note_successor(const struct model *model, struct stream_row *origin,
                           const char *successor);
 
@@ -53,7 +53,8 @@ bool moved_is_reclaiming(const struct model *model, uint32_t region);
 /* Does a run fence and promote living streams of this region, or did one a moment ago? */
 bool moved_is_run_moving(const struct model *model, uint32_t region);
 
-/* On a tick: says what changed; once an interval: which streams have heirs, and where the others write. */
+/* moved_count() counts promoted and writable streams once per interval; moved_judge() logs changes
+ * on each tick. */
 void moved_count(struct model *model);
 void moved_judge(struct model *model);
 

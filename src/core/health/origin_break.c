@@ -1,12 +1,11 @@
 /*
- * origin_break.c - what an origin goes through that its mirrors do not follow.
+ * origin_break.c - changes to an origin that its mirrors do not replicate.
  *
- * Why:   a mirror copies messages, not purges, and it goes on from its own last sequence: an origin
- * that was purged or made anew leaves it with messages that are not the origin's.
- * How:   a purge is a drop of nearly all messages at once while the sequence goes on, of a stream
- * that keeps by limits (work queues empty themselves); a recreation a new time of creation; a
- * sequence that fell back the loss of the newest messages, as after a crash of all replicas.
- * Rules: said once in the log; shown at the mirror as long as it holds what its origin does not.
+ * Why:   a mirror ignores purges and resumes at its own last sequence, so a purged or recreated
+ *        origin leaves it with stale messages.
+ * How:   purge: a limits stream drops nearly all messages at once. Recreation: a new creation time.
+ *        Rollback: a lower last sequence, as after a crash of all replicas.
+ * Rules: logged once, and shown on the mirror while it has messages that the origin lacks.
  * See:   tests/unit/core/health/test_loss.c
  */
 #include "origin_break.h"
@@ -20,10 +19,11 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 
-#define ASKED_AFTER_NS (200 * NS_PER_MS) /* beside the round trip */
+#define ASKED_AFTER_NS (200 * NS_PER_MS) /* in addition to the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)
 #define SAME_TIME_NS (300 * NS_PER_MS) /* answers of one round */
-/* Of 2.9.10 a replica may keep messages that its leader never had, for good: seen behind a region without a way out. */
+/* Bounded, because a 2.9.10 replica of an isolated region may keep messages that its leader never
+ * had. */
 #define APPLYING_NS (10 * NS_PER_S)
 
 /* -1: the config is missing or malformed. */
@@ -47,8 +47,8 @@ void origin_note_config(struct stream_row *row, const struct evt_stream_config *
     row->drops_on_age = is_limits && has_age;
 }
 
-/* What its mirrors hold beyond it, they keep: they never fetch those sequences again. */
-static void note_thrown(struct model *model, struct stream_row *row, uint64_t seq)
+/* Mirrors never fetch a sequence again, so they keep their messages beyond the rollback. */
+static void note_rollback(struct model *model, struct stream_row *row, uint64_t seq)
 {
     bool is_deeper = row->origin_break != ORIGIN_THROWN_BACK || seq < row->thrown_seq;
     row->thrown_seq = is_deeper ? seq : row->thrown_seq;
@@ -60,9 +60,9 @@ static void note_thrown(struct model *model, struct stream_row *row, uint64_t se
     }
 }
 
-/* Its past says nothing of it now. */
-static void note_anew(struct model *model, struct stream_row *row, enum origin_break kind,
-                      const char *why)
+/* Discards the stream's history, which no longer applies. */
+static void note_reset(struct model *model, struct stream_row *row, enum origin_break kind,
+                       const char *why)
 {
     row->origin_break = kind;
     CHANGE(model, SEV_WARN, "stream ", row->stream, " was reset: ", why);
@@ -72,14 +72,11 @@ static void note_anew(struct model *model, struct stream_row *row, enum origin_b
 
 void origin_note_recreated(struct model *model, struct stream_row *row)
 {
-    note_anew(model, row, ORIGIN_RECREATED,
-              "it was recreated, and its mirrors have the old stream's messages");
+    note_reset(model, row, ORIGIN_RECREATED,
+               "it was recreated, and its mirrors have the old stream's messages");
 }
 
-/*
- * A server that starts may lead a stream before it has applied its own log. What its fellows hold
- * at the same time was not lost.
- */
+/* A restarted server may lead before it has applied its log. What its replicas have is not lost. */
 static bool is_held(const struct model *model, const struct stream_row *row, uint64_t seq)
 {
     return model_age(model, row->replica_mono_ns) <= SAME_TIME_NS && row->replica_seq > seq &&
@@ -138,11 +135,11 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
     if (is_recreated) {
         origin_note_recreated(model, row);
     } else if (event->last_seq < row->last_seq) {
-        note_thrown(model, row, event->last_seq);
+        note_rollback(model, row, event->last_seq);
         row->thrown_mono_ns = model->mono_ns;
         row->thrown_at_ns = model->at_ns;
         row->thrown_from_seq = row->last_seq;
-        note_anew(model, row, ORIGIN_THROWN_BACK, "its last sequence went backwards");
+        note_reset(model, row, ORIGIN_THROWN_BACK, "its last sequence went backwards");
     } else if ((row->drops_on_purge_only || row->drops_on_age) && is_purge(row, event)) {
         char digits[NUMBER_TEXT_BYTES];
         row->origin_break = ORIGIN_PURGED;
@@ -153,7 +150,7 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
     }
 }
 
-/* Where the mirror ended when its origin fell back behind it; 0: it never did. */
+/* The mirror's last sequence when its origin rolled back; 0 if that never happened. */
 static uint64_t held_of(const struct stream_row *origin, const struct mirror_row *row)
 {
     return row->thrown_held_seq != 0 ? row->thrown_held_seq : origin->thrown_held_seq;
@@ -236,7 +233,7 @@ enum origin_break origin_break_of(const struct model *model, const struct mirror
 {
     const struct stream_row *origin = &model->streams[row->origin];
     const struct stream_row *mirror = &model->streams[row->stream];
-    /* No process need have seen it happen. */
+    /* This detects a recreation that no farshore process observed. */
     if (is_younger(origin, mirror) && origin->origin_break != ORIGIN_THROWN_BACK &&
         has_other_past(origin, mirror)) {
         return ORIGIN_RECREATED;
@@ -251,9 +248,9 @@ enum origin_break origin_break_of(const struct model *model, const struct mirror
                        held_of(origin, row) > origin->thrown_seq
                    ? ORIGIN_THROWN_BACK
                    : ORIGIN_WHOLE;
-    case ORIGIN_RECREATED: /* a mirror that was made again since holds the new messages */
+    case ORIGIN_RECREATED: /* a mirror that was recreated since then has the new messages */
         return is_younger(origin, mirror) ? ORIGIN_RECREATED : ORIGIN_WHOLE;
-    case ORIGIN_WHOLE: /* nobody saw it, and yet: made after its mirror, and not as far */
+    case ORIGIN_WHOLE: /* not observed, but the origin is newer and has a lower sequence */
         return is_younger(origin, mirror) && mirror->last_seq > origin->last_seq ? ORIGIN_RECREATED
                                                                                  : ORIGIN_WHOLE;
     }

@@ -1,11 +1,9 @@
 /*
- * probe_subject.c - which subject tells who takes a stream's writes.
+ * probe_subject.c - the subject on which a stream's write path is probed.
  *
- * Why:   clients publish to a subject, whoever owns it; a fence changes the owner's subjects and a
- * promotion the owner, and the question stays the same.
- * How:   kept with each stream's row from the first config that shows it; parking subjects are
- *        passed over. Once there is one, only the stream's leader changes it: a server that came
- *        back with an old config does not.
+ * Why:   clients publish to the same subject before and after a fence or a promotion.
+ * How:   the subject comes from the first config that has one; parking subjects are skipped. After
+ *        that only the leader can change it, because a returning server may have an old config.
  * See:   include/farshore/core/view_subjects.h; tests/unit/core/health/test_probe_subject.c
  */
 #include "farshore/core/view_subjects.h"

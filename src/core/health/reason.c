@@ -1,8 +1,7 @@
 /*
- * reason.c - what a verdict rests on, in one line.
+ * reason.c - the one-line reason for a region's verdict.
  *
- * Why:   whoever is woken up reads one line before any table.
- * How:   how many servers answer and why not all; then the first thing that made the verdict.
+ * How:   first how many servers respond, then the first cause of the verdict.
  */
 #include <string.h>
 
@@ -35,7 +34,7 @@ static void put_lag(struct region_row *row, int64_t ns)
     put(row, text);
 }
 
-/* Names of a region's servers that do not answer: the one to look at. */
+/* Append the first two of the region's servers that do not respond. */
 static void put_silent_servers(const struct model *model, struct region_row *row, uint32_t region)
 {
     uint32_t count = 0;
@@ -53,7 +52,7 @@ static void put_silent_servers(const struct model *model, struct region_row *row
     put(row, count > 0 ? " not responding" : "");
 }
 
-/* Most servers silent: what has a replica on each of them takes no writes. */
+/* With most servers silent, a stream that has a replica on each of them rejects writes. */
 static void put_lost_quorum(const struct model *model, struct region_row *row, uint32_t region)
 {
     struct replies received = witness_replies(model, region, witness_is_direct(row));
@@ -118,11 +117,11 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
     }
 }
 
-/* Who reaches it, or does not: "rg2, rg3". */
+/* Append the sources that reach the region (is_life) or do not: "rg2, rg3". */
 static uint32_t put_sources(const struct model *model, struct region_row *row,
                             const struct witness *witnesses, size_t count, bool is_life)
 {
-    uint32_t said = 0;
+    uint32_t listed = 0;
     uint64_t seen = 0;
     for (size_t i = 0; i < count; i++) {
         const struct witness *witness = &witnesses[i];
@@ -132,11 +131,11 @@ static uint32_t put_sources(const struct model *model, struct region_row *row,
             continue;
         }
         seen |= bit;
-        put(row, said++ == 0 ? "" : ", ");
+        put(row, listed++ == 0 ? "" : ", ");
         put(row, witness->kind == WITNESS_PROBE ? model->probes[witness->index].name
                                                 : model->regions[witness->source].name);
     }
-    return said;
+    return listed;
 }
 
 static void put_silence(const struct model *model, struct region_row *row, uint32_t region,
@@ -160,7 +159,7 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         put(row, wiring_link_name(model, region, source));
         put(row, wiring_link_kind(model, region, source) == LINK_BY_LEAF_NODES ? " connection to it"
                                                                                : " to it");
-    } else if (row->said.is_downable) {
+    } else if (row->listed.is_downable) {
         put(row, "; also unreachable from ");
         (void)put_sources(model, row, witnesses, count, false);
     } else {
@@ -168,7 +167,7 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
     }
 }
 
-/* The first thing beside the servers that is not well. */
+/* Append the first problem other than the servers. */
 static void put_trouble(const struct model *model, struct region_row *row, uint32_t region,
                         const struct witness *witnesses, size_t count)
 {
