@@ -159,7 +159,7 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         put(row, wiring_link_name(model, region, source));
         put(row, wiring_link_kind(model, region, source) == LINK_BY_LEAF_NODES ? " connection to it"
                                                                                : " to it");
-    } else if (row->listed.is_downable) {
+    } else if (row->said.is_downable) {
         put(row, "; also unreachable from ");
         (void)put_sources(model, row, witnesses, count, false);
     } else {

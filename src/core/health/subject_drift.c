@@ -1,11 +1,10 @@
 /*
- * subject_drift.c - do all servers of a stream hold the same subjects?
+ * subject_drift.c - do all servers of a stream have the same subjects?
  *
- * Why:   servers of some versions never apply a fence after their return and look healthy.
- * How:   a stream keeps one hash, that of all its servers; only where one says something else a row
- * is made with what each says. It goes when those that still report agree.
- * Rules: reports are counted, not seconds, as configs come at a pace of their own. In lists of
- * leaders one server speaks for a stream: nothing can be compared, and nothing is concluded.
+ * How:   a stream stores one hash for all its servers. When a server reports another, a split row
+ *        tracks each server's hash until all that still report agree.
+ * Rules: reports are counted, not seconds, because configs arrive at their own pace. When only
+ *        leaders list streams, there is nothing to compare.
  * See:   subject_drift.h; tests/unit/core/health/test_subject_drift.c
  */
 #include "subject_drift.h"
@@ -17,10 +16,10 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 
-#define REPORTS_SURE 3 /* of each side: two whole rounds lie between the first and the third */
+#define REPORTS_SURE 3 /* per side: three reports span two whole rounds */
 #define KNOWN_SURE 4   /* reports of one hash before a split: more than one round of it */
 #define APART_NS (5 * NS_PER_S)
-#define TOGETHER_NS (60 * NS_PER_S) /* processes that started so near are as old as each other */
+#define TOGETHER_NS (60 * NS_PER_S) /* start times this close count as equal */
 
 static struct split_row *find_split(const struct model *model, uint32_t stream)
 {
@@ -75,7 +74,7 @@ static void note_report(const struct model *model, struct split_row *split, uint
     }
     bool is_same = entry != NULL && entry->hash == hash && entry->process == process;
     if (is_same && model->mono_ns - entry->mono_ns < APART_NS) {
-        return; /* after a return configs come each second: that is one round, as a fence takes some */
+        return; /* configs come every second after a return, too fast for a fence to apply */
     }
     if (entry == NULL) {
         entry = &split->entries[split->count++];
@@ -100,7 +99,7 @@ static void note_report(const struct model *model, struct split_row *split, uint
     entry->mono_ns = model->mono_ns;
 }
 
-/* Another one reported in three rounds since: it does not report any more. */
+/* Drop the entries that have not reported during the last three reports of `by`. */
 static void drop_stale(struct split_row *split, const struct split_entry *by)
 {
     int64_t since_ns = by->before_mono_ns[1];
@@ -120,7 +119,7 @@ static bool is_settled(const struct split_row *split)
             return false;
         }
     }
-    /* Of one server alone: the others, which said the hash before, still have to speak. */
+    /* A single entry is not enough until the other servers have had time to report. */
     return split->count > 1 || (split->count == 1 && split->entries[0].reports >= REPORTS_SURE);
 }
 
@@ -163,7 +162,7 @@ static uint32_t count_hash(const struct split_row *split, uint64_t hash)
     return count;
 }
 
-/* Does the entry keep what it should not? */
+/* True if the entry has the stale subjects. */
 static bool is_wrong(const struct model *model, const struct split_row *split,
                      const struct split_entry *entry)
 {
@@ -189,7 +188,7 @@ static bool is_wrong(const struct model *model, const struct split_row *split,
     return true;
 }
 
-/* The one to name; NULL while the rounds are too few, or nobody is wrong. */
+/* The server with stale subjects; NULL if there is none, or too few rounds have passed. */
 static const struct split_entry *dissenter_of(const struct model *model,
                                               const struct split_row *split)
 {
@@ -224,7 +223,7 @@ const char *subjects_dissenter(const struct model *model, uint32_t region, uint3
 
 /* ---- events ---- */
 
-static void say_split(struct model *model, struct split_row *split)
+static void log_split(struct model *model, struct split_row *split)
 {
     const struct split_entry *entry = dissenter_of(model, split);
     if (entry == NULL || split->is_said) {
@@ -275,7 +274,7 @@ void subjects_apply(struct model *model, uint32_t stream, const struct evt_strea
     if (is_settled(split)) {
         end_split(model, split);
     } else {
-        say_split(model, split);
+        log_split(model, split);
     }
 }
 

@@ -1,9 +1,9 @@
 /*
- * subject_drift.h - do all servers of a stream hold the same subjects?
+ * subject_drift.h - do all servers of a stream have the same subjects?
  *
- * A fence changes the subjects of a stream. A server that returned may never learn of it and go on
- * taking writes on the old ones once it leads, while its health says ok (facts on nats-server 2.15,
- * 2.3): its own config is the only thing that tells.
+ * A fence changes a stream's subjects. A returning server may miss the change, and accept writes on
+ * the old subjects once it leads, while its health check passes (seen on nats-server 2.15). Only
+ * the server's local config reveals this.
  */
 #ifndef FARSHORE_CORE_SUBJECT_DRIFT_H
 #define FARSHORE_CORE_SUBJECT_DRIFT_H
@@ -18,14 +18,12 @@ struct model;
 void subjects_apply(struct model *model, uint32_t stream, const struct evt_stream_config *event);
 
 /*
- * The server of a region that keeps other subjects of a stream than it should, for longer than two
- * rounds of configs, and still answers; NULL when there is none.
+ * A responding server of the region that has had stale subjects for more than two rounds of
+ * configs; NULL if there is none. *stream (optional) then receives the stream's row.
  *
- * *stream  its row; left alone when NULL is returned. May be NULL.
- *
- * Which one of two is wrong: a running process that changed knows the last word. Else, when all
- * started together, the subjects that were known before are the old ones; else most are right; else
- * the process that started last is wrong.
+ * The first rule that applies decides: the last change by a running process is right; if all
+ * servers started together, the earlier subjects are stale; the majority is right; the process that
+ * started last is stale.
  */
 const char *subjects_dissenter(const struct model *model, uint32_t region, uint32_t *stream);
 

@@ -1,25 +1,24 @@
 /*
- * verdict.c - what follows from the witnesses' words at one moment.
+ * verdict.c - the verdict that follows from the witnesses at one moment.
  *
- * Why:   "I do not reach it" is not "it is down". Which of both it is depends on who else says so.
- * How:   the words are summed up once: does class A see life, is it silent, what does each other
- *        source (a region, a third party) say as a whole? Then the first rule that fits holds.
- * Rules: ARCHITECTURE.md. A sign of life counts while it is younger than fresh_ns. A source that saw
- *        life after class A lost sight makes it our own way that fails. One source's word is one
- *        word, however many witnesses it has. Sums only: the order of words cannot matter.
- * See:   docs/CONCEPTS.md "Verdicts"; tests/unit/core/health/test_verdict.c
+ * Why:   "unreachable from here" is not "down"; other sources must confirm it.
+ * How:   sum up class A (our own signals) and each other source (a region or a third party), then
+ *        apply the first rule that fits. The order of witnesses cannot matter.
+ * Rules: a sign of life counts while it is younger than fresh_ns. If another source saw life after
+ *        class A lost contact, our own link is at fault. Each source has one vote.
+ * See:   ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts"; tests/unit/core/health/test_verdict.c
  */
 #include "farshore/core/witness.h"
 
 #define SOURCES_MOST 64 /* regions, then one for each third party without a region */
 
 struct sums {
-    uint32_t words; /* that say something */
-    bool is_alive, is_silent, is_sick, is_main_heard, is_main_known;
+    uint32_t words; /* witnesses with a result */
+    bool is_alive, is_silent, is_sick, is_main_fresh, is_main_known;
     int64_t life_age_ns;       /* of class A; -1 never */
     int64_t other_life_age_ns; /* of all other sources, at its oldest; -1 never */
     uint64_t up, silent, sick; /* a bit for each source */
-    uint64_t present;          /* regions with a witness, even one that says nothing */
+    uint64_t present;          /* regions with a witness, even one without a result */
 };
 
 static int64_t younger(int64_t a_ns, int64_t b_ns)
@@ -41,8 +40,8 @@ static void add_own(struct sums *sums, const struct witness_word *word, int64_t 
     sums->is_silent = sums->is_silent || word->says == SAYS_SILENT;
     sums->is_sick = sums->is_sick || word->says == SAYS_SICK;
     sums->is_main_known = sums->is_main_known || (word->is_main && word->life_age_ns >= 0);
-    sums->is_main_heard =
-        sums->is_main_heard || (word->is_main && lives && is_young(word, fresh_ns));
+    sums->is_main_fresh =
+        sums->is_main_fresh || (word->is_main && lives && is_young(word, fresh_ns));
 }
 
 static void add_other(struct sums *sums, const struct witness_word *word, int64_t fresh_ns)
@@ -78,44 +77,44 @@ static struct sums sum_up(const struct witness_word *words, size_t count, int64_
     return sums;
 }
 
-/* We see life. */
-static struct conclusion of_life(const struct sums *sums)
+/* The conclusion when class A sees life. */
+static struct conclusion conclude_alive(const struct sums *sums)
 {
     uint64_t cut = sums->silent & ~sums->up;
     struct conclusion out = {
         .verdict = VERDICT_OK, .is_cut = cut != 0, .is_own = sums->is_silent || sums->is_sick};
     bool is_alone = sums->present != 0 && (cut & sums->present) == sums->present;
-    /* Who is silent itself does not see it either: not enough for a verdict, but for what their silence proves later. */
+    /* Unlike is_alone, this ignores regions without a result. It only affects later verdicts. */
     out.is_apart =
-        sums->is_main_heard && (cut & sums->present) != 0 && (sums->up & sums->present) == 0;
+        sums->is_main_fresh && (cut & sums->present) != 0 && (sums->up & sums->present) == 0;
     if (!sums->is_main_known && !sums->is_sick) {
-        out.verdict = VERDICT_UNKNOWN; /* something lives there; of its servers nothing was seen */
-    } else if (sums->is_main_heard && is_alone) {
-        out.verdict = VERDICT_PARTITION; /* we alone see it: those who could take over do not */
+        out.verdict = VERDICT_UNKNOWN; /* a probe responds, but no server ever did */
+    } else if (sums->is_main_fresh && is_alone) {
+        out.verdict = VERDICT_PARTITION; /* we reach the region, but no other region does */
     } else if (out.is_own || cut != 0 || sums->sick != 0) {
         out.verdict = VERDICT_DEGRADED;
-    } else if (!sums->is_main_heard) {
+    } else if (!sums->is_main_fresh) {
         out.verdict = VERDICT_UNKNOWN;
     }
     return out;
 }
 
-/* Others saw life after we lost sight of it: later by more than two samples can lie apart. */
-static bool is_our_way(const struct sums *sums, int64_t fresh_ns)
+/* True if another source saw life after we lost contact, by more than sampling can explain. */
+static bool is_own_link_at_fault(const struct sums *sums, int64_t fresh_ns)
 {
     int64_t apart_ns = fresh_ns / 5 * 3; /* one and a half intervals */
     return sums->is_silent && sums->other_life_age_ns >= 0 &&
            (sums->life_age_ns < 0 || sums->life_age_ns - sums->other_life_age_ns > apart_ns);
 }
 
-static struct conclusion of_silence(const struct sums *sums, int64_t fresh_ns)
+static struct conclusion conclude_silent(const struct sums *sums, int64_t fresh_ns)
 {
     struct conclusion out = {.verdict = VERDICT_UNKNOWN};
-    if (is_our_way(sums, fresh_ns)) {
+    if (is_own_link_at_fault(sums, fresh_ns)) {
         out.verdict = VERDICT_UNREACHABLE;
         out.is_cut = true;
     } else if (sums->is_silent && sums->life_age_ns < 0 && sums->silent == 0) {
-        out.verdict = VERDICT_UNKNOWN; /* never reached, and nobody else says a thing */
+        out.verdict = VERDICT_UNKNOWN; /* never reached, and no other source reports it silent */
     } else if (sums->is_silent || (sums->silent != 0 && sums->up == 0)) {
         out.verdict = VERDICT_SUSPECT;
         out.is_cut = true;
@@ -130,11 +129,11 @@ struct conclusion verdict_conclude(const struct witness_word *words, size_t coun
     struct sums sums = sum_up(words, count, fresh_ns);
     struct conclusion out = {.verdict = VERDICT_UNKNOWN};
     if (sums.is_alive) {
-        out = of_life(&sums);
+        out = conclude_alive(&sums);
     } else if (is_blind) {
         out.verdict = VERDICT_BLIND;
     } else if (sums.words > 0) {
-        out = of_silence(&sums, fresh_ns);
+        out = conclude_silent(&sums, fresh_ns);
     }
     out.is_seen_elsewhere = (sums.up & sums.present) != 0;
     return out;

@@ -1,8 +1,8 @@
 /*
- * view_witness.c - witnesses and what is concluded from them, as people ask about it.
+ * view_witness.c - views of witnesses and verdicts.
  *
- * Rules: computed on read, as all views are. Confidence: HIGH when two classes agree and nobody
- *        disagrees; LOW when only one class speaks, or as many disagree as agree; else MEDIUM.
+ * Rules: computed on read. Confidence is HIGH when two classes agree and no witness disagrees; LOW
+ *        when only one class agrees, or at least as many disagree as agree; else MEDIUM.
  */
 #include "farshore/core/witness.h"
 
@@ -179,11 +179,11 @@ void view_verdict(const struct model *model, size_t region_index, struct verdict
     if (row->verdict == VERDICT_SUSPECT && judge_is_downable(row, &row->said)) {
         out->hold_left_ns = judge_hold_left_ns(model, row);
     }
-    /* Only where nothing but time is missing, or its servers are about to be asked. */
-    bool is_well = row->said.verdict == VERDICT_OK && !row->said.is_cut;
+    /* Show a countdown only if the region is healthy, or its servers are about to be polled. */
+    bool is_healthy = row->said.verdict == VERDICT_OK && !row->said.is_cut;
     bool is_returning = row->said.verdict == VERDICT_OK || row->said.verdict == VERDICT_UNKNOWN;
     if (row->verdict == VERDICT_DEGRADED &&
-        (is_well || (is_returning && judge_is_clearing(model, row)))) {
+        (is_healthy || (is_returning && judge_is_clearing(model, row)))) {
         int64_t left_ns = model->clear_ns - model_age(model, row->trouble_mono_ns);
         out->clear_left_ns = left_ns > 0 ? left_ns : 0; /* the next tick says OK */
     } else if (row->verdict == VERDICT_FLAPPING) {

@@ -1,15 +1,11 @@
 /*
- * witness.c - the witnesses of a region, from the model's samples.
+ * witness.c - the witnesses (health signals) of a region, from the model's samples.
  *
- * Why:   a verdict rests on named witnesses; the same list is judged, shown and written down.
- * How:   class A first, then what every other region says, then third parties. An arbiter's words
- *        are class C.
- *
- * Rules: what was sampled before a stand-still of our own says nothing. A gateway that is connected
- *        is no sign of life (a black hole looks connected for half a minute): messages that came in
- *        over it are. A region that is in doubt itself, or came back just now, says nothing of
- *        others.
- *
+ * Why:   the verdict, the screen and the record all use the same list of named witnesses.
+ * How:   class A first, then every other region, then third parties. An arbiter is class C.
+ * Rules: samples from before this process was suspended are ignored. A connected gateway is no sign
+ *        of life, because a black hole looks connected for about 30 s; only its traffic is. A
+ *        region that is suspect, or has just returned, does not report on others.
  * See:   verdict.c, witness_link.c; tests/unit/core/health/test_witness.c
  */
 #include "farshore/core/witness.h"
@@ -35,7 +31,6 @@ bool witness_is_refilling(const struct model *model)
            model_age(model, model->refill_mono_ns) <= MISSES * model->interval_ns;
 }
 
-/* Samples from before a stand-still of our own say nothing any more. */
 int64_t witness_since_refill(const struct model *model, int64_t mono_ns)
 {
     bool is_before = model->refill_mono_ns != NEVER && mono_ns < model->refill_mono_ns;
@@ -65,24 +60,24 @@ struct witness *witness_add(struct witness *out, size_t *count, size_t most, enu
 
 /* ---- class A ---- */
 
-/* Named by another server just now: its own answer may be on its way. */
-static bool is_unmet(const struct model *model, const struct server_row *row)
+/* True if another server has only just named this server, whose response may be in flight. */
+static bool awaits_first_reply(const struct model *model, const struct server_row *row)
 {
     return row->state == SERVER_UNKNOWN &&
            witness_is_within(model, row->since.mono_ns, witness_fresh_ns(model));
 }
 
-struct replies witness_replies(const struct model *model, uint32_t region, bool is_own_way)
+struct replies witness_replies(const struct model *model, uint32_t region, bool direct_only)
 {
     struct replies received = {.newest_mono_ns = NEVER, .bye_mono_ns = NEVER};
     int64_t fresh_ns = MISSES * model->interval_ns;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->region != region || is_unmet(model, row)) {
+        if (row->region != region || awaits_first_reply(model, row)) {
             continue;
         }
         int64_t last =
-            witness_since_refill(model, is_own_way ? row->own_mono_ns : row->last_mono_ns);
+            witness_since_refill(model, direct_only ? row->own_mono_ns : row->last_mono_ns);
         received.known++;
         received.gone += row->state == SERVER_GONE ? 1 : 0;
         if (row->state == SERVER_GONE && row->bye_mono_ns > received.bye_mono_ns) {
@@ -117,7 +112,7 @@ bool witness_is_login_wrong(const struct region_row *row)
     return row->conn == CONN_UP && row->conn_reason != NULL;
 }
 
-/* By the words of the server. */
+/* Detected by the server's error text. */
 static bool is_login_refused(const struct region_row *row)
 {
     static const char refusal[] = "authorization";
@@ -148,12 +143,11 @@ static void set_connection(const struct model *model, const struct region_row *r
     out->sample_mono_ns =
         received->newest_mono_ns > conn_mono_ns ? received->newest_mono_ns : conn_mono_ns;
     if (row->conn == CONN_UP) {
-        /* Its INFO, then its replies. */
+        /* Signs of life are the server's INFO, and later its replies. */
         out->life_mono_ns = is_met ? out->sample_mono_ns : received->newest_mono_ns;
         bool has_responded =
             (is_new && is_met) || witness_is_within(model, received->newest_mono_ns, fresh_ns);
-        bool is_open =
-            is_new || witness_is_login_wrong(row); /* whose server it is, and what it hears */
+        bool is_open = is_new || witness_is_login_wrong(row); /* too early, or a login fault */
         out->says = has_responded ? SAYS_UP : is_open ? SAYS_NOTHING : SAYS_SILENT;
     } else {
         out->life_mono_ns = received->newest_mono_ns;
@@ -180,9 +174,9 @@ static void set_servers(const struct model *model, const struct region_row *row,
             received->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
         out->says = could_answer && was_known ? SAYS_SILENT : SAYS_NOTHING;
     } else if (received->up < received->known && witness_is_refilling(model)) {
-        out->says = SAYS_NOTHING; /* who does not answer, and who has not yet, is not known */
+        out->says = SAYS_NOTHING; /* the missing servers may not have been polled yet */
     } else {
-        /* Right after a connection the rest of the answers is on its way. */
+        /* Just after connecting, the remaining responses may be in flight. */
         bool is_whole = received->up == received->known || (!could_answer && received->away == 0);
         out->says = is_whole && received->disabled == 0 ? SAYS_UP : SAYS_SICK;
     }
@@ -202,10 +196,10 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
     case PROBE_OK:
         out->says = SAYS_UP;
         break;
-    case PROBE_SLOW: /* what a third party would have reported, it has not */
+    case PROBE_SLOW: /* a third party's report is missing */
         out->says = is_ours ? SAYS_SICK : out->class == CLASS_C ? SAYS_NOTHING : SAYS_UP;
         break;
-    case PROBE_UNEXPECTED: /* whose front answers a third party nobody knows */
+    case PROBE_UNEXPECTED: /* the response may come from a proxy of the third party */
         out->says = is_ours ? SAYS_SICK : out->class == CLASS_C ? SAYS_NOTHING : SAYS_UP;
         break;
     case PROBE_HTTP5XX:
@@ -227,9 +221,9 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
 }
 
 /*
- * Write probes through one region's connection, of streams that live in the region. A leader
- * refuses the probe by itself, also while it does not know yet that it has lost its quorum: where
- * most servers are silent its answer is a sign of life and no more.
+ * Write probes through one region's connection, for the streams in `region`. A leader answers a
+ * probe alone, even before it notices a lost quorum, so with most servers silent that is only a
+ * sign of life.
  */
 static void set_writes(const struct model *model, uint32_t region, uint32_t via,
                        struct witness *out)
@@ -256,7 +250,7 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
         is_silent = is_silent || !is_answer;
         is_sick = is_sick || (is_answer && row->result != WRITE_TAKEN);
     }
-    if (via != region) { /* that another region cannot write may be its own trouble */
+    if (via != region) { /* a failure may be the other region's own fault */
         out->says = out->count > 0 ? SAYS_UP : SAYS_NOTHING;
     } else {
         struct replies received =
@@ -280,8 +274,9 @@ static bool has_writes(const struct model *model, uint32_t region, uint32_t via)
 }
 
 /*
- * Known to be gone before three misses: all servers said goodbye, or our connection broke and no
- * other region reaches it any more. What a probe saw before that moment is no life after it.
+ * When the region was known to be gone without waiting for three misses, or NEVER: all servers
+ * announced a shutdown, or our connection and all gateways broke. Earlier samples then do not
+ * count.
  */
 static int64_t gone_since(const struct model *model, const struct region_row *row,
                           const struct replies *received, const struct witness *others,
@@ -302,7 +297,7 @@ static int64_t gone_since(const struct model *model, const struct region_row *ro
     return is_broken && gateways > 0 && down == gateways ? row->conn_mono_ns : NEVER;
 }
 
-static void void_old_life(struct witness *out, size_t count, int64_t gone_mono_ns)
+static void discard_old_samples(struct witness *out, size_t count, int64_t gone_mono_ns)
 {
     for (size_t i = 0; i < count; i++) {
         struct witness *witness = &out[i];
@@ -312,7 +307,7 @@ static void void_old_life(struct witness *out, size_t count, int64_t gone_mono_n
         } else if (witness->sample_mono_ns <= gone_mono_ns) {
             witness->says = SAYS_NOTHING;
         } else if (witness->kind == WITNESS_WRITES && witness->life_mono_ns <= gone_mono_ns) {
-            witness->says = SAYS_SILENT; /* of several probes some have ended, others not yet */
+            witness->says = SAYS_SILENT; /* some probes have timed out, and others are pending */
         }
     }
 }
@@ -364,11 +359,11 @@ static size_t collect_own(const struct model *model, uint32_t region,
                    witness_add(out, &count, WITNESSES_MOST, WITNESS_WRITES, CLASS_A, region));
     }
     uint32_t stream = ROW_NONE;
-    const char *keeper = subjects_dissenter(model, region, &stream);
-    if (keeper != NULL && received->up > 0 && count < WITNESSES_MOST) {
+    const char *stale_server = subjects_dissenter(model, region, &stream);
+    if (stale_server != NULL && received->up > 0 && count < WITNESSES_MOST) {
         struct witness *witness =
             witness_add(out, &count, WITNESSES_MOST, WITNESS_SUBJECTS, CLASS_A, region);
-        witness->index = model_find_server(model, keeper);
+        witness->index = model_find_server(model, stale_server);
         witness->says = SAYS_SICK;
         witness->sample_mono_ns = received->newest_mono_ns;
     }
@@ -444,8 +439,8 @@ static size_t collect_others(const struct model *model, uint32_t region, struct 
             continue;
         }
         count = witness_testimony(model, region, other, out, count);
-        bool can_say = !judge_is_in_doubt(model, &model->regions[other]);
-        if (can_say && has_writes(model, region, other)) {
+        bool can_testify = !judge_is_in_doubt(model, &model->regions[other]);
+        if (can_testify && has_writes(model, region, other)) {
             struct witness *witness =
                 witness_add(out, &count, WITNESSES_MOST, WITNESS_WRITES,
                             model->regions[other].role == ROLE_ARBITER ? CLASS_C : CLASS_B, other);
@@ -468,7 +463,7 @@ size_t witness_collect(const struct model *model, uint32_t region,
     size_t other_count = collect_others(model, region, others);
     int64_t gone_mono_ns = gone_since(model, row, &received, others, other_count);
     if (gone_mono_ns != NEVER) {
-        void_old_life(out, count, gone_mono_ns);
+        discard_old_samples(out, count, gone_mono_ns);
     }
     count = collect_kubernetes(model, region, out, count);
     for (size_t i = 0; i < other_count && count < WITNESSES_MOST; i++) {

@@ -42,22 +42,22 @@ struct witness {
 
 /* ---- witness.c ---- */
 
-/* What a region's servers answered over a way: ours, or any. */
+/* The responses of a region's servers, over our direct connection or over any route. */
 struct replies {
-    uint32_t known, up, gone, away; /* away: not heard by any way */
+    uint32_t known, up, gone, away; /* away: not UP by any route */
     uint32_t disabled;              /* answer, but have shut JetStream off */
     int64_t newest_mono_ns;         /* NEVER */
-    int64_t bye_mono_ns;            /* of the last goodbye; NEVER */
+    int64_t bye_mono_ns;            /* of the last shutdown event, or NEVER */
 };
 /* Too many of its servers are silent for a stream that has a replica on each. */
 bool witness_is_minority(const struct replies *received);
-struct replies witness_replies(const struct model *model, uint32_t region, bool is_own_way);
+struct replies witness_replies(const struct model *model, uint32_t region, bool direct_only);
 
 /* The next free row, cleared; NULL when there is none. */
 struct witness *witness_add(struct witness *out, size_t *count, size_t most, enum witness_kind kind,
                             enum witness_class class, uint32_t source);
 
-/* Samples from before a stand-still of our own say nothing any more: NEVER. */
+/* Returns mono_ns, or NEVER if it is from before this process was last suspended. */
 int64_t witness_since_refill(const struct model *model, int64_t mono_ns);
 bool witness_is_within(const struct model *model, int64_t mono_ns, int64_t age_ns);
 /*
@@ -72,9 +72,9 @@ bool witness_is_relayed(const struct model *model, const struct region_row *row)
 
 /* Was our connection lost, or did an attempt fail? */
 bool witness_has_failed(const struct region_row *row);
-/* Is it up, with a login that no server answers? Then silence says nothing of the region. */
+/* True if connected with a login that gets no responses, so that silence proves nothing. */
 bool witness_is_login_wrong(const struct region_row *row);
-/* Why no server answers its login, or takes it; NULL well. */
+/* Why the login is rejected or gets no responses; NULL if it works. */
 const char *witness_login_fault(const struct region_row *row);
 /* What a probe's last result says, by the class that out has. */
 void witness_set_probe(const struct model *model, const struct probe_row *row, struct witness *out);
@@ -83,11 +83,11 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
 size_t witness_collect(const struct model *model, uint32_t region,
                        struct witness out[WITNESSES_MOST]);
 
-/* The region's own gateways that are broken, as words of class A. Returns the new count. */
+/* Add a class A witness for each of the region's broken outbound links. Returns the new count. */
 size_t witness_link_out(const struct model *model, uint32_t region, struct witness *out,
                         size_t count);
 
-/* What another region says of it. Returns the new count. */
+/* Add the witnesses that region `other` has of `region`. Returns the new count. */
 size_t witness_testimony(const struct model *model, uint32_t region, uint32_t other,
                          struct witness *out, size_t count);
 
@@ -95,13 +95,13 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
 size_t witness_controls(const struct model *model, uint32_t except,
                         struct witness out[CONTROLS_MOST]);
 
-/* The same for what is said of our own link: of a region in doubt only where no canary sings. */
+/* The same for judging our own link: suspect regions count only if no canary is up. */
 size_t witness_link_controls(const struct model *model, struct witness out[CONTROLS_MOST]);
 
-/* Does our own link fail, as far as a judgement about this region goes? ROW_NONE: at all. */
+/* True if our own link fails, ignoring the canary of this region (ROW_NONE: ignoring none). */
 bool witness_is_blind(const struct model *model, uint32_t region);
 
-/* After a stand-still of our own: are samples still missing? */
+/* True for the first intervals after this process was suspended, while samples are missing. */
 bool witness_is_refilling(const struct model *model);
 
 enum verdict witness_own_link(const struct model *model);
@@ -122,20 +122,17 @@ int witness_side(const struct witness *witness, enum verdict verdict);
 void witness_text(const struct model *model, uint32_t region, const struct witness *witness,
                   size_t number, struct witness_view *out);
 
-/* Have all of a region's servers said goodbye? */
+/* True if all of the region's servers have announced a shutdown. */
 bool witness_has_left(const struct model *model, uint32_t region);
 
-/*
- * Does a class beside A watch the region: by a word, or by samples in which no life is seen? A
- * probe that says nothing has not looked.
- */
+/* True if a class B or C witness has a result or, unless it is a probe, a recent sample. */
 bool witness_others_watch(const struct model *model, const struct witness *witnesses, size_t count);
 
-/* Write the change of a verdict down with all that was said. */
+/* Record a change of verdict with the results of all witnesses. */
 void witness_note_transition(struct model *model, uint32_t region, enum verdict before,
                              int64_t before_for_ns, const struct witness *witnesses, size_t count);
 
-/* What the verdict rests on, into the region's row. */
+/* Write the one-line reason for the verdict into the region's row. */
 void reason_give(struct model *model, uint32_t region, const struct witness *witnesses,
                  size_t count);
 
@@ -156,9 +153,9 @@ uint32_t judge_count_flaps(const struct model *model, const struct region_row *r
 int64_t judge_flap_window_ns(const struct model *model);
 /* May its silence become DOWN, as far as the witnesses go? */
 bool judge_is_downable(const struct region_row *row, const struct conclusion *now);
-/* Until DOWN: silence, and somebody beside us who watches it, both for the hold. */
+/* Time until DOWN. Both the silence and another source's observation must last for the hold. */
 int64_t judge_hold_left_ns(const struct model *model, const struct region_row *row);
-/* Well again, but not for the clear time. */
+/* True if the region has recovered, but the clear time has not passed yet. */
 bool judge_is_clearing(const struct model *model, const struct region_row *row);
 
 #endif

@@ -1,9 +1,8 @@
 /*
- * witness_link.c - what one region says of another: its gateways, its mirrors, its meta leader.
+ * witness_link.c - one region's witnesses of another: its gateways, mirrors and meta leader.
  *
- * Rules: see witness.c. Gateways of a region that came back take a moment more than its answers; a
- *        link that broke says so of the region at its other end only while that one's own region is
- *        well.
+ * Rules: see witness.c. A returning region's gateways connect a moment after its servers respond. A
+ *        broken link counts against one end only while the region at the other end is healthy.
  */
 #include <string.h>
 
@@ -11,13 +10,13 @@
 #include "farshore/base/duration.h"
 #include "witness_impl.h"
 
-static bool is_new(const struct model *model, uint32_t region)
+static bool has_just_returned(const struct model *model, uint32_t region)
 {
     return model_age(model, model->regions[region].back_mono_ns) < RETURN_NS;
 }
 
-static struct witness *put(struct witness *out, size_t *count, enum witness_kind kind,
-                           const struct model *model, uint32_t source)
+static struct witness *add_witness(struct witness *out, size_t *count, enum witness_kind kind,
+                                   const struct model *model, uint32_t source)
 {
     bool is_third = model->regions[source].role == ROLE_ARBITER;
     return witness_add(out, count, WITNESSES_MOST, kind, is_third ? CLASS_C : CLASS_B, source);
@@ -25,10 +24,8 @@ static struct witness *put(struct witness *out, size_t *count, enum witness_kind
 
 /* ---- the region's own gateways ---- */
 
-/*
- * Is a link broken for longer than an answer takes, with a region that is well otherwise? It has to
- * have answered well after the link broke: a dying one is silent before it is suspected.
- */
+/* True if a link to a healthy region has been broken for longer than a response takes. That region
+ * must have responded since, because a failing region is silent before it is SUSPECT. */
 static bool is_trouble(const struct model *model, const struct link_row *link, uint32_t other)
 {
     const struct region_row *row = &model->regions[other];
@@ -36,7 +33,7 @@ static bool is_trouble(const struct model *model, const struct link_row *link, u
     return is_broken && !judge_is_in_doubt(model, row) && judge_answers(model, other) &&
            row->last_mono_ns >= link->since.mono_ns + model->interval_ns / 2 &&
            model_age(model, link->since.mono_ns) > model->interval_ns / 2 * 3 &&
-           !is_new(model, other);
+           !has_just_returned(model, other);
 }
 
 size_t witness_link_out(const struct model *model, uint32_t region, struct witness *out,
@@ -44,10 +41,11 @@ size_t witness_link_out(const struct model *model, uint32_t region, struct witne
 {
     for (uint32_t i = 0; i < model->link_count; i++) {
         const struct link_row *link = &model->links[i];
-        if (link->from != region || !is_trouble(model, link, link->to) || is_new(model, region)) {
+        if (link->from != region || !is_trouble(model, link, link->to) ||
+            has_just_returned(model, region)) {
             continue;
         }
-        struct witness *witness = put(out, &count, WITNESS_LINK_OUT, model, link->to);
+        struct witness *witness = add_witness(out, &count, WITNESS_LINK_OUT, model, link->to);
         if (witness != NULL) {
             witness->class = CLASS_A;
             witness->says = SAYS_SICK;
@@ -61,11 +59,11 @@ size_t witness_link_out(const struct model *model, uint32_t region, struct witne
 
 struct outbounds {
     int64_t sample_mono_ns, received_mono_ns;
-    int64_t after_mono_ns; /* it was heard at some time between this and received_mono_ns */
+    int64_t after_mono_ns; /* the last traffic came between this and received_mono_ns */
     uint32_t up, of;
 };
 
-static struct outbounds hear_gateways(const struct model *model, uint32_t region, uint32_t other)
+static struct outbounds read_outbounds(const struct model *model, uint32_t region, uint32_t other)
 {
     struct outbounds received = {
         .sample_mono_ns = NEVER, .received_mono_ns = NEVER, .after_mono_ns = NEVER};
@@ -108,10 +106,10 @@ int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other)
 
 bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other)
 {
-    struct outbounds received = hear_gateways(model, home, other);
-    bool is_asked = received.of > 0 && received.sample_mono_ns != NEVER &&
-                    model_age(model, received.sample_mono_ns) <= MISSES * model->interval_ns;
-    if (!is_asked) {
+    struct outbounds received = read_outbounds(model, home, other);
+    bool is_sampled = received.of > 0 && received.sample_mono_ns != NEVER &&
+                      model_age(model, received.sample_mono_ns) <= MISSES * model->interval_ns;
+    if (!is_sampled) {
         return false;
     }
     int64_t since_ns =
@@ -122,7 +120,7 @@ bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other
 
 static void set_gateway(const struct model *model, const struct link_row *link, struct witness *out)
 {
-    struct outbounds received = hear_gateways(model, link->to, link->from);
+    struct outbounds received = read_outbounds(model, link->to, link->from);
     bool is_refilled =
         model->refill_mono_ns == NEVER || received.sample_mono_ns >= model->refill_mono_ns;
     out->count = received.up;
@@ -134,7 +132,8 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
     if (!is_refilled || received.sample_mono_ns == NEVER) {
         return;
     }
-    bool is_moment = is_new(model, link->from) || is_new(model, link->to);
+    bool is_reconnecting =
+        has_just_returned(model, link->from) || has_just_returned(model, link->to);
     bool has_responded = received.received_mono_ns != NEVER &&
                          model_age(model, received.received_mono_ns) <= witness_fresh_ns(model);
     switch (link->state) {
@@ -142,13 +141,14 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
         out->says = has_responded ? SAYS_UP : SAYS_NOTHING;
         break;
     case LINK_DEGRADED:
-        out->says = model_age(model, link->since.mono_ns) > 2 * model->interval_ns && !is_moment
-                        ? SAYS_SICK
-                    : has_responded ? SAYS_UP
-                                    : SAYS_NOTHING;
+        out->says =
+            model_age(model, link->since.mono_ns) > 2 * model->interval_ns && !is_reconnecting
+                ? SAYS_SICK
+            : has_responded ? SAYS_UP
+                            : SAYS_NOTHING;
         break;
     case LINK_DOWN:
-        out->says = is_moment ? SAYS_NOTHING : SAYS_SILENT;
+        out->says = is_reconnecting ? SAYS_NOTHING : SAYS_SILENT;
         break;
     case LINK_UNKNOWN:
         break;
@@ -194,9 +194,9 @@ static void set_peers(const struct model *model, const struct peer_reports *rece
     }
 }
 
-/* Without a gateway, what mirrors and the meta leader heard before it went is no life after. */
-static void void_contacts(const struct model *model, uint32_t region, uint32_t other,
-                          struct witness *out, size_t count)
+/* Once the gateway is down, earlier contacts of mirrors and the meta leader do not count. */
+static void discard_old_contacts(const struct model *model, uint32_t region, uint32_t other,
+                                 struct witness *out, size_t count)
 {
     const struct link_row *link = model_find_link(model, other, region);
     for (size_t i = 0; i < count; i++) {
@@ -214,37 +214,38 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
     size_t first = count;
     const struct link_row *link = model_find_link(model, other, region);
     struct peer_reports received;
-    bool can_say = judge_answers(model, other) &&
-                   !judge_is_in_doubt(model, &model->regions[other]) &&
-                   !witness_has_only_silent_streams(model, region) &&
-                   !(witness_is_refilling(model) &&
-                     model->regions[other].last_mono_ns < model->refill_mono_ns);
+    bool can_testify = judge_answers(model, other) &&
+                       !judge_is_in_doubt(model, &model->regions[other]) &&
+                       !witness_has_only_silent_streams(model, region) &&
+                       !(witness_is_refilling(model) &&
+                         model->regions[other].last_mono_ns < model->refill_mono_ns);
     if (link != NULL) {
-        struct witness *witness = put(out, &count, WITNESS_GATEWAY, model, other);
-        if (witness != NULL && can_say) {
+        struct witness *witness = add_witness(out, &count, WITNESS_GATEWAY, model, other);
+        if (witness != NULL && can_testify) {
             set_gateway(model, link, witness);
         }
     }
     const struct reach_row *reach = model_find_reach(model, region, other);
     if (reach != NULL) {
-        struct witness *witness = put(out, &count, WITNESS_REACH, model, other);
-        if (witness != NULL && can_say) {
+        struct witness *witness = add_witness(out, &count, WITNESS_REACH, model, other);
+        if (witness != NULL && can_testify) {
             witness_set_reach(model, reach, witness);
         }
     }
     if (other < CONTACT_REGIONS && region < CONTACT_REGIONS &&
         model->contacts[other][region].report_mono_ns != NEVER) {
-        struct witness *witness = put(out, &count, WITNESS_MIRRORS, model, other);
-        if (witness != NULL && can_say) {
+        struct witness *witness = add_witness(out, &count, WITNESS_MIRRORS, model, other);
+        if (witness != NULL && can_testify) {
             set_mirrors(model, region, other, witness);
         }
     }
-    if (can_say && judge_peers_of(model, region, &received) && received.leader_region == other) {
-        struct witness *witness = put(out, &count, WITNESS_PEERS, model, other);
+    if (can_testify && judge_peers_of(model, region, &received) &&
+        received.leader_region == other) {
+        struct witness *witness = add_witness(out, &count, WITNESS_PEERS, model, other);
         if (witness != NULL) {
             set_peers(model, &received, witness);
         }
     }
-    void_contacts(model, region, other, out + first, count - first);
+    discard_old_contacts(model, region, other, out + first, count - first);
     return count;
 }

@@ -1,11 +1,10 @@
 /*
- * witness_own.c - the canaries of our own link, and whether it fails.
+ * witness_own.c - canaries that show whether our own link fails.
  *
- * Why:   what we do not hear may be our own fault.
- * How:   the controls of the configuration, and each region's own connection: those that others
- *        have lost too tell nothing of our link, and one that was never reached is no canary yet.
- * Rules: when more canaries fail than sing, nothing is concluded of a region that is silent; nor
- *        before all could have connected and answered again.
+ * How:   the canaries are the configured control probes and each region's connection, except for
+ *        regions that others have lost too, or that were never reached.
+ * Rules: a silent region gets no verdict while most canaries fail, or before it has had time to
+ *        reconnect and respond.
  */
 #include <string.h>
 
@@ -38,15 +37,15 @@ static void set_canary(const struct model *model, uint32_t region, struct witnes
 {
     const struct region_row *row = &model->regions[region];
     struct replies received = witness_replies(model, region, true);
-    /* Younger than what makes a region silent, so that a canary falls silent before it. */
+    /* Shorter than a region's freshness limit, so that a canary stops counting as up first. */
     int64_t young_ns = model->interval_ns * 3 / 2;
     out->sample_mono_ns = received.newest_mono_ns;
     out->life_mono_ns = received.newest_mono_ns;
     if (witness_is_login_wrong(row)) {
-        return; /* nobody may answer it: no canary */
+        return; /* a login that gets no responses is useless as a canary */
     }
     if (row->conn != CONN_UP) {
-        /* What never was reached from here is no canary yet. */
+        /* A region that was never reached is not a canary yet. */
         out->says = row->conn_mono_ns != NEVER ? SAYS_SILENT : SAYS_NOTHING;
     } else if (witness_is_within(model, received.newest_mono_ns, young_ns) ||
                witness_is_within(model, row->conn_mono_ns, young_ns)) {
@@ -73,7 +72,7 @@ size_t witness_controls(const struct model *model, uint32_t except,
     }
     for (uint32_t i = 0; i < model->region_count && count < CONTROLS_MOST; i++) {
         const struct region_row *row = &model->regions[i];
-        /* A region that others have lost too tells nothing of our link. */
+        /* A region that others have lost too proves nothing about our link. */
         if (i != except && witness_is_direct(row) && !row->said.is_downable) {
             set_canary(model, i,
                        witness_add(out, &count, CONTROLS_MOST, WITNESS_CANARY, CLASS_CONTROL, i));
@@ -96,7 +95,7 @@ static struct canaries count_canaries(const struct witness *controls, size_t cou
     return counted;
 }
 
-/* Is it a region's connection that fails, and may the region be down itself? */
+/* True if the canary is a failed connection to a region that may itself be down. */
 static bool is_excused(const struct model *model, const struct witness *control)
 {
     if (control->kind != WITNESS_CANARY || control->says != SAYS_SILENT) {
@@ -121,7 +120,7 @@ size_t witness_link_controls(const struct model *model, struct witness out[CONTR
     return kept;
 }
 
-static bool is_heard_at_all(const struct model *model)
+static bool has_recent_response(const struct model *model)
 {
     return witness_is_within(model, witness_since_refill(model, model->last_answer_mono_ns),
                              model->interval_ns * 3 / 2);
@@ -163,8 +162,8 @@ bool witness_is_blind(const struct model *model, uint32_t region)
     size_t count = witness_controls(model, region, controls);
     struct canaries counted = count_canaries(controls, count);
     if (counted.up + counted.failing == 0) {
-        /* Nobody else to ask: silence after a goodbye is no fault of our link. */
-        return model->last_answer_mono_ns != NEVER && !is_heard_at_all(model) &&
+        /* Without canaries, total silence means blind, unless the servers announced a shutdown. */
+        return model->last_answer_mono_ns != NEVER && !has_recent_response(model) &&
                !witness_has_left(model, region);
     }
     return counted.failing > counted.up;
@@ -187,12 +186,12 @@ enum verdict witness_own_link(const struct model *model)
     struct witness controls[CONTROLS_MOST];
     size_t count = witness_link_controls(model, controls);
     struct canaries counted = count_canaries(controls, count);
-    bool was_heard = model->last_answer_mono_ns != NEVER;
-    if (was_heard && counted.up == 0 && judge_is_refusing(model, 0)) {
+    bool had_response = model->last_answer_mono_ns != NEVER;
+    if (had_response && counted.up == 0 && judge_is_refusing(model, 0)) {
         return VERDICT_OK; /* a refusal is a response */
     }
-    if (counted.up == 0 && !is_heard_at_all(model)) {
-        bool is_blind = was_heard || counted.failing > 0;
+    if (counted.up == 0 && !has_recent_response(model)) {
+        bool is_blind = had_response || counted.failing > 0;
         return is_blind ? VERDICT_BLIND : VERDICT_UNKNOWN;
     }
     if (counted.up == 0 && counted.failing == 0) {

@@ -17,10 +17,10 @@
 #include "farshore/base/hash.h"
 #include "farshore/core/json.h"
 
-#define NAME_BYTES 128 /* longer ones are told apart by their length and what of them fits */
+#define NAME_BYTES 128 /* longer names are compared by length and prefix */
 #define EDITS_MOST 32  /* bits of `done` */
 
-struct editing {
+struct edit_ctx {
     struct json_reader in;
     const struct edit *edits;
     size_t edit_count;
@@ -28,9 +28,9 @@ struct editing {
     struct strbuf seen; /* a hash of each member's name */
     struct strbuf *out;
     size_t from;     /* not copied yet */
-    size_t end;      /* of the last member, or behind the opening brace */
-    bool has_member; /* in what is kept so far */
-    bool is_cut;     /* the members before this one went: what follows begins at its key */
+    size_t end;      /* end of the last member, or of the opening brace */
+    bool has_member; /* in the output so far */
+    bool is_cut;     /* all earlier members were removed */
 };
 
 static char lower(char c)
@@ -61,132 +61,132 @@ static bool is_same_name(const char *a, const char *b)
     return *a == lower(*b);
 }
 
-/* Notes the current key; false when it stood there before. */
-static bool note_name(struct editing *editing, const struct key_name *name)
+/* Records the current key; false if it is a duplicate. */
+static bool note_name(struct edit_ctx *edit_ctx, const struct key_name *name)
 {
     uint64_t hash = hash_finish(hash_u64(hash_text(HASH_SEED, name->text), name->length));
-    for (size_t at = 0; at < editing->seen.length; at += sizeof(hash)) {
-        if (memcmp(editing->seen.text + at, &hash, sizeof(hash)) == 0) {
+    for (size_t at = 0; at < edit_ctx->seen.length; at += sizeof(hash)) {
+        if (memcmp(edit_ctx->seen.text + at, &hash, sizeof(hash)) == 0) {
             return false;
         }
     }
-    strbuf_put_bytes(&editing->seen, (const char *)&hash, sizeof(hash));
+    strbuf_put_bytes(&edit_ctx->seen, (const char *)&hash, sizeof(hash));
     return true;
 }
 
-static void copy_to(struct editing *editing, size_t end)
+static void copy_to(struct edit_ctx *edit_ctx, size_t end)
 {
-    if (end > editing->from) {
-        strbuf_put_bytes(editing->out, editing->in.text + editing->from, end - editing->from);
+    if (end > edit_ctx->from) {
+        strbuf_put_bytes(edit_ctx->out, edit_ctx->in.text + edit_ctx->from, end - edit_ctx->from);
     }
-    editing->from = end;
+    edit_ctx->from = end;
 }
 
 /* The edit of the current key, or edit_count; one that differs in case alone is refused. */
-static size_t find_edit(const struct editing *editing, const struct key_name *name,
+static size_t find_edit(const struct edit_ctx *edit_ctx, const struct key_name *name,
                         bool *is_refused)
 {
-    for (size_t i = 0; i < editing->edit_count; i++) {
-        if (json_key_is(&editing->in, editing->edits[i].name)) {
+    for (size_t i = 0; i < edit_ctx->edit_count; i++) {
+        if (json_key_is(&edit_ctx->in, edit_ctx->edits[i].name)) {
             return i;
         }
         *is_refused |=
-            name->length < sizeof(name->text) && is_same_name(name->text, editing->edits[i].name);
+            name->length < sizeof(name->text) && is_same_name(name->text, edit_ctx->edits[i].name);
     }
-    return editing->edit_count;
+    return edit_ctx->edit_count;
 }
 
-static void remove_member(struct editing *editing)
+static void remove_member(struct edit_ctx *edit_ctx)
 {
-    if (editing->has_member) {
-        copy_to(editing, editing->end); /* the comma before it goes */
+    if (edit_ctx->has_member) {
+        copy_to(edit_ctx, edit_ctx->end); /* drop the comma before the member */
     } else {
-        editing->is_cut = true; /* the one behind it does */
+        edit_ctx->is_cut = true; /* drop the comma after the member */
     }
 }
 
 /* One member, whose key was just read; key_at is its opening quote. */
-static bool edit_member(struct editing *editing, size_t key_at, struct err *err)
+static bool edit_member(struct edit_ctx *edit_ctx, size_t key_at, struct err *err)
 {
     const char *value = NULL;
     size_t value_bytes = 0;
     struct key_name name;
-    read_name(&editing->in, &name);
-    bool is_refused = !note_name(editing, &name);
-    size_t which = find_edit(editing, &name, &is_refused);
+    read_name(&edit_ctx->in, &name);
+    bool is_refused = !note_name(edit_ctx, &name);
+    size_t which = find_edit(edit_ctx, &name, &is_refused);
     if (is_refused) {
         err_set(err, ST_INVALID, "a member stands there twice: %.*s",
-                (int)(editing->in.token_length < 64 ? editing->in.token_length : 64),
-                editing->in.token);
+                (int)(edit_ctx->in.token_length < 64 ? edit_ctx->in.token_length : 64),
+                edit_ctx->in.token);
         return false;
     }
-    if (!json_read_raw(&editing->in, &value, &value_bytes)) {
+    if (!json_read_raw(&edit_ctx->in, &value, &value_bytes)) {
         return false;
     }
-    size_t value_at = (size_t)(value - editing->in.text);
-    const struct edit *edit = which < editing->edit_count ? &editing->edits[which] : NULL;
-    editing->done |= edit != NULL ? UINT32_C(1) << which : 0;
+    size_t value_at = (size_t)(value - edit_ctx->in.text);
+    const struct edit *edit = which < edit_ctx->edit_count ? &edit_ctx->edits[which] : NULL;
+    edit_ctx->done |= edit != NULL ? UINT32_C(1) << which : 0;
     if (edit != NULL && edit->value == NULL) {
-        remove_member(editing);
-        editing->from = editing->has_member ? value_at + value_bytes : editing->from;
+        remove_member(edit_ctx);
+        edit_ctx->from = edit_ctx->has_member ? value_at + value_bytes : edit_ctx->from;
     } else {
-        if (editing->is_cut) {
-            editing->from = key_at;
-            editing->is_cut = false;
+        if (edit_ctx->is_cut) {
+            edit_ctx->from = key_at;
+            edit_ctx->is_cut = false;
         }
         if (edit != NULL) {
-            copy_to(editing, value_at);
-            strbuf_put(editing->out, edit->value);
-            editing->from = value_at + value_bytes;
+            copy_to(edit_ctx, value_at);
+            strbuf_put(edit_ctx->out, edit->value);
+            edit_ctx->from = value_at + value_bytes;
         }
-        editing->has_member = true;
+        edit_ctx->has_member = true;
     }
-    editing->end = value_at + value_bytes;
+    edit_ctx->end = value_at + value_bytes;
     return true;
 }
 
-/* Those whose member was not there, behind the last one. */
-static void add_missing(struct editing *editing)
+/* Append the members that the object did not have. */
+static void add_missing(struct edit_ctx *edit_ctx)
 {
-    if (editing->is_cut) {
-        editing->from = editing->end; /* nothing of it is left */
+    if (edit_ctx->is_cut) {
+        edit_ctx->from = edit_ctx->end; /* all members were removed */
     }
-    for (size_t i = 0; i < editing->edit_count; i++) {
-        const struct edit *edit = &editing->edits[i];
-        if (edit->value == NULL || (editing->done >> i & 1) != 0) {
+    for (size_t i = 0; i < edit_ctx->edit_count; i++) {
+        const struct edit *edit = &edit_ctx->edits[i];
+        if (edit->value == NULL || (edit_ctx->done >> i & 1) != 0) {
             continue;
         }
-        copy_to(editing, editing->end);
-        strbuf_put(editing->out, editing->has_member ? "," : "");
-        strbuf_put_json(editing->out, edit->name);
-        strbuf_put_char(editing->out, ':');
-        strbuf_put(editing->out, edit->value);
-        editing->has_member = true;
+        copy_to(edit_ctx, edit_ctx->end);
+        strbuf_put(edit_ctx->out, edit_ctx->has_member ? "," : "");
+        strbuf_put_json(edit_ctx->out, edit->name);
+        strbuf_put_char(edit_ctx->out, ':');
+        strbuf_put(edit_ctx->out, edit->value);
+        edit_ctx->has_member = true;
     }
 }
 
-static bool edit_members(struct editing *editing, struct err *err)
+static bool edit_members(struct edit_ctx *edit_ctx, struct err *err)
 {
-    struct json_reader *in = &editing->in;
+    struct json_reader *in = &edit_ctx->in;
     if (json_next(in) != JSON_OBJECT) {
         return false;
     }
-    editing->end = in->at;
-    copy_to(editing, in->at);
+    edit_ctx->end = in->at;
+    copy_to(edit_ctx, in->at);
     while (json_key(in)) {
         size_t key_at = (size_t)(in->token - in->text) - 1;
-        if (!editing->has_member && !editing->is_cut) {
-            copy_to(editing, key_at); /* white space before the first one stays */
+        if (!edit_ctx->has_member && !edit_ctx->is_cut) {
+            copy_to(edit_ctx, key_at); /* white space before the first one stays */
         }
-        if (!edit_member(editing, key_at, err)) {
+        if (!edit_member(edit_ctx, key_at, err)) {
             return false;
         }
     }
     if (in->has_failed || json_next(in) != JSON_END) {
         return false;
     }
-    add_missing(editing);
-    copy_to(editing, in->length);
+    add_missing(edit_ctx);
+    copy_to(edit_ctx, in->length);
     return true;
 }
 
@@ -206,13 +206,13 @@ enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit 
             return err_set(err, ST_INVALID, "the new value of %s is no JSON", edits[i].name);
         }
     }
-    struct editing editing = {.edits = edits, .edit_count = edit_count, .out = out};
+    struct edit_ctx edit_ctx = {.edits = edits, .edit_count = edit_count, .out = out};
     size_t length = out->length;
-    json_begin(&editing.in, raw, raw_bytes);
-    strbuf_init(&editing.seen, out->alloc);
-    bool is_good = edit_members(&editing, err);
-    bool has_failed = out->has_failed || editing.seen.has_failed;
-    strbuf_destroy(&editing.seen);
+    json_begin(&edit_ctx.in, raw, raw_bytes);
+    strbuf_init(&edit_ctx.seen, out->alloc);
+    bool is_good = edit_members(&edit_ctx, err);
+    bool has_failed = out->has_failed || edit_ctx.seen.has_failed;
+    strbuf_destroy(&edit_ctx.seen);
     if (is_good && !has_failed) {
         return ST_OK;
     }

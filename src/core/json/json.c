@@ -48,7 +48,7 @@ static void skip_blanks(struct json_reader *in)
     }
 }
 
-/* The string whose opening quote is at in->at; leaves at behind the closing one. */
+/* Read the string whose opening quote is at in->at, and advance past its closing quote. */
 static bool take_string(struct json_reader *in)
 {
     size_t start = in->at + 1;

@@ -69,7 +69,7 @@ static size_t encode_utf8(char *out, uint32_t codepoint)
     return 4;
 }
 
-/* \uXXXX at bytes (behind the 'u'), with its low surrogate if one follows. Returns bytes used. */
+/* Decode the XXXX of \uXXXX, with its low surrogate if one follows. Returns bytes used. */
 static size_t decode_u_escape(const char *bytes, size_t count, uint32_t *codepoint)
 {
     int32_t unit = hex4(bytes, count);
@@ -88,7 +88,7 @@ static size_t decode_u_escape(const char *bytes, size_t count, uint32_t *codepoi
     return 4;
 }
 
-/* One escape at bytes (behind the backslash). Returns bytes used. */
+/* Decode the escape that follows a backslash. Returns bytes used. */
 static size_t decode_escape(const char *bytes, size_t count, uint32_t *codepoint)
 {
     static const char plain[] = "\"\\/bfnrt";

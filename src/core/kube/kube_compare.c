@@ -203,7 +203,7 @@ static struct kube_secret_side side_of(const struct model *model, size_t region,
     return out;
 }
 
-static bool is_unwell(const struct kube_secret_side *side)
+static bool is_unhealthy(const struct kube_secret_side *side)
 {
     return side->secret != NULL && (!side->secret->is_ready || side->is_stale || side->is_behind);
 }
@@ -219,8 +219,8 @@ bool view_kube_next_secret(const struct model *model, struct kube_pair pair, siz
         .ref = match.ref,
         .primary = side_of(model, pair.primary, match.primary, match.standby),
         .standby = side_of(model, pair.standby, match.standby, match.primary)};
-    out->severity = is_unwell(&out->primary) || is_unwell(&out->standby) ? SEV_WARN
-                    : !match.is_known                                    ? SEV_UNKNOWN
+    out->severity = is_unhealthy(&out->primary) || is_unhealthy(&out->standby) ? SEV_WARN
+                    : !match.is_known                                          ? SEV_UNKNOWN
                     : match.standby == NULL ? kube_severity_of_missing(model)
                                             : SEV_OK;
     return true;

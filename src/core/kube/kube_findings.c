@@ -14,11 +14,11 @@ struct number_text {
     char text[DURATION_TEXT_BYTES > NUMBER_TEXT_BYTES ? DURATION_TEXT_BYTES : NUMBER_TEXT_BYTES];
 };
 
-static const char *print_with(struct number_text *room, size_t (*print)(char *, int64_t),
+static const char *print_with(struct number_text *buffer, size_t (*print)(char *, int64_t),
                               int64_t number)
 {
-    (void)print(room->text, number);
-    return room->text;
+    (void)print(buffer->text, number);
+    return buffer->text;
 }
 
 /* Texts that are valid until the end of the enclosing block. */

@@ -37,7 +37,7 @@ void listed_configs(const char *data, size_t length,
     struct listing listing = {.take = take, .context = context};
     const struct jsz_visitor visitor = {.context = &listing, .on_stream = on_stream};
     struct jsz_summary summary;
-    /* Check the whole list first: none of one that breaks off is used. */
+    /* json_has() parses the whole list, so a truncated list is ignored entirely. */
     if (json_has(json_span(data, length), "account_details")) {
         (void)jsz_decode(json_span(data, length), &visitor, &summary);
     }

@@ -1,7 +1,7 @@
 /*
- * stream_limits.c - what kind of stream a name stands for, and how two streams' limits differ.
+ * stream_limits.c - classify streams and consumers, and compare the limits of two streams.
  *
- * See: include/farshore/core/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   include/farshore/core/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
  */
 #include "farshore/core/stream_limits.h"
 

@@ -1,11 +1,12 @@
 /*
  * tail_mirror.c - the name and the config of a tail mirror.
  *
- * Rules: it has no max_age, because a server drops expired messages when it starts, before it hears
- *        that the stream is held.
- * Facts: measured on 2.10.27, 2.12.15 and 2.15.3 with three replicas. A work queue removes a job that
- *        only a source has a consumer for. On 2.12.15 a source of an interest stream removes messages
- *        that a durable consumer still needs, and a source stops at a message with Nats-Schedule.
+ * Rules: it has no max_age, because a server drops expired messages when it starts, before it
+ *        learns that the stream is held.
+ * Facts: measured on 2.10.27, 2.12.15 and 2.15.3 with three replicas. A work queue removes a job
+ *        that only a source has a consumer for. On 2.12.15 a source of an interest stream removes
+ *        messages that a durable consumer still needs, and a source stops at a message with
+ *        Nats-Schedule.
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
  */
 #include "farshore/core/tail_mirror.h"
@@ -121,7 +122,7 @@ void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *
     json_int(&json, "max_bytes", spec->max_bytes);
     json_int(&json, "num_replicas", 1);
     json_int(&json, "duplicate_window", SHORTEST_WINDOW_NS);
-    json_bool(&json, "allow_rollup_hdrs", true); /* it would stall at an object store's first one */
+    json_bool(&json, "allow_rollup_hdrs", true); /* an object store's roll-up would stall it */
     json_raw_span(&json, "placement", spec->placement);
     json_open(&json, "sources", '[');
     json_open(&json, NULL, '{');

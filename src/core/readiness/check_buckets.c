@@ -1,10 +1,9 @@
 /*
- * check_buckets.c - the lock, the state and the journal that a run keeps in the standby, and who
- * fills the state: the observer, and the last rehearsal.
+ * check_buckets.c - the lock, state and journal buckets, the observer, and the last rehearsal.
  *
- * Why:   a run without its lock does not start; one that locks another account's bucket excludes
- *        nobody.
- * Rules: a bucket is a stream of an account: that of the first operator.app login.
+ * Why:   a run cannot start without its lock, and a lock in the wrong account excludes no other
+ *        run.
+ * Rules: the buckets belong to the account of the first operator.app login.
  * See:   docs/SETUP.md "Checks"
  */
 #include <string.h>
@@ -30,7 +29,7 @@ struct advice {
     const char *listed; /* an account of a later login in which a bucket was found; NULL none */
 };
 
-/* The bucket of that account, and another's of its name; NULL none. */
+/* The bucket in that account, and one of the same name in another account; NULL none. */
 struct found {
     const struct ready_stream *own, *other;
 };
@@ -192,7 +191,7 @@ const struct ready_check_def ready_check_buckets = {
     .run = check_buckets,
 };
 
-/* Without one a failover works for whoever watched the region die, and for nobody else. */
+/* Without an observer, only a farshore process that saw the region fail can fail it over. */
 static void check_observer(struct ready_ctx *ctx)
 {
     struct observer_view observer;

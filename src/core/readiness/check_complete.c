@@ -32,11 +32,11 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
                                                FATE_PURGED};
     enum ready_result worst = READY_GO;
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
-        char sentence[FATE_TEXT_BYTES];
+        char explanation[FATE_TEXT_BYTES];
         if (fate_has(fate, reasons[i])) {
             enum ready_result result = result_of(fate, reasons[i], contact);
-            fate_explain(fate, reasons[i], sentence);
-            STRBUF_PUT(text, text->length > 0 ? "; " : "", sentence);
+            fate_explain(fate, reasons[i], explanation);
+            STRBUF_PUT(text, text->length > 0 ? "; " : "", explanation);
             worst = result > worst ? result : worst;
             ctx->fate_reasons |= result != READY_GO ? 1u << reasons[i] : 0;
         }
@@ -51,10 +51,8 @@ static int64_t count_gaps(const struct ready_stream *stream)
                : 0;
 }
 
-/*
- * A mirror copies no delete and no purge. How many messages does it still have at least that its origin has
- * removed after its first one? Not those that the origin's own config removes again from the copy.
- */
+/* A lower bound on the messages that the origin deleted or purged after its first one, and the
+ * mirror still has. Excludes those that the origin's config would remove from the copy too. */
 static int64_t count_removed(const struct ready_stream *origin, const struct ready_stream *mirror)
 {
     int64_t per_subject = origin->limits.msgs_per_subject;
@@ -65,11 +63,11 @@ static int64_t count_removed(const struct ready_stream *origin, const struct rea
         return 0;
     }
     int64_t lag = wide_count(wide_signed(origin->last_seq) - wide_signed(mirror->last_seq));
-    /* The mirror's gaps before the origin's first message say nothing, and cannot be told from the others. */
+    /* Gaps before the origin's first message are irrelevant, but cannot be counted separately. */
     return wide_count(count_gaps(origin) - count_gaps(mirror) - 2 * lag);
 }
 
-/* In a queue they are mostly jobs that were finished out of order, which is no fault. */
+/* In a queue, removed messages are mostly jobs that finished out of order, which is normal. */
 static enum ready_result explain_removed(const struct ready_ctx *ctx,
                                          const struct ready_stream *mirror, struct strbuf *text)
 {
@@ -135,17 +133,17 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     if (contact->state == MIRROR_BEHIND && explain_stall(ctx, mirror, &text)) {
         result = result > READY_WARN ? result : READY_WARN;
     }
-    enum ready_result doubt = ready_of_mirror(contact->state);
+    enum ready_result contact_result = ready_of_mirror(contact->state);
     const char *then = text.length > 0 ? "; " : "";
     if (contact->origin_break == ORIGIN_THROWN_BACK && contact->rewritten > 0) {
         STRBUF_PUT(&text, " (", ready_print(&count, contact->rewritten), " so far)");
     } else if (contact->origin_break < ORIGIN_THROWN_BACK && contact->ahead > 0) {
-        doubt = doubt > READY_UNKNOWN ? doubt : READY_UNKNOWN;
+        contact_result = contact_result > READY_UNKNOWN ? contact_result : READY_UNKNOWN;
         ctx->fate_reasons |= 1u << FATE_ROLLED_BACK;
         STRBUF_PUT(&text, then, "has ", ready_print(&count, contact->ahead),
                    " messages that its origin ", fate->stream,
                    " lacks; unknown what the origin has written since it lost them");
-    } else if (doubt != READY_GO) {
+    } else if (contact_result != READY_GO) {
         STRBUF_PUT(&text, then, name_of(&names_mirror_state, contact->state),
                    ": unknown which messages it lacks now");
     } else if (text.length == 0) {
@@ -155,7 +153,7 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
                 ? "complete by counts: it has no more gaps than its origin has deleted messages"
                 : "complete up to its last message");
     }
-    ITEM(ctx, doubt > result ? doubt : result, name, text.text);
+    ITEM(ctx, contact_result > result ? contact_result : result, name, text.text);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
 }

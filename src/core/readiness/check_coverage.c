@@ -56,11 +56,11 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     }
     strbuf_init(&text, ctx->report->alloc);
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
-        char sentence[FATE_TEXT_BYTES];
+        char explanation[FATE_TEXT_BYTES];
         if (fate_has(fate, reason) && !is_about_content(reason)) {
             enum ready_result result = result_of(ctx, fate, reason);
-            fate_explain(fate, reason, sentence);
-            STRBUF_PUT(&text, text.length > 0 ? "; " : "", sentence);
+            fate_explain(fate, reason, explanation);
+            STRBUF_PUT(&text, text.length > 0 ? "; " : "", explanation);
             worst = result > worst ? result : worst;
             ctx->fate_reasons |= result == READY_WARN || result == READY_STOP ? 1u << reason : 0;
         }

@@ -1,12 +1,11 @@
 /*
  * check_dns.c - would users follow a failover in time?
  *
- * Why:   a flip takes as long as old answers live; a resolver that does not answer, or an API that disagrees
- *        with its servers, is else found out in the middle of it.
- * Rules: a TTL counts as the zone's servers have it. Who is silent is named once, however many records he was
- *        asked for. Without configured records nothing is to be flipped, and that is said.
- *        A record "can be flipped" only if its provider proved that in the survey.
- * See:   docs/SETUP.md "Checks"; failover/prepare/check_flip.c asks the providers
+ * Why:   a flip takes as long as old answers stay cached. A dead resolver, or an API that disagrees
+ *        with its servers, should be found before the flip.
+ * Rules: the TTL is that of the authoritative servers. A silent server is listed once for all
+ *        records. A record "can be flipped" only if its provider proved that in the survey.
+ * See:   docs/SETUP.md "Checks"; failover/prepare/check_flip.c queries the providers
  */
 #include <string.h>
 
@@ -129,7 +128,7 @@ static bool is_only_private(const struct ready_ctx *ctx, const struct dns_record
     return is_any;
 }
 
-/* Where DNS does not show the target, the survey's reading of the API stands in for it. */
+/* Where DNS does not show the target, use the values that the survey read from the API. */
 static void take_surveyed(const struct model *model, const struct ready_record *api,
                           struct dns_record_view *record)
 {
@@ -274,15 +273,15 @@ static bool is_named(const struct ready_ctx *ctx, const char *server)
     return false;
 }
 
-/* Servers of the zone and resolvers that say nothing; the API is the flip's own matter. */
+/* Report authoritative servers and resolvers that do not answer; judge_record() covers the API. */
 static void judge_silence(struct ready_ctx *ctx, uint32_t record)
 {
     for (uint32_t i = 0; i < view_dns_answers(ctx->model, record); i++) {
         struct dns_answer_view answer;
         view_dns_answer(ctx->model, record, i, &answer);
-        bool is_asked = answer.role == DNS_ROLE_RESOLVER || answer.role == DNS_ROLE_AUTH;
+        bool is_dns_server = answer.role == DNS_ROLE_RESOLVER || answer.role == DNS_ROLE_AUTH;
         bool is_silent = answer.trust != TRUST_OK && answer.outcome != DNS_ANSWER_OK;
-        if (is_asked && is_silent && !is_named(ctx, answer.server)) {
+        if (is_dns_server && is_silent && !is_named(ctx, answer.server)) {
             ITEM(ctx, READY_WARN, answer.server,
                  "does not answer: ", name_of(&names_dns_outcome, answer.outcome));
         }
