@@ -1,10 +1,10 @@
 /*
- * check_kube.c - could the standby's Kubernetes cluster take the users?
+ * check_kube.c - could the standby's Kubernetes cluster serve the users?
  *
- * Each check reports the findings of both regions' views, then names the objects behind them. The lists
- * come from the read-only context: a plan tests the operator's permissions.
+ * Each check reports both regions' findings, then names the affected objects. The lists come from
+ * the read-only context; a plan tests the operator's permissions.
  *
- * See: docs/KUBERNETES.md; tests/unit/core/readiness/test_readiness_kube.c
+ * See:   docs/KUBERNETES.md; tests/unit/core/readiness/test_readiness_kube.c
  */
 #include "core/util/line.h"
 #include "farshore/base/array.h"
@@ -28,7 +28,7 @@ static const char *name_object(char room[READY_NAME_BYTES], const struct kube_re
     return ready_stream_name(room, ref->namespace, ref->name);
 }
 
-static bool has_room(const struct ready_ctx *ctx)
+static bool can_list_more(const struct ready_ctx *ctx)
 {
     return ctx->check->item_count < NAMED_MOST;
 }
@@ -192,7 +192,8 @@ static void check_workloads(struct ready_ctx *ctx)
         return;
     }
     each_cluster(ctx, report_workloads);
-    for (size_t at = 0; has_room(ctx) && view_kube_next_workload(ctx->model, roles, &at, &row);) {
+    for (size_t at = 0;
+         can_list_more(ctx) && view_kube_next_workload(ctx->model, roles, &at, &row);) {
         if (row.severity == SEV_WARN) {
             name_workload(ctx, &row);
         }
@@ -298,7 +299,7 @@ static void check_argocd(struct ready_ctx *ctx)
     struct kube_app_view row;
     bool needs_sync = false;
     each_cluster(ctx, report_argocd);
-    for (size_t at = 0; has_room(ctx) && view_kube_next_app(ctx->model, roles, &at, &row);) {
+    for (size_t at = 0; can_list_more(ctx) && view_kube_next_app(ctx->model, roles, &at, &row);) {
         char text[KUBE_TEXT_BYTES] = "";
         if (row.severity == SEV_WARN) {
             describe_app(text, row.primary);
@@ -349,7 +350,8 @@ static void check_secrets(struct ready_ctx *ctx)
     const struct kube_pair roles = view_kube_roles(ctx->model);
     struct kube_secret_view row;
     each_cluster(ctx, report_secrets);
-    for (size_t at = 0; has_room(ctx) && view_kube_next_secret(ctx->model, roles, &at, &row);) {
+    for (size_t at = 0;
+         can_list_more(ctx) && view_kube_next_secret(ctx->model, roles, &at, &row);) {
         name_secret(ctx, &row.primary);
         name_secret(ctx, &row.standby);
     }
@@ -392,7 +394,7 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
     for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row);) {
         counts[row.controller]++;
         enum ready_result result = row.ref->kind == KUBE_NACK_STREAM ? READY_WARN : READY_GO;
-        if (has_room(ctx) || result > ctx->check->result) {
+        if (can_list_more(ctx) || result > ctx->check->result) {
             ITEM(ctx, result, name_object(name, row.ref),
                  name_of(&names_kube_controller, row.controller), " in ", view->region,
                  " can undo ", row.undoes, row.targets != NULL ? " of " : NULL, row.targets);

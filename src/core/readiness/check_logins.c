@@ -24,7 +24,7 @@ struct faults {
     bool is_untested, is_unestablished, is_view_wrong, is_view_refused, is_denied;
 };
 
-static const char *word_of(enum ready_login_kind kind)
+static const char *config_key_of(enum ready_login_kind kind)
 {
     switch (kind) {
     case READY_LOGIN_SYS:
@@ -72,7 +72,7 @@ static void name_login(struct ready_ctx *ctx, const struct ready_login *login,
                        char name[READY_NAME_BYTES])
 {
     struct ready_number index;
-    ready_stream_name(name, login->region, word_of(login->kind));
+    ready_stream_name(name, login->region, config_key_of(login->kind));
     ctx->item_account = login->account;
     if (login->kind == READY_LOGIN_APP && count_app_logins(ctx, login->region).count > 1) {
         const char *const parts[] = {"[", ready_print(&index, login->index), "]"};
@@ -221,8 +221,8 @@ static void judge_accounts(struct ready_ctx *ctx, const char *region, struct fau
 
 /* ---- the check ---- */
 
-/* The worst login, in the line itself. */
-static void say_worst(struct ready_ctx *ctx)
+/* Append the worst login to the evidence. */
+static void report_worst(struct ready_ctx *ctx)
 {
     const struct ready_check *check = ctx->check;
     for (uint32_t i = 0; i < check->item_count && check->result != READY_GO; i++) {
@@ -233,7 +233,7 @@ static void say_worst(struct ready_ctx *ctx)
     }
 }
 
-static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
+static void add_remedies(struct ready_ctx *ctx, const struct faults *faults)
 {
     struct ready_number more;
     if (faults->is_untested) {
@@ -307,8 +307,8 @@ static void check_logins(struct ready_ctx *ctx)
         judge_accounts(ctx, ctx->facts->regions[i].name, &faults);
     }
     judge_no_urls(ctx);
-    say_worst(ctx);
-    give_remedy(ctx, &faults);
+    report_worst(ctx);
+    add_remedies(ctx, &faults);
     ctx->report->has_failed = ctx->report->has_failed || faults.missing.has_failed;
     strbuf_destroy(&faults.missing);
 }

@@ -1,9 +1,8 @@
 /*
- * check_mirrors.c - are the mirrors fresh, near, and free to take over?
+ * check_mirrors.c - are the mirrors in contact, within the lag limit, and free to take over?
  *
- * How:   states and lags are the model's (they are asked each second); what streams exist, and what
- *        they capture, is the survey's.
- * See:   check_complete.c for whether they are whole
+ * How:   states and lags come from the model; streams and their subjects come from the survey.
+ * See:   check_complete.c for missing messages
  */
 #include <string.h>
 
@@ -53,7 +52,7 @@ static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
          mirror->error != NULL ? mirror->error : "");
 }
 
-/* Every mirror of the standby that the model or the survey knows; false, and said, for none. */
+/* Evaluate every known mirror of the standby. Without any, reports UNKNOWN and returns false. */
 static bool each_view(struct ready_ctx *ctx,
                       void (*judge_one)(struct ready_ctx *ctx, const struct mirror_view *mirror))
 {
@@ -94,9 +93,10 @@ const struct ready_check_def ready_check_fresh = {
     .run = check_fresh,
 };
 
-/* The operators' own limits, where the stream's metadata gives them. True when one is broken. */
-static bool break_own_limits(struct ready_ctx *ctx, const char *name,
-                             const struct mirror_view *mirror, const struct ready_stream *row)
+/* Check the limits in the stream's metadata. Returns true after reporting a violation. */
+static bool violates_metadata_limits(struct ready_ctx *ctx, const char *name,
+                                     const struct mirror_view *mirror,
+                                     const struct ready_stream *row)
 {
     struct ready_number is;
     struct ready_number limit;
@@ -150,7 +150,7 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
         return;
     }
     ready_rests_on(ctx, mirror->lag_ns.age_ns);
-    if (row != NULL && break_own_limits(ctx, name, mirror, row)) {
+    if (row != NULL && violates_metadata_limits(ctx, name, mirror, row)) {
         return;
     }
     bool is_metered = row != NULL && row->lag_critical > 0;

@@ -92,7 +92,8 @@ static bool is_looser(int64_t limit, int64_t than)
     return than > 0 && (limit <= 0 || limit > than);
 }
 
-/* On its way home the old origin is a mirror of the promoted stream, and loses what a mirror cannot have. */
+/* During a failback the old origin becomes a mirror, and loses the settings that a mirror cannot
+ * have. */
 static const char *describe_failback(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                      const struct ready_stream *mirror)
 {
@@ -179,7 +180,9 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
     judge_consumers(ctx, origin, mirror, counts);
 }
 
-/* After a crash nobody knows whether such a stream has more than the mirror, so G35 stops the plan. */
+/*
+ * After a crash, a sourcing stream may have more messages than the mirror, so G35 stops the plan.
+ */
 static uint32_t judge_sourced(struct ready_ctx *ctx, const struct ready_stream *sourcing)
 {
     char name[READY_NAME_BYTES];

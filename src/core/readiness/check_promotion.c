@@ -26,8 +26,8 @@ static bool is_in_place(const struct version *version)
     return version_compare(version, &(struct version){2, 12, 0}) >= 0;
 }
 
-/* How long the stream takes no writes between the fence and its first acknowledged one. */
-static int64_t estimate(const struct ready_stream *mirror, bool in_place)
+/* The write outage, from the fence to the first acknowledged write. */
+static int64_t estimate_outage_ns(const struct ready_stream *mirror, bool in_place)
 {
     if (in_place) {
         return FENCE_NS + IN_PLACE_NS;
@@ -49,7 +49,7 @@ static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirro
     struct ready_number time;
     struct ready_number bytes;
     ready_name_item(ctx, name, mirror->account, mirror->name);
-    const char *about = ready_print_time(&time, estimate(mirror, in_place));
+    const char *about = ready_print_time(&time, estimate_outage_ns(mirror, in_place));
     if (!is_promoted(ctx, mirror)) {
         ITEM(ctx, READY_GO, name, "not promoted without keep_names; see the check `names`");
     } else if (in_place) {
@@ -88,7 +88,7 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     return bytes;
 }
 
-static void say_total(struct ready_ctx *ctx, uint32_t promoted, int64_t total_ns, bool in_place)
+static void report_total(struct ready_ctx *ctx, uint32_t promoted, int64_t total_ns, bool in_place)
 {
     struct ready_number streams;
     struct ready_number total;
@@ -128,7 +128,7 @@ static void check_promotion(struct ready_ctx *ctx)
         const struct ready_stream *mirror = &ctx->facts->streams[i];
         if (ready_is_mirror(ctx, mirror)) {
             judge_recipe(ctx, mirror, in_place);
-            int64_t more_ns = is_promoted(ctx, mirror) ? estimate(mirror, in_place) : 0;
+            int64_t more_ns = is_promoted(ctx, mirror) ? estimate_outage_ns(mirror, in_place) : 0;
             promoted += is_promoted(ctx, mirror) ? 1 : 0;
             total_ns = total_ns < INT64_MAX - more_ns ? total_ns + more_ns : INT64_MAX;
         }
@@ -143,7 +143,7 @@ static void check_promotion(struct ready_ctx *ctx)
         REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
         return;
     }
-    say_total(ctx, promoted, total_ns, in_place);
+    report_total(ctx, promoted, total_ns, in_place);
 }
 
 const struct ready_check_def ready_check_promotion = {

@@ -1,9 +1,9 @@
 /*
  * check_regions.c - regions, the meta group's quorum, and versions.
  *
- * Why:   a promotion is a meta operation: without a quorum after the primary's death there is none.
- * Rules: two regions of equal size lose the quorum with either; an arbiter cures that. Servers from
- *        2.15 on have a rescue, which works only where every one of them is new enough.
+ * Why:   a promotion needs a meta quorum after the primary has failed.
+ * Rules: two regions of equal size lose the quorum with either one, unless there is an arbiter.
+ *        `rescue` works only if all remaining servers are 2.15 or newer.
  */
 #include <string.h>
 
@@ -54,7 +54,7 @@ static void judge_region(struct ready_ctx *ctx, const struct region_view *region
     struct ready_number all;
     enum ready_result result = result_of(region->verdict);
     if (result == READY_GO && region->servers_up < region->servers) {
-        result = READY_WARN; /* one that is known and was never heard changes no verdict */
+        result = READY_WARN; /* a server that never responded does not affect the verdict */
     }
     if (result == READY_GO && ready_has_no_urls(ctx, region->name)) {
         ITEM(ctx, READY_GO, region->name, "OK, queried through the other regions: it has no URLs");
@@ -186,8 +186,8 @@ bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, cons
            known >= meta.size.number;
 }
 
-/* Servers that stop at the lowest version, as a list of at most three names. */
-static void say_servers_of(struct ready_ctx *ctx, const char *version)
+/* Append the names of up to three servers that run this version. */
+static void report_servers_of(struct ready_ctx *ctx, const char *version)
 {
     struct ready_number room;
     uint32_t count = 0;
@@ -234,7 +234,7 @@ static void check_versions(struct ready_ctx *ctx)
     bool is_whole = ready_lowest_version(ctx, &lowest, &text);
     if (text != NULL) {
         EVIDENCE(ctx, "the lowest is ", text, view_servers(ctx->model) > 0 ? ": " : "");
-        say_servers_of(ctx, text);
+        report_servers_of(ctx, text);
         judge_lowest(ctx, &lowest);
         ready_rests_on(ctx, oldest_answer(ctx, true));
     }
@@ -273,7 +273,7 @@ static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region
     }
 }
 
-static void say_leader(struct ready_ctx *ctx, const struct meta_view *meta)
+static void report_leader(struct ready_ctx *ctx, const struct meta_view *meta)
 {
     struct ready_number alive;
     struct ready_number size;
@@ -294,8 +294,8 @@ static void say_leader(struct ready_ctx *ctx, const struct meta_view *meta)
     }
 }
 
-/* "; the loss of rg1, rg2 takes it" */
-static void say_losses(struct ready_ctx *ctx, enum ready_result result, const char *what)
+/* Append "; losing rg1, rg2" and `what`, for the items with this result. */
+static void report_losses(struct ready_ctx *ctx, enum ready_result result, const char *what)
 {
     const struct ready_check *check = ctx->check;
     bool is_first = true;
@@ -361,18 +361,18 @@ static void check_quorum(struct ready_ctx *ctx)
     if (meta.has_quorum == TRI_NO) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "the quorum is lost: ");
-        say_leader(ctx, &meta);
+        report_leader(ctx, &meta);
         REMEDY(ctx, "restore servers, or use `rescue` if all are 2.15 or newer");
         return;
     }
-    say_leader(ctx, &meta);
+    report_leader(ctx, &meta);
     for (size_t i = 0; i < view_regions(ctx->model); i++) {
         struct region_view region;
         view_region(ctx->model, i, &region);
         judge_loss(ctx, (uint32_t)i, region.name);
     }
-    say_losses(ctx, READY_WARN, " would break the quorum");
-    say_losses(ctx, READY_UNKNOWN, " has an unknown effect");
+    report_losses(ctx, READY_WARN, " would break the quorum");
+    report_losses(ctx, READY_UNKNOWN, " has an unknown effect");
     advise(ctx, &meta);
 }
 

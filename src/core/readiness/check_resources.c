@@ -43,7 +43,7 @@ static bool is_surveyed(const struct ready_ctx *ctx, const char *name)
     return false;
 }
 
-static bool has_told_time(const struct ready_ctx *ctx, const char *name)
+static bool has_reported_time(const struct ready_ctx *ctx, const char *name)
 {
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *server = &ctx->facts->servers[i];
@@ -54,19 +54,19 @@ static bool has_told_time(const struct ready_ctx *ctx, const char *name)
     return false;
 }
 
-/* Servers that are known and did not answer: a clock that nobody read does not agree. */
+/* A known server that did not report its time is UNKNOWN, not in sync. */
 static void judge_silent_clocks(struct ready_ctx *ctx)
 {
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         view_server(ctx->model, i, &server);
-        if (server.name != NULL && !has_told_time(ctx, server.name)) {
+        if (server.name != NULL && !has_reported_time(ctx, server.name)) {
             ITEM(ctx, READY_UNKNOWN, server.name, "did not report its time");
         }
     }
 }
 
-/* Peers of the meta group whose region is silent and that nobody has named. */
+/* The number of meta group peers whose names are unknown. */
 static int64_t count_unnamed(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
@@ -159,7 +159,7 @@ static void judge_store(struct ready_ctx *ctx, const struct ready_server *server
          ready_print(&share, part), " %)");
 }
 
-/* Servers of the standby that the survey did not hear: their disks are not known. */
+/* Report the standby's servers that did not respond to the survey as UNKNOWN. */
 static void judge_silent_stores(struct ready_ctx *ctx)
 {
     for (size_t i = 0; i < view_servers(ctx->model); i++) {

@@ -99,7 +99,7 @@ static void check_own_groups(struct ready_ctx *ctx)
     }
 }
 
-static bool is(const struct ready_check_def *check, const char *id)
+static bool has_id(const struct ready_check_def *check, const char *id)
 {
     return text_equal(check->id, id);
 }
@@ -150,7 +150,7 @@ static bool is_about_mirrors(const struct ready_check_def *check)
                                       "retention", "consumers", "fit",      "names",
                                       "tails",     "reclaim",   "limits"};
     for (size_t i = 0; i < ARRAY_COUNT(ids); i++) {
-        if (is(check, ids[i])) {
+        if (has_id(check, ids[i])) {
             return true;
         }
     }
@@ -159,8 +159,8 @@ static bool is_about_mirrors(const struct ready_check_def *check)
 
 static void run_virtual(struct ready_ctx *ctx, const struct ready_check_def *check)
 {
-    if (is(check, "fresh") || is(check, "lag")) {
-        check_sources(ctx, is(check, "lag"));
+    if (has_id(check, "fresh") || has_id(check, "lag")) {
+        check_sources(ctx, has_id(check, "lag"));
     } else if (is_about_mirrors(check)) {
         EVIDENCE(ctx, "not needed: a failover of virtual streams only flips DNS");
     } else {
@@ -182,23 +182,23 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
     }
     if (refusal == NULL && sourcing_is_virtual(ctx->model)) {
         run_virtual(ctx, check);
-    } else if (is(check, "coverage") && is_stretched) {
+    } else if (has_id(check, "coverage") && is_stretched) {
         check_stream_quorums(ctx);
-    } else if (is(check, "quorum") && (is_single || view_domains(ctx->model) > 0)) {
+    } else if (has_id(check, "quorum") && (is_single || view_domains(ctx->model) > 0)) {
         check_own_groups(ctx);
-    } else if ((is_stretched || is_single) && !is(check, "regions") && !is(check, "quorum") &&
-               !is(check, "places") && !is(check, "dns")) {
+    } else if ((is_stretched || is_single) && !has_id(check, "regions") &&
+               !has_id(check, "quorum") && !has_id(check, "places") && !has_id(check, "dns")) {
         EVIDENCE(ctx, "not needed: no mirrors are promoted in a ", topology_name(topology));
     } else {
         check->run(ctx);
     }
-    if (is(check, "quorum") && is_stretched) {
+    if (has_id(check, "quorum") && is_stretched) {
         strbuf_reset(&ctx->check->remedy);
         REMEDY(ctx, ctx->check->result == READY_GO
                         ? ""
                         : "keep a majority of the JetStream servers up outside each region");
     }
-    if (is(check, "regions") && refusal != NULL && !is_stretched) {
+    if (has_id(check, "regions") && refusal != NULL && !is_stretched) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
         ADD_REMEDY(ctx, "a failover needs a primary and a standby cluster, joined by gateways");

@@ -1,5 +1,5 @@
 /*
- * check_topology.h - the checks as they are where the regions are no super-cluster.
+ * check_topology.h - variants of the checks for topologies other than a supercluster.
  */
 #ifndef FARSHORE_CORE_CHECK_TOPOLOGY_H
 #define FARSHORE_CORE_CHECK_TOPOLOGY_H

@@ -1,9 +1,8 @@
 /*
  * readiness.c - would a failover work now? The list of checks, and what they share.
  *
- * Why:   what makes a failover fail at 3 a.m. is nearly always there weeks before.
  * How:   each check answers one question and fills one entry of the report.
- * Rules: pure. What could not be asked is UNKNOWN, never GO; a result only gets worse.
+ * Rules: pure. Missing data gives UNKNOWN, never GO; a result only gets worse.
  * See:   docs/SETUP.md "Check readiness"; tests/unit/core/readiness/test_readiness.c
  */
 #include "farshore/core/readiness.h"
@@ -189,7 +188,7 @@ void ready_say_counts(struct ready_ctx *ctx, const char *what)
              count > 0 ? ", unknown for " : "", count > 0 ? ready_print(&unknown, count) : "");
 }
 
-static bool make_room(struct ready_ctx *ctx)
+static bool reserve_item(struct ready_ctx *ctx)
 {
     struct ready_check *check = ctx->check;
     const struct fs_alloc *alloc = ctx->report->alloc;
@@ -225,7 +224,7 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
     struct strbuf text;
     ctx->item_account = NULL;
     ready_raise(ctx, result);
-    if (!make_room(ctx)) {
+    if (!reserve_item(ctx)) {
         return;
     }
     strbuf_init(&text, alloc);

@@ -1,13 +1,10 @@
 /*
- * readiness_contact.c - which mirrors hear their origins, once for all checks that speak of
- * mirrors.
+ * readiness_contact.c - which mirrors are in contact with their origins, for all mirror checks.
  *
- * Why:   a mirror that hears nothing is neither complete nor near, however whole it looked in a
- *        survey; each of those checks has to say so, name it, and say what helps.
- * How:   one pass over the model's mirrors of the standby; then those that the survey lists and the
- *        model has never seen.
- * Rules: only CAUGHT UP and BEHIND are contact. STALLED stops: a failover would lose all since;
- *        ASLEEP wakes by itself or by a nudge; what cannot be told is UNKNOWN.
+ * Why:   without contact, a mirror's completeness and lag are unknown, whatever the survey saw.
+ * How:   one pass over the model's mirrors in the standby, then those that only the survey lists.
+ * Rules: CAUGHT UP and BEHIND are GO. STALLED is STOP, because a failover would lose all newer
+ *        messages. ASLEEP is WARN, because it reconnects by itself or after a nudge.
  * See:   CONCEPTS.md "Verdicts"; docs/SETUP.md "Checks"
  */
 #include "readiness_impl.h"
@@ -15,7 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
-/* What helps, by state; NULL: it hears its origin. */
+/* The remedy for a state; NULL if the mirror is in contact. */
 static const char *remedy_of(enum mirror_state state)
 {
     switch (state) {
@@ -121,8 +118,8 @@ struct ready_contact_of ready_contact_of(const struct ready_ctx *ctx,
                                        : (struct ready_contact_of){.state = MIRROR_UNKNOWN};
 }
 
-/* STALLED (APP/A, APP/B, APP/C +2 more): what helps */
-static void say_group(struct ready_ctx *ctx, enum mirror_state state)
+/* Append "STALLED (APP/A, APP/B, APP/C +2 more): REMEDY". */
+static void add_group_remedy(struct ready_ctx *ctx, enum mirror_state state)
 {
     const struct ready_group *group = &ctx->contact.groups[state];
     struct ready_number more;
@@ -145,7 +142,7 @@ void ready_contact_remedy(struct ready_ctx *ctx)
                                                     MIRROR_UNKNOWN, MIRROR_ASLEEP};
     for (size_t i = 0; i < ARRAY_COUNT(worst_first); i++) {
         if (ctx->contact.groups[worst_first[i]].count > 0) {
-            say_group(ctx, worst_first[i]);
+            add_group_remedy(ctx, worst_first[i]);
         }
     }
 }

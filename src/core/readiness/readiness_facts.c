@@ -1,9 +1,8 @@
 /*
- * readiness_facts.c - tables of what a survey found, and finding in them.
+ * readiness_facts.c - the tables that a survey fills, and lookups in them.
  *
- * Why:   10,000 streams are reported by three servers each, and each mirror's future subjects must
- *        be held against all of them: both must stay far below a second.
- * How:   rows are appended as replies come; once, at the end, sorted and thinned out. Subjects are
+ * Why:   with 10,000 streams on three servers each, the overlap test must stay far below a second.
+ * How:   rows are appended as replies arrive, then sorted and deduplicated once. Subjects are
  *        sorted by a hash of account and first token, so that few are compared.
  * See:   readiness.c; tests/unit/core/readiness/test_readiness_facts.c
  */
@@ -351,7 +350,7 @@ struct overlap_question {
     const struct ready_stream *const *skip;
 };
 
-/* Among the entries from `from` on that share its token, or all when is_all. */
+/* Search the entries with this token, or all entries if is_all. */
 static const struct ready_stream *find_among(const struct overlap_question *question,
                                              uint64_t token, bool is_all)
 {

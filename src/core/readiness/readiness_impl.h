@@ -33,7 +33,7 @@ struct ready_contact_of {
 };
 
 struct ready_contact {
-    struct ready_contact_of *states; /* one a stream of the facts; NULL without memory */
+    struct ready_contact_of *states; /* one per stream of the facts; NULL without memory */
     struct ready_group groups[READY_MIRROR_STATES];
 };
 
@@ -41,7 +41,7 @@ struct ready_ctx {
     const struct model *model;
     const struct ready_facts *facts;
     struct ready_report *report;
-    struct ready_check *check;     /* the present one */
+    struct ready_check *check;     /* the running check */
     const char *primary, *standby; /* by the configuration; NULL when it names none */
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     int64_t facts_age_ns;          /* -1: no survey */
@@ -83,16 +83,15 @@ void ready_raise(struct ready_ctx *ctx, enum ready_result result);
 /* End the evidence with what needs the system account: "the clocks are". */
 void ready_leave_unchecked(struct ready_ctx *ctx, const char *what);
 
-/* The check rests on something that old; the oldest counts. Below 0 says nothing. */
+/* Record the age of an input; the check keeps the oldest. A negative age is ignored. */
 void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns);
 
-/* How many items are that bad. */
+/* The number of items with this result. */
 uint32_t ready_count(const struct ready_ctx *ctx, enum ready_result result);
 
-/* "2 of 3 mirrors hear, unknown of 1": what is unknown is not counted as a no. what: one word on.
- */
+/* Append "2 of 3 WHAT, unknown for 1" to the evidence. */
 void ready_say_counts(struct ready_ctx *ctx, const char *what);
-/* ", unknown of 1 of 3"; nothing when all items could be told. */
+/* Append "unknown for 1 of 3", after `before`; nothing if no item is UNKNOWN. */
 void ready_say_unknown(struct ready_ctx *ctx, const char *before);
 
 /* Numbers as text, valid as long as the struct: for the parts above. */
@@ -117,7 +116,7 @@ void ready_add_fate_remedies(struct ready_ctx *ctx);
 /* The stream that a mirror copies, when the survey knows it. */
 const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                                            const struct ready_stream *mirror);
-/* False (raised to UNKNOWN and said) when no mirror was judged. */
+/* If the check has no items, reports UNKNOWN and returns false. */
 bool ready_need_mirrors(struct ready_ctx *ctx);
 /* Every mirror of the standby; false when the survey does not know them or there is none. */
 bool ready_each_mirror(struct ready_ctx *ctx,
@@ -153,33 +152,29 @@ void ready_contact_begin(struct ready_ctx *ctx);
 void ready_contact_end(struct ready_ctx *ctx);
 struct ready_contact_of ready_contact_of(const struct ready_ctx *ctx,
                                          const struct ready_stream *mirror);
-enum ready_result ready_of_mirror(enum mirror_state state); /* GO with fresh contact alone */
+enum ready_result ready_of_mirror(enum mirror_state state); /* GO only with contact */
 bool ready_is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror);
-/* Each state without contact, its first names, and what helps. */
+/* Add a remedy for each state without contact, with the first mirrors' names. */
 void ready_contact_remedy(struct ready_ctx *ctx);
 
 /* ---- readiness_inventory.c: how much of a region the survey knows ---- */
 
 /*
- * The survey of a region: false (raised to UNKNOWN and said) when nothing is known of it; true, but
- * raised and said, when only some of its servers listed their streams.
+ * Reports UNKNOWN unless all servers of the region listed their streams. Returns false if none did.
  */
 bool ready_need_region(struct ready_ctx *ctx, const char *region);
-/* Servers of it that the model knows and the survey did not hear; first: one's name or NULL. */
+/* How many known servers of the region did not respond to the survey; *first is a name or NULL. */
 uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, const char **first);
 
-/*
- * Peers of the meta group that nobody has heard with JetStream and no name places: they may be of
- * any region. 0 when there is a configured region of which no server is known: they are taken to be
- * that one's.
- */
+/* How many meta group peers are not known by name, and so may be in any region. 0 if a configured
+ * region has no known server: they are assumed to be there. */
 int64_t ready_unheard_peers(const struct ready_ctx *ctx);
 
-/* Does the survey know this region wholly? Says nothing. */
+/* True if the survey has all streams of the region. Reports nothing. */
 bool ready_has_region(const struct ready_ctx *ctx, const char *region);
-/* Did any of its servers list its streams? Says nothing. */
+/* True if any server of the region listed its streams. Reports nothing. */
 bool ready_tells_anything(const struct ready_ctx *ctx, const char *region);
-/* Did any server of the primary or the standby? */
+/* The same for the primary or the standby. */
 bool ready_knows_streams(const struct ready_ctx *ctx);
 /* A configured region of which not all streams are known; NULL: all are. */
 const char *ready_unknown_region(const struct ready_ctx *ctx);
@@ -255,10 +250,8 @@ bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, cons
 /* Is a server known to be older than this release? */
 bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor);
 
-/*
- * Bytes of the streams whose promotion goes through a snapshot on this machine; -1 unknown. Not
- * certain: while a version is unknown they may, and no more than that.
- */
+/* Bytes of the streams that are promoted through a snapshot on this machine; -1 unknown. While a
+ * server version is unknown, this is an upper bound and *is_certain is false. */
 int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain);
 
 #endif

@@ -1,12 +1,10 @@
 /*
  * readiness_inventory.c - how much of a region the survey knows.
  *
- * Why:   streams are listed by the servers that hold them. Of a region with a silent server only
- *        some are known: what is there can be judged, what is not there cannot be missed.
- * How:   a region is whole when every server that answered listed its streams, no server that the
- *        model knows of was silent, and the meta group has no peer that nobody has heard: one that
- *        was dead before we began has a name for its leader only, and no region.
- * Rules: partly known raises UNKNOWN and goes on, so that a STOP among what is known is still said.
+ * Why:   servers list only their own streams, so a silent server may hide some.
+ * How:   a region is complete when all its known servers listed their streams and the meta group
+ *        has no unknown peer. A peer that was down before we started has no known region.
+ * Rules: an incomplete region raises UNKNOWN, but the check continues and may still find a STOP.
  */
 #include "readiness_impl.h"
 
@@ -50,8 +48,8 @@ uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, c
     return count;
 }
 
-/* Is there a configured region of which no server is known? Peers that nobody has heard are its. */
-static bool has_unheard_region(const struct ready_ctx *ctx)
+/* True if a configured region has no known server. */
+static bool has_region_without_servers(const struct ready_ctx *ctx)
 {
     for (size_t i = 0; i < view_regions(ctx->model); i++) {
         struct region_view region;
@@ -66,20 +64,20 @@ static bool has_unheard_region(const struct ready_ctx *ctx)
 int64_t ready_unheard_peers(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
-    int64_t received = 0;
+    int64_t known = 0;
     view_meta(ctx->model, &meta);
-    if (has_unheard_region(ctx)) {
+    if (has_region_without_servers(ctx)) {
         return 0;
     }
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         view_server(ctx->model, i, &server);
-        /* A silent one is named by the replicas of a stream, and its region is told to be partly
-           known; whether it has JetStream is not. */
-        received += server.has_jetstream || server.state != SERVER_UP ? 1 : 0;
+        /* A silent server is assumed to have JetStream: its own region already counts as
+         * incomplete. */
+        known += server.has_jetstream || server.state != SERVER_UP ? 1 : 0;
     }
-    bool is_short = meta.size.trust != TRUST_UNKNOWN && meta.size.number > received;
-    return is_short ? meta.size.number - received : 0;
+    bool is_short = meta.size.trust != TRUST_UNKNOWN && meta.size.number > known;
+    return is_short ? meta.size.number - known : 0;
 }
 
 bool ready_has_region(const struct ready_ctx *ctx, const char *region)
@@ -129,13 +127,13 @@ const char *ready_unknown_region(const struct ready_ctx *ctx)
     return NULL;
 }
 
-static void say_partly(struct ready_ctx *ctx, const struct ready_region *row)
+static void report_incomplete(struct ready_ctx *ctx, const struct ready_region *row)
 {
     struct ready_number listed;
     struct ready_number servers;
     const char *silent;
     uint32_t count = ready_silent_servers(ctx, row->name, &silent);
-    int64_t unheard = ready_unheard_peers(ctx);
+    int64_t unknown_peers = ready_unheard_peers(ctx);
     ready_raise(ctx, READY_UNKNOWN);
     if (ctx->facts->silent_streams > 0) {
         EVIDENCE(ctx, ready_print(&listed, ctx->facts->silent_streams),
@@ -144,8 +142,8 @@ static void say_partly(struct ready_ctx *ctx, const struct ready_region *row)
         return;
     }
     if (count == 0 && row->listed >= row->servers) {
-        EVIDENCE(ctx, ready_print(&listed, unheard),
-                 unheard == 1
+        EVIDENCE(ctx, ready_print(&listed, unknown_peers),
+                 unknown_peers == 1
                      ? " peer of the meta group did not respond: it may have streams of "
                      : " peers of the meta group did not respond: they may have streams of ",
                  row->name, "; ");
@@ -168,7 +166,7 @@ bool ready_need_region(struct ready_ctx *ctx, const char *region)
     } else {
         ready_rests_on(ctx, ctx->facts_age_ns);
         if (!ready_has_region(ctx, region)) {
-            say_partly(ctx, row);
+            report_incomplete(ctx, row);
         }
         return true;
     }

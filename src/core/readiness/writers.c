@@ -1,8 +1,7 @@
 /*
- * writers.c - is a region ready to take the writes of those who are led there?
+ * writers.c - is a region ready to accept the writes of users who are routed there?
  *
- * Rules: pure, from what servers told last. Whether a stream takes writes this very moment only a write
- *        probe knows (DO_VERIFY).
+ * Rules: pure, from the servers' last reports. Only a write probe (DO_VERIFY) shows the present.
  * See:   writers.h; plan_flip.c; guard_dns.c; tests/unit/core/plan/test_plan_flip.c
  */
 #include "writers.h"
@@ -15,7 +14,8 @@
 #include "readiness_impl.h"
 
 /* Did a stream of that region take over from this one? */
-static bool has_heir_in(const struct model *model, const struct stream_row *origin, uint32_t region)
+static bool has_successor_in(const struct model *model, const struct stream_row *origin,
+                             uint32_t region)
 {
     uint32_t successor = origin->successor != NULL
                              ? model_find_stream(model, origin->account, origin->successor)
@@ -23,7 +23,7 @@ static bool has_heir_in(const struct model *model, const struct stream_row *orig
     return successor != ROW_NONE && model->streams[successor].region == region;
 }
 
-/* Does another stream take the writes by copying the mirror, which stays one? */
+/* True if another stream sources the mirror and accepts writes in its place. */
 static bool is_sourced(const struct model *model, const struct stream_row *mirror)
 {
     char name[NAME_MAX_BYTES];
@@ -39,7 +39,7 @@ static enum writer_state state_of_mirror(const struct model *model, const struct
     const struct stream_row *origin = &model->streams[mirror->origin];
     bool is_served = mirror->external != NULL || origin->region == region ||
                      stream_is_bucket(origin->stream) || /* only a reclaim takes it over */
-                     stream_cannot_move(origin) || has_heir_in(model, origin, region) ||
+                     stream_cannot_move(origin) || has_successor_in(model, origin, region) ||
                      is_sourced(model, &model->streams[mirror->stream]);
     return is_served ? WRITER_NONE : WRITER_MIRROR;
 }
@@ -56,7 +56,7 @@ static bool is_virtual_writer(const struct model *model, const struct stream_row
     return is_copied && sourcing_is_virtual(model);
 }
 
-/* As far as anybody knows that a stream is or was a copy, or has one. */
+/* The state of a stream that is known to be or have a copy; else WRITER_NONE. */
 static enum writer_state known_state_of(const struct model *model, uint32_t stream, uint32_t region)
 {
     const struct stream_row *row = &model->streams[stream];
@@ -76,7 +76,7 @@ static enum writer_state known_state_of(const struct model *model, uint32_t stre
     return is_fenced || row->is_restored ? WRITER_FENCED : WRITER_READY;
 }
 
-/* Is there another region of the pair that all have lost, and that this process never heard? */
+/* True if the other region of the pair is SUSPECT or DOWN, and never responded to this process. */
 static bool is_pair_dead(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {

@@ -1,7 +1,7 @@
 /*
- * writers.h - which streams take writes in a region, for those who lead users there.
+ * writers.h - which streams accept writes in a region, for deciding whether to route users there.
  *
- * About are all streams that have or had a copy in another region; farshore's own are not.
+ * It covers streams that have or had a copy in another region, except farshore's own.
  */
 #ifndef FARSHORE_CORE_WRITERS_H
 #define FARSHORE_CORE_WRITERS_H
@@ -11,24 +11,24 @@
 #define SOURCED "_DR" /* ends the name of a stream that sources a mirror */
 
 enum writer_state {
-    WRITER_NONE,   /* it is none of the region's streams, or nobody leads users to it */
-    WRITER_READY,  /* as its servers tell it, it takes writes there */
-    WRITER_MIRROR, /* it copies one that nothing in the region has replaced */
-    WRITER_FENCED, /* it gave its subjects up */
+    WRITER_NONE,   /* not in the region, or irrelevant for routing */
+    WRITER_READY,  /* accepts writes, by the servers' last reports */
+    WRITER_MIRROR, /* a mirror whose origin has no successor in the region */
+    WRITER_FENCED, /* its subjects are parked */
 };
 
 /*
- * Does nobody know what moved there? Who begins in the middle of an outage, without an observer or a
- * recording, never saw the dead region's streams: then all streams with subjects are meant, and write
- * probes tell whether they take writes.
+ * True if it is unknown which streams failed over to the region, because farshore started during
+ * the outage without an observer or a recording. All streams with subjects then count, and write
+ * probes decide.
  */
 bool writers_are_guessed(const struct model *model, uint32_t region);
 
-/* is_guessed: what writers_are_guessed() says of the region; it goes through all streams. */
+/* is_guessed is the result of writers_are_guessed(), which is too slow to call per stream. */
 enum writer_state writer_state_of(const struct model *model, uint32_t stream, uint32_t region,
                                   bool is_guessed);
 
-/* Has the region all of the writes? False also when it has no stream at all. */
+/* True if the region has a stream that is READY, and none that is a MIRROR or FENCED. */
 bool writers_are_in(const struct model *model, uint32_t region);
 
 #endif

@@ -1,9 +1,8 @@
 /*
- * history.c - where an origin's sequence stood, and when.
+ * history.c - an origin's sequence over time.
  *
- * Why:   the server's own `lag` freezes when the origin dies; time lag, rates and loss come from
+ * Why:   the server's `lag` freezes when the origin dies, so time lag, rates and loss come from
  *        here.
- * How:   runs of one sequence keep only their ends; thinning keeps the near past dense.
  * See:   tests/unit/core/util/test_history.c
  */
 #include "history.h"
@@ -22,7 +21,7 @@ static bool is_break(const struct history *history, uint16_t sample)
     return (history->breaks >> sample & 1) != 0;
 }
 
-/* A break before a sample that goes stays before the next one that is kept. */
+/* The break flag of a dropped sample moves to the next remaining one. */
 static void thin_out(struct history *history)
 {
     uint64_t breaks = 0;
@@ -40,7 +39,7 @@ static void thin_out(struct history *history)
     history->count = kept;
 }
 
-static bool make_room(struct history *history, const struct fs_alloc *alloc)
+static bool reserve_sample(struct history *history, const struct fs_alloc *alloc)
 {
     if (history->count < history->capacity) {
         return true;
@@ -83,7 +82,7 @@ bool history_add(struct history *history, const struct fs_alloc *alloc, int64_t 
         last->mono_ns = mono_ns;
         return true;
     }
-    if (!make_room(history, alloc)) {
+    if (!reserve_sample(history, alloc)) {
         return false;
     }
     history->breaks &= ~(UINT64_C(1) << history->count);
@@ -140,7 +139,7 @@ int64_t history_time_of(const struct history *history, uint64_t seq, bool *is_be
             return samples[i].mono_ns;
         }
         if (is_break(history, (uint16_t)(i + 1))) {
-            *is_before_start = true; /* at some time while nobody looked */
+            *is_before_start = true; /* at some time during the gap */
             return samples[i + 1].mono_ns;
         }
         uint64_t span = (uint64_t)(samples[i + 1].mono_ns - samples[i].mono_ns);

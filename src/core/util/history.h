@@ -1,9 +1,8 @@
 /*
- * history.h - where an origin's sequence stood, and when.
+ * history.h - an origin's sequence over time.
  *
- * Samples are kept exact and recent ones dense: when the room is used up, every second sample of
- * the older half is dropped, so 64 samples reach back for many minutes with seconds at the near
- * end. An idle origin takes two samples: the first and the last time that its sequence was seen.
+ * When the buffer is full, every second sample of the older half is dropped, so 64 samples cover
+ * many minutes and recent ones stay dense. An idle period takes only its first and last sample.
  */
 #ifndef FARSHORE_CORE_HISTORY_H
 #define FARSHORE_CORE_HISTORY_H
@@ -22,16 +21,15 @@ struct history_sample {
 
 struct history {
     struct history_sample *samples; /* oldest first; times and sequences never fall */
-    uint64_t breaks;                /* bit i: between sample i and the one before nobody looked */
+    uint64_t breaks;                /* bit i: an observation gap precedes sample i */
     uint16_t count;
     uint16_t capacity;
 };
 
 /*
- * Take a sample in. A lower sequence than the last means another stream: the past is dropped.
+ * Add a sample. A lower sequence than the last means a new stream, and clears the history.
  *
- * is_contiguous  the last sample and this one are of one unbroken observation. What came between
- * two others (an outage, another server's view) is a jump and no rate.
+ * is_contiguous  false after a gap (an outage, another server's view); no rate spans a gap.
  */
 bool history_add(struct history *history, const struct fs_alloc *alloc, int64_t mono_ns,
                  uint64_t seq, bool is_contiguous);

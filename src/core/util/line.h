@@ -1,5 +1,5 @@
 /*
- * line.h - a line for people put together without printf; what does not fit is cut whole.
+ * line.h - build a line of text without printf; truncation never splits a character.
  */
 #ifndef FARSHORE_CORE_LINE_H
 #define FARSHORE_CORE_LINE_H

@@ -1,7 +1,7 @@
 /*
  * store.c - texts in chunks, growing tables, heapsort.
  *
- * See: store.h; tests/unit/core/readiness/test_readiness_facts.c and test_plan.c live on it
+ * See:   store.h; tests/unit/core/readiness/test_readiness_facts.c
  */
 #include "store.h"
 
@@ -67,12 +67,12 @@ void *table_add(const struct fs_alloc *alloc, void **rows, uint32_t *count, uint
 
 static void swap_rows(char *rows, size_t row_bytes, uint32_t a, uint32_t b)
 {
-    char room[SWAP_BYTES];
+    char scratch[SWAP_BYTES];
     for (size_t at = 0; at < row_bytes; at += SWAP_BYTES) {
         size_t bytes = row_bytes - at < SWAP_BYTES ? row_bytes - at : SWAP_BYTES;
-        memcpy(room, rows + a * row_bytes + at, bytes);
+        memcpy(scratch, rows + a * row_bytes + at, bytes);
         memcpy(rows + a * row_bytes + at, rows + b * row_bytes + at, bytes);
-        memcpy(rows + b * row_bytes + at, room, bytes);
+        memcpy(rows + b * row_bytes + at, scratch, bytes);
     }
 }
 

@@ -28,7 +28,7 @@ static bool is_plain(const char *token, size_t length)
     return length > 0;
 }
 
-/* A server's own subjects do things: asking one by a publish would be a request. */
+/* Publishing to a "$" subject would send an API request. */
 static bool is_api(const char *subject, size_t length)
 {
     return length > 0 && subject[0] == '$';
