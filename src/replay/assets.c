@@ -23,7 +23,7 @@
 #define FARSHORE_DATA_FROM_BIN "../share/farshore"
 #endif
 
-#define ASSET_NAMES 32 /* that a mistyped one is compared with */
+#define ASSET_NAMES 32 /* candidates for a suggestion */
 
 static const char *const folder_names[] = {"themes", "keymaps"};
 static const char *const endings[] = {".theme", ".keys"};
@@ -55,7 +55,7 @@ static const char *source_folder(void)
     return "";
 }
 
-/* Beside the program where that is, else where it was built for. */
+/* Relative to the executable if that folder exists, else the configured install path. */
 static int installed_folder(const char *name, char *out, size_t out_bytes)
 {
     char self[ASSET_PATH_BYTES];
@@ -113,7 +113,7 @@ static enum fs_status read_asset(const char *path, struct strbuf *text, struct e
     return status == ST_OK ? ST_OK : err_set(err, ST_IO, "%s: %s", path, cause.text);
 }
 
-static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct err *err)
+static enum fs_status unknown_asset_error(enum asset_kind kind, const char *name, struct err *err)
 {
     char names[ASSET_NAMES][64];
     const char *known[ASSET_NAMES];
@@ -152,7 +152,7 @@ static enum fs_status load_text(enum asset_kind kind, const char *name, char *pa
         strbuf_put(text, builtin->text);
         return ST_OK;
     }
-    return say_unknown(kind, name, err);
+    return unknown_asset_error(kind, name, err);
 }
 
 enum fs_status asset_load_theme(const char *name, struct theme *theme, char *path,

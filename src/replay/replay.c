@@ -1,10 +1,8 @@
 /*
- * replay.c - a screen's way through a recording.
+ * replay.c - navigate a recording.
  *
- * Why:   a file and the live console's own past are walked through by the same keys.
- * How:   a player stands at a place; each request moves it, or asks a second player about another
- *        place. What ui needs to draw is put together from the player, its index and the lists.
- * Rules: a move that fails leaves the place as it was and is said. Nothing here waits.
+ * How:   each request moves the player, or reads another position with a second player.
+ * Rules: a failed move shows a message and leaves the position unchanged. Nothing here waits.
  * See:   replay.h; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay.c
  */
 #include "replay.h"
@@ -26,7 +24,7 @@
 #include "replay_strip.h"
 
 #define SPEED_LEAST_PCT 25
-#define FIRST_LOOK_NS (2 * NS_PER_S) /* before that a console knows nothing yet */
+#define FIRST_LOOK_NS (2 * NS_PER_S) /* a console has no data before this */
 #define SPEED_MOST_PCT 6400
 #define STEP_MOST_NS (86400 * NS_PER_S)
 
@@ -70,7 +68,7 @@ static enum fs_status begin_at(struct replay *replay, const char *at, struct err
         moment.is_offset ? from_ns + moment.ns : player_mono_of(replay->player, moment.ns), err);
 }
 
-/* By the wall clocks of who wrote and who reads. */
+/* Compares the recorder's wall clock with ours. */
 static int64_t age_of(int64_t at_ns)
 {
     int64_t now_ns = clock_wall_ns();
@@ -125,7 +123,7 @@ const struct model *replay_model(const struct replay *replay)
     return player_model(replay->player);
 }
 
-/* ---- what the screen is told ---- */
+/* ---- state for the ui ---- */
 
 static void fill_columns(struct replay *replay, const struct ui *ui, struct ui_replay *out)
 {
@@ -154,7 +152,7 @@ static void fill_columns(struct replay *replay, const struct ui *ui, struct ui_r
     out->incidents = replay->incidents;
 }
 
-/* "3 problems: torn tail of 212 bytes"; NULL nothing is to be said. */
+/* "3 problems: torn tail of 212 bytes"; NULL if there are none. */
 static const char *health_text(struct replay *replay, enum severity *severity)
 {
     const struct recording *recording = player_recording(replay->player);
@@ -177,8 +175,8 @@ static const char *health_text(struct replay *replay, enum severity *severity)
     return replay->health;
 }
 
-/* The timeline grows with what is live. */
-static void look_for_more(struct replay *replay, const struct model *live)
+/* In look-back, check once a second whether the file has grown. */
+static void follow_live(struct replay *replay, const struct model *live)
 {
     int64_t live_ns = live != NULL ? model_mono_ns(live) : 0;
 
@@ -190,7 +188,7 @@ static void look_for_more(struct replay *replay, const struct model *live)
 
 void replay_show(struct replay *replay, struct ui *ui, const struct model *live)
 {
-    look_for_more(replay, live);
+    follow_live(replay, live);
     struct player_place first = player_first(replay->player);
     struct player_place last = player_last(replay->player);
     struct player_place place = player_place(replay->player);
@@ -305,7 +303,7 @@ static enum fs_status step_incident(struct replay *replay, bool is_back, struct 
 
 /* ---- questions ---- */
 
-static enum fs_status differ(struct replay *replay, int64_t mono_ns, struct err *err)
+static enum fs_status show_difference(struct replay *replay, int64_t mono_ns, struct err *err)
 {
     struct player *other = NULL;
     enum fs_status status = player_open(replay->path, &other, err);
@@ -349,8 +347,8 @@ static void play_or_pause(struct replay *replay)
     replay_rebase(replay);
 }
 
-static enum fs_status go(struct replay *replay, const struct ui_replay_request *request,
-                         struct err *err)
+static enum fs_status seek_by_action(struct replay *replay, const struct ui_replay_request *request,
+                                     struct err *err)
 {
     bool is_back = request->ns < 0;
 
@@ -366,17 +364,17 @@ static enum fs_status go(struct replay *replay, const struct ui_replay_request *
     return go_to(replay, request, err);
 }
 
-/* A move by hand; playing goes on from there. */
-static enum fs_status move(struct replay *replay, const struct ui_replay_request *request,
-                           struct err *err)
+/* A seek by the user. Playback continues from the new position. */
+static enum fs_status handle_move(struct replay *replay, const struct ui_replay_request *request,
+                                  struct err *err)
 {
     enum fs_status status;
     uint64_t missing;
 
     if (replay->options.kind == UI_REPLAY_LOOK_BACK || replay->options.is_followed) {
-        (void)player_follow(replay->player, NULL); /* what was written since can be gone to */
+        (void)player_follow(replay->player, NULL); /* make the newest events reachable */
     }
-    status = go(replay, request, err);
+    status = seek_by_action(replay, request, err);
     missing = player_place(replay->player).missing;
     if (status == ST_OK && missing > 0) {
         replay_message(replay, SEV_WARN, "%llu events before this one are missing",
@@ -409,13 +407,13 @@ void replay_request(struct replay *replay, const struct ui_replay_request *reque
     case UI_REPLAY_INCIDENT:
     case UI_REPLAY_GO:
     case UI_REPLAY_GO_TO_EVENT:
-        status = move(replay, request, &err);
+        status = handle_move(replay, request, &err);
         break;
     case UI_REPLAY_MARK:
         status = replay_mark(replay, request->text, &err);
         break;
     case UI_REPLAY_DIFFER:
-        status = differ(replay, target_of(replay, request), &err);
+        status = show_difference(replay, target_of(replay, request), &err);
         break;
     case UI_REPLAY_FIND:
         status = find(replay, request->text, &err);

@@ -1,13 +1,12 @@
 /*
- * replay.h - a screen's way through a recording: the same for `farshore replay` and for looking back.
+ * replay.h - navigate a recording, for `farshore replay` and for the console's look-back.
  *
- * Knows no loop and no terminal. Whoever has those:
- *   - hands requests of ui_requests.replay on to replay_request();
- *   - before each drawing calls replay_show() and draws replay_model();
- *   - calls replay_advance() after replay_wait_ns(), and draws when it says so.
+ * It has no event loop or terminal. The caller:
+ * - passes ui_requests.replay to replay_request();
+ * - calls replay_show() before each draw, and draws replay_model();
+ * - calls replay_advance() after replay_wait_ns(), and redraws if it returns true.
  *
- * Thread: loop thread only. No call reads more of the file than some milliseconds' worth but those
- * that must be somewhere else at once (player.h says what that costs).
+ * Thread: loop thread only. Only seeks read the file for more than a few milliseconds.
  */
 #ifndef FARSHORE_REPLAY_REPLAY_H
 #define FARSHORE_REPLAY_REPLAY_H
@@ -31,7 +30,7 @@ struct replay_open_options {
     /* A message for the last line; context comes first. */
     void *context;
     void (*say)(void *context, enum severity severity, const char *text);
-    /* A mark was made at a place of the past: put it where marks are kept. NULL: beside the file. */
+    /* Store a mark for a past position. NULL: marks go to the marks file. */
     void (*mark)(void *context, uint64_t seq, int64_t at_ns, const char *note);
 };
 
@@ -40,16 +39,16 @@ enum fs_status replay_open(const struct replay_open_options *options, struct rep
                            struct err *err);
 void replay_close(struct replay *replay);
 
-/* The state at the place. Ask anew after each call that moves. */
+/* The model at the current position. Any call that moves may invalidate the pointer. */
 const struct model *replay_model(const struct replay *replay);
 
-/* Tell the ui where it stands; live: the model of now while looking back, else NULL. */
+/* Pass the position and timeline to the ui. live is the current model in look-back, else NULL. */
 void replay_show(struct replay *replay, struct ui *ui, const struct model *live);
 
 /* Do what a key asked for; UI_REPLAY_BEGIN and UI_REPLAY_END are the caller's. */
 void replay_request(struct replay *replay, const struct ui_replay_request *request);
 
-/* Say what there is to see, and by which key: for who opens a recording. */
+/* Show the opening message: the number of incidents, and the keys. */
 void replay_greet(const struct replay *replay, bool is_newest);
 
 /* Let time pass: play, search, follow. Returns whether there is something new to draw. */

@@ -1,12 +1,8 @@
 /*
- * replay_difference.c - what differs between two states, as lines.
+ * replay_difference.c - list the differences between two models.
  *
- * Why:   "what changed between ten past and a quarter past?" is the question of every review, and two
- *        screens side by side are a bad way to answer it.
- * How:   each row of one model is looked for in the other by what it is (a name, never an index), and
- *        told when its state or a number that matters is another one.
- * Rules: what was not there before is told; what was forgotten meanwhile is not. Rates, ages and round
- *        trips always differ: they are no news.
+ * How:   rows are matched by name, and listed when their state or a relevant number differs.
+ * Rules: new rows are listed, removed rows are not. Rates, ages and round trips are ignored.
  * See:   tests/unit/replay/test_replay_difference.c
  */
 #include "replay_difference.h"
@@ -27,9 +23,8 @@
 #define VALUE_BYTES 160
 #define NEAR_ROWS 500
 
-/* Two texts that say the same are no difference. */
-static void on_status(struct replay_list *out, enum severity severity, const char *label,
-                      const char *before, const char *after)
+static void add_if_changed(struct replay_list *out, enum severity severity, const char *label,
+                           const char *before, const char *after)
 {
     if (strcmp(before, after) != 0) {
         (void)replay_list_add(out, 0, 0, severity, "%-*s %s -> %s", LABEL_COLS, label, before,
@@ -59,7 +54,7 @@ static void count_text(const struct value *value, char *out)
     }
 }
 
-static void tell_regions(const struct model *before, const struct model *after,
+static void diff_regions(const struct model *before, const struct model *after,
                          struct replay_list *out)
 {
     struct region_view now;
@@ -72,14 +67,14 @@ static void tell_regions(const struct model *before, const struct model *after,
         view_region(after, i, &now);
         bool is_there = find_region(before, now.name, &then);
         (void)snprintf(label, sizeof(label), "region %s", now.name);
-        on_status(out, severity_of_verdict(now.verdict), label,
-                  is_there ? name_of(&names_verdict, then.verdict) : "not seen",
-                  name_of(&names_verdict, now.verdict));
+        add_if_changed(out, severity_of_verdict(now.verdict), label,
+                       is_there ? name_of(&names_verdict, then.verdict) : "not seen",
+                       name_of(&names_verdict, now.verdict));
         if (is_there) {
             (void)snprintf(label, sizeof(label), "  clients in %s", now.name);
             count_text(&then.clients, left);
             count_text(&now.clients, right);
-            on_status(out, SEV_OK, label, left, right);
+            add_if_changed(out, SEV_OK, label, left, right);
         }
     }
 }
@@ -130,8 +125,8 @@ static void step_text(const struct model *model, char *out)
                    step.region == NULL ? "" : " ", step.region == NULL ? "" : step.region);
 }
 
-static void tell_whole(const struct model *before, const struct model *after,
-                       struct replay_list *out)
+static void diff_deployment(const struct model *before, const struct model *after,
+                            struct replay_list *out)
 {
     static const struct {
         const char *label;
@@ -146,13 +141,13 @@ static void tell_whole(const struct model *before, const struct model *after,
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         rows[i].print(before, left);
         rows[i].print(after, right);
-        on_status(out, SEV_OK, rows[i].label, left, right);
+        add_if_changed(out, SEV_OK, rows[i].label, left, right);
     }
 }
 
 /* ---- servers and links ---- */
 
-static void tell_servers(const struct model *before, const struct model *after,
+static void diff_servers(const struct model *before, const struct model *after,
                          struct replay_list *out)
 {
     struct server_view now;
@@ -169,12 +164,12 @@ static void tell_servers(const struct model *before, const struct model *after,
             }
         }
         (void)snprintf(label, sizeof(label), "server %s", now.name);
-        on_status(out, severity_of_server(now.state), label, was,
-                  name_of(&names_server_state, now.state));
+        add_if_changed(out, severity_of_server(now.state), label, was,
+                       name_of(&names_server_state, now.state));
     }
 }
 
-static void tell_links(const struct model *before, const struct model *after,
+static void diff_links(const struct model *before, const struct model *after,
                        struct replay_list *out)
 {
     struct link_view now;
@@ -192,8 +187,8 @@ static void tell_links(const struct model *before, const struct model *after,
         }
         (void)snprintf(label, sizeof(label), "%s %s -> %s",
                        name_of(&names_link_kind, view_link_kind(after, i)), now.from, now.to);
-        on_status(out, severity_of_link(now.state), label, was,
-                  name_of(&names_link_state, now.state));
+        add_if_changed(out, severity_of_link(now.state), label, was,
+                       name_of(&names_link_state, now.state));
     }
 }
 
@@ -204,7 +199,7 @@ static bool find_mirror(const struct model *model, const struct mirror_view *wan
 {
     size_t count = view_mirrors(model);
 
-    /* Rows stay where they are; a few around are looked at all the same. */
+    /* Rows rarely move, so search from the same index, up to NEAR_ROWS. */
     for (size_t i = 0; i < count && i < NEAR_ROWS; i++) {
         view_mirror(model, (guess + i) % count, out);
         if (strcmp(out->stream, wanted->stream) == 0 &&
@@ -228,7 +223,7 @@ static void mirror_text(const struct mirror_view *mirror, char *out)
     }
 }
 
-static void tell_mirrors(const struct model *before, const struct model *after,
+static void diff_mirrors(const struct model *before, const struct model *after,
                          struct replay_list *out)
 {
     struct mirror_view now;
@@ -245,14 +240,14 @@ static void tell_mirrors(const struct model *before, const struct model *after,
         }
         mirror_text(&now, right);
         (void)snprintf(label, sizeof(label), "mirror %s", now.stream);
-        on_status(out, severity_of_mirror(now.state), label, left, right);
+        add_if_changed(out, severity_of_mirror(now.state), label, left, right);
     }
 }
 
 /* ---- Kubernetes ---- */
 
 /* The topics whose texts hold an age always differ, so they count only when their severity does. */
-static void tell_cluster(const struct model *before, const struct kube_overview *then,
+static void diff_cluster(const struct model *before, const struct kube_overview *then,
                          const struct model *after, const struct kube_overview *now,
                          enum kube_side side, struct replay_list *out)
 {
@@ -272,23 +267,23 @@ static void tell_cluster(const struct model *before, const struct kube_overview 
         if (!has_age || left[topic].severity != right[topic].severity) {
             (void)snprintf(label, sizeof(label), "%s %s", now->name[side],
                            name_of(&names_kube_topic, topic));
-            on_status(out, right[topic].severity, label, left[topic].text, right[topic].text);
+            add_if_changed(out, right[topic].severity, label, left[topic].text, right[topic].text);
         }
     }
 }
 
-static void tell_kubernetes(const struct model *before, const struct model *after,
+static void diff_kubernetes(const struct model *before, const struct model *after,
                             struct replay_list *out)
 {
     struct kube_overview then;
     struct kube_overview now;
 
     if (kube_overview_read(before, &then) && kube_overview_read(after, &now)) {
-        on_status(out, now.severity, "Kubernetes standby",
-                  name_of(&names_kube_readiness, then.readiness),
-                  name_of(&names_kube_readiness, now.readiness));
-        tell_cluster(before, &then, after, &now, KUBE_PRIMARY, out);
-        tell_cluster(before, &then, after, &now, KUBE_STANDBY, out);
+        add_if_changed(out, now.severity, "Kubernetes standby",
+                       name_of(&names_kube_readiness, then.readiness),
+                       name_of(&names_kube_readiness, now.readiness));
+        diff_cluster(before, &then, after, &now, KUBE_PRIMARY, out);
+        diff_cluster(before, &then, after, &now, KUBE_STANDBY, out);
     }
 }
 
@@ -307,12 +302,12 @@ void replay_difference(const struct model *before, const struct model *after,
     (void)time_print_clock(from, model_at_ns(before));
     (void)time_print_clock(to, model_at_ns(after));
     (void)snprintf(out->title, sizeof(out->title), "WHAT CHANGED  %s to %s", from, to);
-    tell_regions(before, after, out);
-    tell_whole(before, after, out);
-    tell_kubernetes(before, after, out);
-    tell_mirrors(before, after, out);
-    tell_servers(before, after, out);
-    tell_links(before, after, out);
+    diff_regions(before, after, out);
+    diff_deployment(before, after, out);
+    diff_kubernetes(before, after, out);
+    diff_mirrors(before, after, out);
+    diff_servers(before, after, out);
+    diff_links(before, after, out);
     if (out->count == 0) {
         (void)replay_list_add(
             out, 0, 0, SEV_OK,

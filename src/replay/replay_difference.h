@@ -8,9 +8,9 @@
 #include "replay_list.h"
 
 /*
- * Fill a list with what differs, the worst kinds first, and its title with both times.
+ * Fill a list with the differences, the most important kinds first, and its title with both times.
  *
- * before, after  two models of one recording; in either order, the earlier one stands left.
+ * before, after  two models of one recording, in either order; the earlier one is shown left.
  */
 void replay_difference(const struct model *before, const struct model *after,
                        struct replay_list *out);

@@ -1,8 +1,7 @@
 /*
- * replay_event.c - an event in few words, for the last line: "server rg1-n1 streams: cluster rg1".
+ * replay_event.c - a one-line summary of an event, for the status line.
  *
- * How:   from the table of its fields: what it is about first, then what it says. Empty texts, zeros
- *        and false say nothing and are left out.
+ * How:   the key fields come first, then the values. Empty texts, zeros and false are omitted.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +12,7 @@
 
 #define VALUE_BYTES 96
 
-/* False when there is nothing to say. */
+/* False if the value is omitted. */
 static bool value_text(const struct event *event, const struct event_field *field, char *out)
 {
     const char *at = (const char *)event + field->offset;

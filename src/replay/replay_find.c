@@ -1,11 +1,9 @@
 /*
- * replay_find.c - search a recording for a text.
+ * replay_find.c - search the change log of a recording for a text.
  *
- * Why:   "when was it that the leader moved?" is asked of a day, and answered by the line that the
- *        console's log showed then.
- * How:   a player of its own folds the file, some milliseconds a call, and compares each line that its
- *        log takes: from the place on, then from the beginning up to it.
- * Rules: the place does not move before a line is chosen. What was found stays when the search ends.
+ * How:   a second player replays the file, a few milliseconds per call, and compares each new log
+ *        line. It starts at the current position and wraps around.
+ * Rules: the position does not move until a line is chosen. Results remain after the search ends.
  * See:   replay_impl.h
  */
 #include <stdio.h>
@@ -26,11 +24,11 @@ struct replay_find {
     char text[TEXT_BYTES];
     uint64_t begin_seq; /* where it began; it ends there */
     uint64_t lines;     /* of the log that were compared */
-    bool is_again;      /* from the beginning on */
+    bool has_wrapped;   /* it has wrapped around */
 };
 
-/* ASCII letters of any case. */
-static bool holds(const char *text, const char *part)
+/* Ignores ASCII case. */
+static bool contains(const char *text, const char *part)
 {
     return strcasestr(text, part) != NULL;
 }
@@ -73,7 +71,7 @@ void replay_find_end(struct replay *replay)
     }
 }
 
-/* The lines that the log took since the last look. False when the list is full. */
+/* Compare the log lines added since the last call. False when the list is full. */
 static bool take_lines(struct replay *replay, struct replay_find *find)
 {
     const struct model *model = player_model(find->player);
@@ -85,7 +83,7 @@ static bool take_lines(struct replay *replay, struct replay_find *find)
     fresh = fresh > view_changes(model) ? view_changes(model) : fresh;
     for (uint64_t i = fresh; i > 0 && has_room; i--) {
         view_change(model, (size_t)i - 1, &change);
-        if (holds(change.text, find->text)) {
+        if (contains(change.text, find->text)) {
             has_room = replay_list_add(&replay->list, change.at_ns, player_place(find->player).seq,
                                        change.severity, "%s", change.text);
         }
@@ -95,19 +93,19 @@ static bool take_lines(struct replay *replay, struct replay_find *find)
 }
 
 /* False when all was searched. */
-static bool go_on(struct replay_find *find)
+static bool advance_search(struct replay_find *find)
 {
-    if (find->is_again && player_place(find->player).seq >= find->begin_seq) {
+    if (find->has_wrapped && player_place(find->player).seq >= find->begin_seq) {
         return false;
     }
     if (player_next(find->player, NULL, NULL) == ST_OK) {
         return true;
     }
-    if (find->is_again ||
+    if (find->has_wrapped ||
         player_seek_seq(find->player, player_first(find->player).seq, NULL) != ST_OK) {
         return false;
     }
-    find->is_again = true;
+    find->has_wrapped = true;
     find->lines = model_lines(player_model(find->player));
     return true;
 }
@@ -121,8 +119,9 @@ bool replay_find_run(struct replay *replay)
 
     while (is_going && clock_mono_ns() < until_ns) {
         for (int i = 0; i < 256 && is_going; i++) {
-            is_going = go_on(find) && (model_lines(player_model(find->player)) == find->lines ||
-                                       take_lines(replay, find));
+            is_going =
+                advance_search(find) && (model_lines(player_model(find->player)) == find->lines ||
+                                         take_lines(replay, find));
         }
     }
     if (!is_going) {

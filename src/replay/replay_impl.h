@@ -1,5 +1,5 @@
 /*
- * replay_impl.h - what the files of a screen's way through a recording share.
+ * replay_impl.h - the state that the replay_*.c files share.
  */
 #ifndef FARSHORE_REPLAY_REPLAY_IMPL_H
 #define FARSHORE_REPLAY_REPLAY_IMPL_H
@@ -15,7 +15,7 @@ struct replay_find;
 struct replay_operator;
 
 struct replay {
-    struct replay_open_options options; /* without path and at: they were only lent */
+    struct replay_open_options options; /* path and at are NULL: they were borrowed */
     char path[REPLAY_PATH_BYTES];
     struct player *player;
     struct marks *marks;      /* beside the file; NULL: they could not be read */
@@ -27,20 +27,20 @@ struct replay {
     bool is_list_open;
     char health[160];
 
-    /* Playing: recorded time runs from base_mono_ns on since base_real_ns of the real clock. */
+    /* While playing, recorded time base_mono_ns corresponds to real time base_real_ns. */
     bool is_playing, has_base;
-    bool is_at_end;    /* of a followed file: what comes is shown */
-    uint64_t news_seq; /* followed: the last event then */
-    int64_t news_ns;   /* and when it was there, of the real clock */
+    bool is_at_end;    /* following the end of a growing file */
+    uint64_t news_seq; /* while following: the newest event */
+    int64_t news_ns;   /* when it arrived, by the real clock */
     int64_t quiet_ns;  /* since then */
     int speed_pct;
     int64_t base_mono_ns, base_real_ns;
 
-    /* The timeline, as long as neither window nor file change. */
+    /* The cached timeline; valid until the window or the file changes. */
     struct ui_replay_column *columns;
     struct ui_replay_window window;
     uint64_t window_seq; /* of the file's last event then */
-    int64_t followed_ns; /* live time of the last look at what was written since */
+    int64_t followed_ns; /* live time of the last player_follow() */
     size_t capacity, incidents;
 };
 
@@ -56,19 +56,19 @@ const struct recording_incident *replay_incident(const struct replay *replay, ui
 void replay_stop_text(const struct replay *replay, const struct recording_incident *stop, char *out,
                       size_t out_bytes);
 
-/* Marks of before; a note at the place; both in the columns of the timeline. */
+/* Load the marks file; add a mark at the position; show the marks in the timeline. */
 void replay_marks_begin(struct replay *replay);
 enum fs_status replay_mark(struct replay *replay, const char *note, struct err *err);
 void replay_mark_columns(struct replay *replay, const struct ui_replay_window *window);
 
-/* replay_play.c: begin to count anew from the place; is anything at the end of the file? */
+/* replay_play.c: replay_rebase() restarts the playback clock at the current position. */
 void replay_rebase(struct replay *replay);
 bool replay_is_quiet(const struct replay *replay);
 int64_t replay_follow_wait_ns(const struct replay *replay);
 bool replay_play(struct replay *replay, int64_t now_mono_ns);
 
-/* replay_turn.c: go on in the file that its recorder wrote before, at its end, or after this one, at its
- * begin. False: there is none, and all is as it was. */
+/* replay_turn.c: switch to the end of the recorder's previous file, or the start of its next one.
+ * False, with nothing changed, if there is none. */
 bool replay_switch_file(struct replay *replay, bool is_back);
 
 /* replay_event.c: an event in few words: "server rg1-n1 streams cluster rg1". */

@@ -1,8 +1,8 @@
 /*
- * replay_incident.c - what a review stops at: incidents of the index, and marks made since.
+ * replay_incident.c - the stops of a review: incidents of the index, and marks added later.
  *
- * How:   a mark goes where it can be kept: a console that still records puts it on its bus; of a
- *        finished recording it stands in a file beside it.
+ * How:   a console that still records publishes a mark on its bus; otherwise it goes to the marks
+ *        file.
  * See:   farshore/record/marks.h; replay_impl.h
  */
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "replay_impl.h"
 #include "replay_outages.h"
 
-/* That a region answers for the first time is nothing to stop at. */
+/* A change from UNKNOWN to OK is not a stop. */
 static bool is_worth_a_stop(const struct recording_incident *incident)
 {
     const char *first = strstr(incident->text, " UNKNOWN -> OK");
@@ -21,7 +21,7 @@ static bool is_worth_a_stop(const struct recording_incident *incident)
     return strcmp(incident->kind, "verdict") != 0 || first == NULL;
 }
 
-/* The one that is nearer to the place; in doubt a. */
+/* The one that is nearer to the position; a on a tie. */
 static const struct recording_incident *nearer(const struct recording_incident *a,
                                                const struct recording_incident *b, bool is_back)
 {
@@ -107,7 +107,7 @@ void replay_stop_text(const struct replay *replay, const struct recording_incide
 
 /* ---- marks ---- */
 
-/* Without them, if they cannot be read: that is said, and hinders nothing else. */
+/* An unreadable marks file only gives a warning. */
 void replay_marks_begin(struct replay *replay)
 {
     struct err err = {.status = ST_OK};
@@ -135,7 +135,7 @@ enum fs_status replay_mark(struct replay *replay, const char *note, struct err *
     }
     status = marks_add(replay->marks, &at, note, user != NULL ? user : "", err);
     if (status == ST_OK) {
-        replay->window.columns = 0; /* the timeline is made anew */
+        replay->window.columns = 0; /* forces a rebuild of the timeline */
         (void)time_print_clock(clock, place.at_ns);
         replay_message(replay, SEV_INFO, "marked %s%s%.200s", clock, note[0] != '\0' ? ": " : "",
                        note);

@@ -1,5 +1,5 @@
 /*
- * replay_list.c - lines that grow, for the page over the body while one looks at another time.
+ * replay_list.c - a growing list of lines, for search results and differences.
  */
 #include "replay_list.h"
 
@@ -26,7 +26,7 @@ void replay_list_destroy(struct replay_list *list)
     *list = (struct replay_list){.count = 0};
 }
 
-static bool make_room(struct replay_list *list)
+static bool reserve_line(struct replay_list *list)
 {
     size_t capacity = list->capacity == 0 ? 32 : list->capacity * 2;
     struct ui_replay_line *lines;
@@ -53,7 +53,7 @@ bool replay_list_add(struct replay_list *list, int64_t at_ns, uint64_t seq, enum
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    copy = list->count < REPLAY_LIST_LINES && make_room(list) ? strdup(text) : NULL;
+    copy = list->count < REPLAY_LIST_LINES && reserve_line(list) ? strdup(text) : NULL;
     if (copy == NULL) {
         return false;
     }

@@ -1,12 +1,12 @@
 /*
- * replay_list.h - lines that grow, for the page over the body while one looks at another time.
+ * replay_list.h - a growing list of lines, for search results and differences.
  */
 #ifndef FARSHORE_REPLAY_REPLAY_LIST_H
 #define FARSHORE_REPLAY_REPLAY_LIST_H
 
 #include "farshore/ui/replay_view.h"
 
-#define REPLAY_LIST_LINES 1000 /* more is nothing that anybody reads */
+#define REPLAY_LIST_LINES 1000
 
 struct replay_list {
     struct ui_replay_line *lines; /* each text is owned */

@@ -1,9 +1,9 @@
 /*
  * replay_opening.c - open a recording off the loop: its disk may be slow, or hang.
  *
- * How:   a thread that does one replay_open(); who joins it has the result. No worker of net/worker.h: a
- *        fast disk answers before the next key is looked at, and then nothing may be left to come.
- * Rules: until it is joined all of it is the thread's. What replay_open() says is kept until then.
+ * How:   one thread calls replay_open(). It is joined, unlike a worker of net/worker.h, so that
+ *        with a fast disk the result is there before the next key is read.
+ * Rules: the thread owns the struct until it is joined. Its message is stored until then.
  * See:   console_replay.c
  */
 #include "replay_opening.h"
@@ -26,24 +26,24 @@ struct replay_opening {
     enum fs_status status;
     struct err err;
     struct replay *replay;
-    char said[256]; /* "" nothing */
+    char message[256]; /* "" none */
     enum severity severity;
 };
 
-static void keep(void *context, enum severity severity, const char *text)
+static void store_message(void *context, enum severity severity, const char *text)
 {
     struct replay_opening *opening = context;
-    text_copy(opening->said, sizeof(opening->said), text);
+    text_copy(opening->message, sizeof(opening->message), text);
     opening->severity = severity;
 }
 
-static void *run(void *context)
+static void *open_in_thread(void *context)
 {
     struct replay_opening *opening = context;
     struct replay_open_options options = opening->options;
     options.path = opening->path;
     options.context = opening;
-    options.say = keep;
+    options.say = store_message;
     opening->status = replay_open(&options, &opening->replay, &opening->err);
     return NULL;
 }
@@ -57,7 +57,7 @@ enum fs_status replay_opening_start(const struct replay_open_options *options,
     }
     opening->options = *options;
     text_copy(opening->path, sizeof(opening->path), options->path);
-    enum fs_status status = thread_start(&opening->thread, run, opening, err);
+    enum fs_status status = thread_start(&opening->thread, open_in_thread, opening, err);
     if (status != ST_OK) {
         free(opening);
         return status;
@@ -85,8 +85,8 @@ enum fs_status replay_opening_take(struct replay_opening *opening, struct replay
     } else {
         opening->replay->options.context = opening->options.context;
         opening->replay->options.say = opening->options.say;
-        if (opening->said[0] != '\0') {
-            replay_message(opening->replay, opening->severity, "%s", opening->said);
+        if (opening->message[0] != '\0') {
+            replay_message(opening->replay, opening->severity, "%s", opening->message);
         }
     }
     free(opening);

@@ -14,10 +14,10 @@ struct replay_opening;
 enum fs_status replay_opening_start(const struct replay_open_options *options,
                                     struct replay_opening **out, struct err *err);
 
-/* Is there a result after so long? */
+/* Wait up to wait_ms; true if the result is ready. */
 bool replay_opening_is_done(struct replay_opening *opening, int wait_ms);
 
-/* The result of one that is done, as replay_open() gives it; the opening is gone then. */
+/* Take the result of replay_open() once it is ready, and free the opening. */
 enum fs_status replay_opening_take(struct replay_opening *opening, struct replay **out,
                                    struct err *err);
 

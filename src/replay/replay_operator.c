@@ -1,9 +1,9 @@
 /*
- * replay_operator.c - the screen as the operator had it, drawn again from the recorded events.
+ * replay_operator.c - redraw the operator's screen from the recorded events.
  *
- * How:   a second ui without a terminal takes the state that EVT_SCREEN saved, with its theme and keys
- *        where they are still to be had, and draws the model of the place at its own size.
- * Rules: what cannot be as it was is said.
+ * How:   a second ui without a terminal loads the state of EVT_SCREEN, with its theme and keymap if
+ *        they still exist, and draws the model at the recorded size.
+ * Rules: a note names anything that cannot be reproduced.
  * See:   farshore/ui/saved.h; verify_screens.c, which compares every frame
  */
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /*
- * replay_play.c - recorded time that runs: at a speed, past what is idle, and on with a growing file.
+ * replay_play.c - playback at a chosen speed, and following a growing file.
  *
- * How:   each call works out where recorded time should be by now and goes there. Faster than it was,
- *        stretches in which nothing came that a review stops at are skipped, and it is said.
+ * How:   each call seeks to the recorded time that is due. Above normal speed, stretches without an
+ *        incident or mark are skipped, with a message.
  * See:   replay_impl.h
  */
 #include "farshore/base/clock.h"
@@ -10,11 +10,11 @@
 #include "replay_impl.h"
 
 /* Of recorded time. */
-#define AFTER_NS (10 * NS_PER_S) /* what an incident brought about is seen */
-#define BEFORE_NS (5 * NS_PER_S) /* and what led to the next one */
+#define AFTER_NS (10 * NS_PER_S) /* played after an incident */
+#define BEFORE_NS (5 * NS_PER_S) /* played before an incident */
 #define IDLE_NS (10 * NS_PER_S)  /* less is not worth a jump */
 
-/* Of the real clock: a recorder writes each second, and who is gone comes back seldom. */
+/* In real time. A recorder writes every second, so a quiet file is polled less and less often. */
 #define QUIET_NS (5 * NS_PER_S)
 #define FOLLOW_LEAST_NS (250 * NS_PER_MS)
 #define FOLLOW_MOST_NS (5 * NS_PER_S)
@@ -24,10 +24,7 @@ void replay_rebase(struct replay *replay)
     replay->has_base = false;
 }
 
-/*
- * Nothing that a review stops at came for a while, and the next such thing is farther off: go to
- * shortly before it. False when there is nothing to skip.
- */
+/* Skip an idle stretch, to shortly before the next incident. False if there is nothing to skip. */
 static bool skip(struct replay *replay)
 {
     struct player_place place = player_place(replay->player);
@@ -79,8 +76,8 @@ int64_t replay_follow_wait_ns(const struct replay *replay)
                                       : wait_ns;
 }
 
-/* How old the last event was at the first look only the wall clock can tell. */
-static void note_news(struct replay *replay, int64_t now_mono_ns)
+/* On the first call, the last event's age comes from the wall clock (see replay_open()). */
+static void update_quiet_time(struct replay *replay, int64_t now_mono_ns)
 {
     struct player_place last = player_last(replay->player);
 
@@ -100,7 +97,7 @@ static bool follow(struct replay *replay, int64_t now_mono_ns)
         replay_switch_file(replay, false)) {
         status = ST_OK;
     }
-    note_news(replay, now_mono_ns);
+    update_quiet_time(replay, now_mono_ns);
     if (status == ST_OK) {
         status = player_seek(replay->player, player_last(replay->player).mono_ns, &err);
     }

@@ -1,13 +1,13 @@
 /*
  * replay_strip.c - the columns of a recording's timeline, from its index alone.
  *
- * Why:   a day must be seen at one look, at once; reading its frames would take seconds.
- * How:   the verdicts that held are put together from incidents ("rg1 OK -> SUSPECT") and from the
- *        summary at each frame's end; each stretch of time between two changes is painted into the
- *        columns that it touches.
- * Rules: at one moment what is not known outweighs OK; over the time of a column it does not, or a
- *        console's first second would taint a quarter of an hour.
- * See:   docs/FORMATS.md "Recording"; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay_strip.c
+ * Why:   reading a day's frames would take seconds.
+ * How:   verdicts are reconstructed from incidents ("rg1 OK -> SUSPECT") and frame summaries. Each
+ *        stretch between two changes is painted into the columns that it touches.
+ * Rules: across regions UNKNOWN outranks OK. Across time it does not, or a console's first second
+ *        would taint a whole column.
+ * See:   docs/FORMATS.md "Recording"; include/farshore/ui/replay_view.h;
+ *        tests/unit/replay/test_replay_strip.c
  */
 #include "replay_strip.h"
 
@@ -31,7 +31,7 @@ struct strip {
     int64_t first_mono_ns;
     struct known known[REGIONS];
     size_t count;
-    int64_t painted_ns; /* everything before it stands; -1 nothing does */
+    int64_t painted_ns; /* painted up to this time; -1 nothing yet */
 };
 
 static int rank_now(enum verdict verdict)
@@ -91,7 +91,8 @@ static void paint_until(struct strip *strip, int64_t mono_ns)
     strip->painted_ns = mono_ns;
 }
 
-static void know(struct strip *strip, const char *region, enum verdict verdict, bool is_only_new)
+static void set_verdict(struct strip *strip, const char *region, enum verdict verdict,
+                        bool is_only_new)
 {
     size_t i = 0;
 
@@ -141,8 +142,8 @@ struct loss {
     int64_t low, high;
 };
 
-/* Is it doubtful whether the origin lives? Before that a promotion can wait for its mirrors. */
-static bool is_doubt(enum verdict verdict)
+/* True if the origin may be down. Otherwise a promotion can wait for its mirrors to catch up. */
+static bool may_be_down(enum verdict verdict)
 {
     return verdict >= VERDICT_SUSPECT && verdict <= VERDICT_DOWN;
 }
@@ -173,7 +174,7 @@ static void read_verdict(struct json_reader *in, void *target)
     enum verdict verdict;
 
     if (replay_read_verdict(in, region, &verdict)) {
-        know(summary->strip, region, verdict, summary->is_only_new);
+        set_verdict(summary->strip, region, verdict, summary->is_only_new);
     }
 }
 
@@ -203,7 +204,7 @@ static void paint_loss(struct strip *strip, const struct recording_frame *frame,
     columns_of(strip, frame->first_mono_ns, frame->last_mono_ns, &first, &last);
     for (int64_t i = first; i < last && loss->is_there; i++) {
         struct ui_replay_column *column = &strip->columns[i];
-        int64_t most = !loss->is_known ? -1 : is_doubt(column->verdict) ? loss->high : loss->low;
+        int64_t most = !loss->is_known ? -1 : may_be_down(column->verdict) ? loss->high : loss->low;
         /* What is unknown is worse than any number. */
         if (!column->has_loss || most < 0 || (column->loss >= 0 && most > column->loss)) {
             column->loss = most;
@@ -232,7 +233,7 @@ static void note_incident(struct strip *strip, const struct recording_incident *
     if (strcmp(incident->kind, "verdict") == 0 &&
         replay_parse_verdict(incident->text, region, &before, &after)) {
         paint_until(strip, incident->mono_ns);
-        know(strip, region, after, false);
+        set_verdict(strip, region, after, false);
         return;
     }
     columns_of(strip, incident->mono_ns, incident->mono_ns, &first, &last);
@@ -248,8 +249,7 @@ static void note_incident(struct strip *strip, const struct recording_incident *
     }
 }
 
-/* What held when the frame began, of regions that nothing was known of: their first change tells, or
- * that they had none until its end. */
+/* Infer unknown verdicts at the frame's start from their first change, else from the summary. */
 static void look_ahead(struct strip *strip, const struct recording_frame *frame)
 {
     char region[REPLAY_REGION_BYTES];
@@ -259,7 +259,7 @@ static void look_ahead(struct strip *strip, const struct recording_frame *frame)
     for (size_t i = 0; i < frame->incident_count; i++) {
         if (strcmp(frame->incidents[i].kind, "verdict") == 0 &&
             replay_parse_verdict(frame->incidents[i].text, region, &before, &after)) {
-            know(strip, region, before, true);
+            set_verdict(strip, region, before, true);
         }
     }
     (void)read_summary(strip, frame->summary, true);
@@ -289,7 +289,7 @@ void replay_strip_fill(const struct recording *recording, int64_t first_mono_ns,
         .window = window, .columns = columns, .first_mono_ns = first_mono_ns, .painted_ns = -1};
 
     if (window->columns == 0) {
-        return; /* too narrow for one: there may be no row of them at all */
+        return; /* columns may be NULL */
     }
     memset(columns, 0, window->columns * sizeof(*columns));
     for (size_t i = 0; i < recording_frame_count(recording); i++) {

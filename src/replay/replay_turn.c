@@ -1,10 +1,10 @@
 /*
- * replay_turn.c - from one file of a recorder to the one before, or the next one.
+ * replay_turn.c - switch to a recorder's previous or next file.
  *
- * Why:   recorders begin a new file each day, and an incident does not look at the clock.
- * How:   a file says which one it goes on (`prev_file` of its head), and the next one begins when this
- *        one ends: its name tells the second.
- * Rules: only files beside this one; times go on from one to the other, for one process wrote them.
+ * Why:   recorders start a new file each day, and an incident may span two.
+ * How:   a file's head names its predecessor (`prev_file`). The successor's name has the time at
+ *        which this file ends.
+ * Rules: only the same folder is searched. One process wrote both, so their times are continuous.
  * See:   docs/FORMATS.md "Recording"
  */
 #include <dirent.h>
@@ -19,10 +19,10 @@
 #include "replay_impl.h"
 
 #define NAME_BYTES 256
-#define STAMP_BYTES 17          /* 20261218T021405Z and its end */
+#define STAMP_BYTES 17          /* "20261218T021405Z" and NUL */
 #define LATE_NS (60 * NS_PER_S) /* the next file begins with the next event */
 
-/* As a recorder begins a file's name. */
+/* The timestamp with which a recorder's file names begin. */
 static void stamp_of(int64_t at_ns, char stamp[STAMP_BYTES])
 {
     char iso[DURATION_TEXT_BYTES];
@@ -37,7 +37,7 @@ static void stamp_of(int64_t at_ns, char stamp[STAMP_BYTES])
     stamp[used] = '\0';
 }
 
-static bool goes_on(const char *path, const char *name)
+static bool continues_file(const char *path, const char *name)
 {
     struct recording *recording = NULL;
     bool is_next = recording_open(path, &recording, NULL) == ST_OK &&
@@ -64,7 +64,7 @@ static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
                    strcmp(name, path_name(replay->path)) != 0 &&
                    strstr(name, RECORDER_SUFFIX) != NULL &&
                    path_sibling(path, REPLAY_PATH_BYTES, replay->path, name) &&
-                   goes_on(path, path_name(replay->path));
+                   continues_file(path, path_name(replay->path));
     }
     if (rows != NULL) {
         closedir(rows);
@@ -79,7 +79,7 @@ static bool find_before(const struct replay *replay, char path[REPLAY_PATH_BYTES
            path_sibling(path, REPLAY_PATH_BYTES, replay->path, name) && access(path, R_OK) == 0;
 }
 
-/* Is a frame open, more is to come here. */
+/* True if the last frame is open, so that more may follow in this file. */
 static bool is_written(const struct replay *replay)
 {
     const struct recording *recording = player_recording(replay->player);

@@ -1,11 +1,9 @@
 /*
- * verify_screens.c - does a recording replay as the console that it was made of?
+ * verify_screens.c - does a recording replay exactly as its console looked?
  *
- * Why:   a review is worth something only when it shows what the operator saw.
- * How:   the player of `replay` goes from event to event; at each EVT_SHOWN what EVT_SCREEN saved
- *        is drawn from its model, and the hashes are compared. Beside it a second model folds all
- *        events: where the file holds a state, both must be the same.
- * Rules: what cannot be compared is counted with its reason, never as the same.
+ * How:   at each EVT_SHOWN, the state of EVT_SCREEN is redrawn from the player's model, and the
+ *        hashes are compared. A second model applies all events, and must equal each snapshot.
+ * Rules: a screen that cannot be compared is counted with its reason, never as equal.
  * See:   farshore/ui/saved.h; tests/e2e/test_recording.py
  */
 #include "verify_screens.h"
@@ -26,11 +24,11 @@ struct screens {
     struct screens_report *report;
     struct player *player;
     struct model *fold; /* of all events since the last loss */
-    size_t next_frame;  /* of the file: whether it begins with a state is to be looked at */
+    size_t next_frame;  /* the next frame to check for a snapshot */
     struct recorded_screen screen;
     struct strbuf loaded; /* the saved state that ui has */
     char gap[96];         /* why its frames cannot be compared; "" they can */
-    char version[96];     /* the same of all frames */
+    char version[96];     /* the same, for a version mismatch */
 };
 
 /* ---- frames ---- */
@@ -64,7 +62,7 @@ static void load_screen(struct screens *screens, const char *state)
     text_copy(screens->gap, sizeof(screens->gap), ui_saved_gap(screens->screen.ui));
 }
 
-/* Another version may draw otherwise, and be right. */
+/* Another version may legitimately draw differently. */
 static void find_version(struct screens *screens)
 {
     const char *version = recording_head(player_recording(screens->player))->version;
@@ -104,7 +102,7 @@ static void compare(struct screens *screens, const struct event *event)
 
 /* ---- states ---- */
 
-/* The fold goes on from here. */
+/* Restart the second model as a copy of the player's. */
 static bool begin_fold(struct screens *screens)
 {
     struct strbuf lines;
@@ -137,7 +135,7 @@ static bool is_after_state(struct screens *screens, uint64_t seq)
     return false;
 }
 
-/* The player goes on from each state that the file holds, the fold from none. */
+/* The player loads each snapshot and the second model does not, so comparing them tests it. */
 static bool follow(struct screens *screens, const struct event *event)
 {
     bool is_state = is_after_state(screens, event->seq) && screens->version[0] == '\0';

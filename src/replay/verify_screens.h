@@ -1,5 +1,5 @@
 /*
- * verify_screens.h - does a recording replay as the console that it was made of?
+ * verify_screens.h - does a recording replay exactly as its console looked?
  */
 #ifndef FARSHORE_REPLAY_VERIFY_SCREENS_H
 #define FARSHORE_REPLAY_VERIFY_SCREENS_H
@@ -8,8 +8,8 @@
 
 #include "farshore/base/err.h"
 
-#define SCREENS_GAPS 8        /* kinds of reasons that are told apart */
-#define SCREENS_DIFFERENCES 5 /* that are told by their time */
+#define SCREENS_GAPS 8        /* distinct reasons that are counted */
+#define SCREENS_DIFFERENCES 5 /* differences whose time is reported */
 
 struct screens_gap {
     char why[96];

@@ -39,7 +39,9 @@ struct notice_run {
 struct notice {
     enum notice_kind kind;
     enum notice_severity severity;
-    /* The highest severity since the problem began. Whoever got that also gets what follows it. */
+    /*
+     * The highest severity since the problem began. A webhook that got it also gets later notices.
+     */
     enum notice_severity peak;
     bool is_resolved; /* the region is OK, or the run is over */
     bool may_be_open; /* an incident may be open that this process did not trigger */

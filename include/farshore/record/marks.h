@@ -1,9 +1,9 @@
 /*
- * marks.h - what reviewers note beside a recording, which itself never changes.
+ * marks.h - reviewers' notes, stored next to a recording so that the recording never changes.
  *
- * The marks of x.frec are lines of JSON in x.frec.marks: read, written and removed by any editor.
+ * The marks of x.frec are JSON lines in x.frec.marks, which any editor may change.
  *
- * Thread  one at a time.   Owner  whoever opened them; marks_close() ends it.
+ * Thread  one at a time.
  * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_MARKS_H
@@ -16,15 +16,14 @@
 #include "farshore/record/recording.h"
 
 #define MARKS_SUFFIX ".marks"
-#define MARKS_MOST 1000 /* further ones are left alone */
+#define MARKS_MOST 1000 /* further marks are ignored */
 
 struct marks;
 
 /*
- * Read the marks of a recording; where there are none, there are none.
+ * Load a recording's marks. A missing file is no error, and invalid lines are skipped.
  *
- * Lines that make no sense are passed over.
- * Returns  ST_OK; ST_IO when they are there and cannot be read; ST_NO_MEMORY.
+ * Returns ST_OK; ST_IO if the file cannot be read; ST_NO_MEMORY. Free with marks_close().
  */
 enum fs_status marks_open(const char *recording_path, struct marks **out, struct err *err);
 void marks_close(struct marks *marks);
@@ -34,10 +33,10 @@ size_t marks_count(const struct marks *marks);
 const struct recording_incident *marks_get(const struct marks *marks, size_t index);
 
 /*
- * Add one, and have it on the disk.
+ * Add a mark and sync it to disk.
  *
- * text, by  the note, maybe "", and who left it; cut to 200 bytes.
- * Returns   ST_OK; ST_FULL when there are too many; ST_IO, with the reason: nothing was added.
+ * text, by  the note (may be "") and its author; truncated to 200 bytes.
+ * Returns ST_OK; ST_FULL at MARKS_MOST; ST_IO, and nothing was added.
  */
 enum fs_status marks_add(struct marks *marks, const struct recording_incident *place,
                          const char *text, const char *by, struct err *err);

@@ -1,17 +1,17 @@
 /*
- * player.h - stand at any place of a recording: the state there, its event, and ways to move.
+ * player.h - seek and step through a recording, with the model at each position.
  *
- * A place is an event; the state is the fold of all events up to it, that one included. It depends
- * on the file and the place alone, never on the way there. Damage stops nothing: the player goes on
- * at the next state that can be read, and place.missing says how much lies between.
+ * A position ("place") is an event, and its model includes that event. The model depends only on
+ * the file and the position, not on how it was reached. After damage the player resumes at the next
+ * readable snapshot, and place.missing counts the skipped events.
  *
- *   for (status = player_open(path, &player, err); status == ST_OK;
- *        status = player_next(player, NULL, err)) {
- *       use(player_event(player), player_model(player));
- *   }
+ *     for (status = player_open(path, &player, err); status == ST_OK;
+ *          status = player_next(player, NULL, err)) {
+ *         use(player_event(player), player_model(player));
+ *     }
  *
- * Thread  one at a time.   Owner  whoever opened it; player_close() ends it.
- * Memory  bounded by the model's limits, whatever the file says.
+ * Thread  one at a time.
+ * Memory  bounded by the model's limits, whatever the file contains.
  */
 #ifndef FARSHORE_RECORD_PLAYER_H
 #define FARSHORE_RECORD_PLAYER_H
@@ -29,45 +29,41 @@ struct player;
 struct player_place {
     uint64_t seq;
     int64_t mono_ns, at_ns;
-    uint64_t
-        missing; /* events between the one before and this one that no part of the file holds */
+    uint64_t missing; /* events just before this one that the file lacks */
 };
 
 /*
- * Open a recording and stand at its first event.
+ * Open a recording at its first event. Free with player_close().
  *
- * Returns  as recording_open(); ST_AGAIN when it has just begun and holds no event yet; ST_CORRUPT
- *          when none can be read.
+ * Returns as recording_open(); ST_AGAIN if it has no events yet; ST_CORRUPT if none is readable.
  */
 enum fs_status player_open(const char *path, struct player **out, struct err *err);
 void player_close(struct player *player);
 
-/* The state at the place. Ask anew after each call that moves: it may be another model. */
+/* The model at the current position. Any call that moves may invalidate the pointer. */
 const struct model *player_model(const struct player *player);
 
 /* The event of the place, never NULL; it lives with its texts until the next call that moves. */
 const struct event *player_event(const struct player *player);
 
-/* Frames, incidents, head and problems. Damage that is met on the way is added to the problems. */
+/* Frames, incidents, head and problems. Damage found while playing is added to the problems. */
 const struct recording *player_recording(const struct player *player);
 
-/*
- * Were states of it written by another version? What this one does not know of them is missing, so
- * that small things may look otherwise than they did. Known once such a state was read.
- */
+/* True once a snapshot of another farshore version was read. Its unknown parts are ignored, so
+ * details may differ from the original screen. */
 bool player_is_foreign(const struct player *player);
 
 struct player_place player_place(const struct player *player);
 
-/* The ends. The last one grows with player_follow(). */
+/* The first and last position. The last one advances with player_follow(). */
 struct player_place player_first(const struct player *player);
 struct player_place player_last(const struct player *player);
 
 /*
- * Go on by one event.
+ * Advance by one event.
  *
- * event    its event, as player_event(); may be NULL.
- * Returns  ST_OK; ST_END at the last one: nothing moved; ST_IO, ST_NO_MEMORY.
+ * event  receives player_event(); may be NULL.
+ * Returns ST_OK; ST_END at the last event; ST_IO, ST_NO_MEMORY.
  */
 enum fs_status player_next(struct player *player, const struct event **event, struct err *err);
 
@@ -84,16 +80,14 @@ enum fs_status player_seek(struct player *player, int64_t mono_ns, struct err *e
 /* The same by the event's number. */
 enum fs_status player_seek_seq(struct player *player, uint64_t seq, struct err *err);
 
-/*
- * The monotonic time of a wall clock's: where player_seek() shall go. Of a time that the clock went
- * through twice one of both; one outside the recording is clamped to it.
- */
+/* Convert a wall-clock time to a monotonic one for player_seek(), clamped to the recording. If the
+ * clock passed that time twice, either one is returned. */
 int64_t player_mono_of(struct player *player, int64_t at_ns);
 
 /*
- * Look whether the file grew: then player_last() is later, and player_next() can go there.
+ * Check whether the file has grown, and advance player_last().
  *
- * Returns  ST_OK; ST_END when nothing was added; ST_CORRUPT when the file became shorter; ST_IO.
+ * Returns ST_OK; ST_END when nothing was added; ST_CORRUPT when the file became shorter; ST_IO.
  */
 enum fs_status player_follow(struct player *player, struct err *err);
 

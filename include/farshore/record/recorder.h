@@ -1,13 +1,12 @@
 /*
- * recorder.h - writes what the bus carries into recordings.
+ * recorder.h - writes the bus's events into recordings.
  *
- * The loop thread only encodes into a bounded buffer; a thread of the recorder's own compresses,
- * hashes and writes, so that a slow or dead disk costs events of the recording and nothing else.
- * What is lost is counted, said in recorder_state() and written into the file.
+ * The loop thread only encodes into a bounded buffer. A writer thread compresses, hashes and
+ * writes, so a slow or dead disk loses recorded events and nothing else. Losses are counted in
+ * recorder_state() and in the file.
  *
- * Thread  loop thread only, all of it; the callbacks are called there too.
- * Owner   whoever opened it; recorder_close() ends it.
- * Source  the format is docs/FORMATS.md "Recording".
+ * Thread  loop thread only, including the callbacks.
+ * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDER_H
 #define FARSHORE_RECORD_RECORDER_H
@@ -22,20 +21,20 @@
 #include "farshore/core/names_recorder.h"
 
 #define RECORDER_SUFFIX ".frec"
-#define RECORDER_INCIDENTS 64 /* a frame's index entry names; further ones are counted */
+#define RECORDER_INCIDENTS 64 /* per index entry; further ones are only counted */
 
-/* What each frame says of its recording; all are copied, NULL is written as null. */
+/* The metadata in each frame's header. Strings are copied; NULL is written as null. */
 struct recorder_head {
     const char *program;
     const char *version;
     const char *mode; /* also in the file's name: [a-z]+ */
     const char *context;
-    const char *config; /* its text without any secret: told by its SHA-256 */
+    const char *config; /* without secrets; only its SHA-256 is written */
     const char *host;
-    const char *limits; /* a JSON object as it shall stand there; NULL: {} */
+    const char *limits; /* a JSON object, written verbatim; NULL: {} */
 };
 
-/* Asked in recorder_sink()'s put, before the event is applied: the state is that before it. */
+/* Called from the sink's put, before the model has applied the event. */
 struct recorder_source {
     void *context;
     /* Append {"type":"state",…} lines, each with its line feed; NULL: no snapshots. */
@@ -60,7 +59,7 @@ struct recorder_limits {
 
 struct recorder_options {
     const char *folder; /* made with mode 0700 where it is missing; files 0600 */
-    const char *file;   /* instead: exactly this one, which must not be there; never rotated */
+    const char *file;   /* instead of folder: a new file; never rotated */
     struct recorder_head head;
     struct recorder_source source;
     struct recorder_limits limits;
@@ -69,7 +68,7 @@ struct recorder_options {
 
 struct recorder_state {
     enum recorder_health health; /* never OFF */
-    char reason[256];            /* of FAILING; what the operating system said */
+    char reason[256];            /* the OS error while FAILING */
     char path[1024];             /* of the file written now, or last; "" none yet */
     int64_t since_ns;            /* mono_ns of the event at which health became what it is */
     uint64_t events;             /* taken into files */
@@ -84,41 +83,41 @@ struct recorder_state {
 struct recorder;
 
 /*
- * Begin to record.
+ * Start recording. Free with recorder_close().
  *
- * The file is made by the writer: a folder that cannot be written shows in recorder_state() and is
- * tried again, it is no error here.
+ * The writer thread creates the file, so an unwritable folder is no error here: it shows in
+ * recorder_state() and is retried.
  *
- * Returns  ST_OK; ST_INVALID for options without folder and file or with a bad mode; ST_NO_MEMORY;
- *          ST_IO when there is no thread to be had.
+ * Returns ST_OK; ST_INVALID without folder and file, or for a bad mode; ST_NO_MEMORY; ST_IO if the
+ * thread cannot start.
  */
 enum fs_status recorder_open(const struct recorder_options *options, struct recorder **out,
                              struct err *err);
 
-/* The recorder as a sink of the bus; it must stand before the model. */
+/* The recorder as a sink of the bus; it must be added before the model. */
 struct event_sink recorder_sink(struct recorder *recorder);
 
 /*
- * Name the event that the sink took last in its frame's index entry: where `[` and `]` stop.
+ * List the sink's last event as an incident in the index; `[` and `]` jump between incidents.
  *
- * kind     "verdict", "action", "dns", "fault", "mark"…; cut to 32 bytes.
- * text     for people; cut to 200 bytes.
+ * kind  "verdict", "action", "dns", "fault", "mark"…; truncated to 32 bytes.
+ * text  for people; truncated to 200 bytes.
  */
 void recorder_incident(struct recorder *recorder, const char *kind, const char *text);
 
-/* Have all that was taken so far written and synced to the disk at once; does not wait for it. */
+/* Request that all events so far are written and synced now. Does not wait. */
 void recorder_sync(struct recorder *recorder);
 
-/* Go on in a new file from the next event on. Nothing happens with options.file. */
+/* Start a new file with the next event. Ignored with options.file. */
 void recorder_rotate(struct recorder *recorder);
 
 void recorder_state(struct recorder *recorder, struct recorder_state *out);
 
 /*
- * Close the frame, write and sync what waits, free everything. NULL is fine.
+ * Close the frame, write and sync the buffer, and free the recorder. Accepts NULL.
  *
- * Returns  ST_OK; ST_IO when the last events are lost; ST_TIMEOUT when the disk takes nothing for
- *          3 s: then the writer's memory is left to the end of the process.
+ * Returns ST_OK; ST_IO if the last events are lost; ST_TIMEOUT if the disk stalls for 3 s, which
+ * leaks the writer's memory.
  */
 enum fs_status recorder_close(struct recorder *recorder, struct err *err);
 

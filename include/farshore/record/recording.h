@@ -1,11 +1,11 @@
 /*
- * recording.h - reads recordings: by frame, and while they are still being written.
+ * recording.h - reads recordings by frame, even while they are being written.
  *
- * Whatever a file holds, the good part opens: a frame that is bad is skipped and the loss is said
- * in recording_problem(). Nothing here grows beyond the limits below.
+ * A damaged frame is skipped and reported by recording_problem(). Memory is bounded by the limits
+ * below.
  *
- * Thread  any one at a time.   Owner  whoever opened it; recording_close() ends it.
- * Source  the format is docs/FORMATS.md "Recording".
+ * Thread  one at a time.
+ * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDING_H
 #define FARSHORE_RECORD_RECORDING_H
@@ -18,9 +18,9 @@
 #include "farshore/core/event.h"
 
 #define RECORDING_FORMAT 1
-#define RECORDING_FRAMES 100000          /* of one file; further ones are said and left alone */
+#define RECORDING_FRAMES 100000          /* per file; further ones are reported and ignored */
 #define RECORDING_FRAME_BYTES (64 << 20) /* a frame is read up to so many bytes of text */
-#define RECORDING_LINE_BYTES (1 << 20)   /* a longer line is passed over and counted */
+#define RECORDING_LINE_BYTES (1 << 20)   /* a longer line is skipped and counted */
 #define RECORDING_INDEX_BYTES (32 << 20) /* memory of all incidents and summaries together */
 #define RECORDING_PROBLEMS 64            /* kept as text; further ones are counted */
 
@@ -32,7 +32,7 @@ struct recording_incident {
     const char *text;
 };
 
-/* One frame, as its index entry says; of a frame without one what was found by reading it. */
+/* One frame, from its index entry or, without one, from reading it. */
 struct recording_frame {
     uint64_t number;
     int64_t offset; /* in the file, of the compressed frame */
@@ -48,7 +48,7 @@ struct recording_frame {
     const struct recording_incident *incidents; /* in order; live as long as the recording */
     size_t incident_count;
     uint64_t incidents_more; /* that were only counted */
-    const char *summary;     /* a JSON object, not looked into; NULL none */
+    const char *summary;     /* an unparsed JSON object; NULL none */
 };
 
 /* The first line of a frame. Texts are clean, "" where absent, and live during the call. */
@@ -56,9 +56,9 @@ struct recording_head {
     int64_t format;
     uint64_t number;
     const char *program, *version, *context, *config_sha256, *mode, *host;
-    const char *limits;      /* a JSON object, not looked into */
+    const char *limits;      /* an unparsed JSON object */
     const char *prev_sha256; /* of the frame before */
-    const char *prev_file;   /* in the first frame of a file that goes on another */
+    const char *prev_file;   /* in the first frame after a rotation */
     bool has_snapshot;
     uint64_t snapshot_frame;
     uint64_t first_seq;
@@ -72,7 +72,7 @@ struct recording_handler {
     bool (*on_state)(void *context, const char *line, size_t length);
     bool (*on_state_end)(void *context, uint64_t digest);
     bool (*on_event)(void *context, const struct event *event);
-    bool (*on_lost)(void *context, uint64_t events); /* stands before the first event after it */
+    bool (*on_lost)(void *context, uint64_t events); /* precedes the next event */
 };
 
 struct recording;
@@ -87,11 +87,11 @@ enum fs_status recording_open(const char *path, struct recording **out, struct e
 void recording_close(struct recording *recording);
 
 /*
- * The path of the recording in a folder that began last.
+ * The path of the newest recording in a folder.
  *
- * before   a file's name: it is passed over, and when a recorder gave it that name also all that began
- *          later or have other names; NULL or "" none.
- * Returns  ST_OK; ST_NOT_FOUND when there is none; ST_IO.
+ * before  a file name to skip; NULL or "" none. If it is a recorder's name, only earlier files with
+ *         such names count.
+ * Returns ST_OK; ST_NOT_FOUND when there is none; ST_IO.
  */
 enum fs_status recording_newest(const char *folder, const char *before, char *out, size_t out_bytes,
                                 struct err *err);
@@ -110,22 +110,22 @@ size_t recording_find(const struct recording *recording, int64_t mono_ns);
 size_t recording_entry(const struct recording *recording, size_t index);
 
 /*
- * Read one frame from its begin; an open one up to its last flush.
+ * Read one frame from its start; an open frame up to its last flush.
  *
- * Returns  ST_OK, also when a handler stopped; ST_CORRUPT when the rest of the frame is lost: what
- *          was handed before is good; go on at the next frame with a snapshot. ST_IO, ST_NO_MEMORY.
+ * Returns ST_OK, even if a handler stopped; ST_CORRUPT if the rest of the frame is lost (delivered
+ * events are valid; resume at the next snapshot); ST_IO, ST_NO_MEMORY.
  */
 enum fs_status recording_read(struct recording *recording, size_t index,
                               const struct recording_handler *handler, struct err *err);
 
 /*
- * Look for what was added to the file, and hand over every event after after_seq.
+ * Check whether the file has grown, and deliver every event after after_seq.
  *
- * Heads, states and losses of frames that begin on the way are handed over too. Whoever calls it
- * with the last seq that it was given pays only for what is new.
+ * Heads, snapshots and losses of new frames are delivered too. With the last delivered seq, only
+ * new data is decoded.
  *
- * handler  NULL: only the frames are brought up to date.
- * Returns  ST_OK; ST_END when nothing was added; else as recording_read().
+ * handler  NULL only updates the list of frames.
+ * Returns ST_OK; ST_END when nothing was added; else as recording_read().
  */
 enum fs_status recording_follow(struct recording *recording, uint64_t after_seq,
                                 const struct recording_handler *handler, struct err *err);
@@ -134,8 +134,9 @@ enum fs_status recording_follow(struct recording *recording, uint64_t after_seq,
 bool recording_is_written(const struct recording *recording);
 
 /* What was wrong, in words: "torn tail of 212 bytes", "frame 17 is damaged: 1,204 events". */
-size_t recording_problem_count(const struct recording *recording); /* may exceed those kept */
-const char *recording_problem(const struct recording *recording, size_t index); /* NULL: not kept */
+size_t recording_problem_count(const struct recording *recording); /* may exceed those stored */
+/* NULL: not stored */
+const char *recording_problem(const struct recording *recording, size_t index);
 
 /* The head of the file's first readable frame; lives as long as the recording. */
 const struct recording_head *recording_head(const struct recording *recording);

@@ -14,7 +14,7 @@
 enum recording_verdict {
     RECORDING_INTACT,
     RECORDING_TORN,   /* only the last frame has no end */
-    RECORDING_BROKEN, /* chain broken, frames damaged or missing, or an index that lies */
+    RECORDING_BROKEN, /* broken chain, damaged or missing frames, or a wrong index */
     RECORDING_NONE,   /* not a recording */
 };
 
@@ -25,19 +25,19 @@ struct recording_report {
     uint64_t missing_frames; /* by their numbers */
     uint64_t chain_breaks;
     uint64_t events;
-    uint64_t lost_events; /* that the recorder itself said it lost; no damage of the file */
+    uint64_t lost_events; /* dropped by the recorder; not file damage */
     uint64_t bytes;       /* of the file */
-    uint64_t torn_bytes;  /* behind the last flush that is whole */
+    uint64_t torn_bytes;  /* after the last complete flush */
     int64_t first_at_ns, last_at_ns;
     uint64_t problems;
     char problem[RECORDING_PROBLEMS][160];
-    char last_sha256[65]; /* of the last whole frame: what an outsider can note down */
+    char last_sha256[65]; /* of the last whole frame, for an auditor */
 };
 
 /*
- * Read all of a file, and compute every hash anew.
+ * Read the whole file and recompute every hash.
  *
- * Returns  ST_OK with the report, whatever it says; ST_IO, ST_NO_MEMORY.
+ * Returns ST_OK with the report, whatever its verdict; ST_IO, ST_NO_MEMORY.
  */
 enum fs_status recording_verify(const char *path, struct recording_report *report, struct err *err);
 

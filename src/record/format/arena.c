@@ -1,12 +1,10 @@
 /*
- * arena.c - memory that can be put back to what it was, as a whole.
+ * arena.c - an allocator whose whole content can be saved and restored.
  *
- * How:   addresses are reserved once and made usable as they are needed. Blocks come in sizes of
- *        classes and from a free list of their class; large ones are cut out of the best free piece,
- *        and free pieces that touch become one, so that a table that grows by parts does not leave
- *        all its earlier selves behind. What is free is told inside the arena, so that a copy of its
- *        bytes is a copy of all.
- * Rules: blocks are told their size when they are given back, as fs_alloc has it.
+ * How:   address space is reserved once and made accessible on demand. Small blocks come from a
+ *        free list per size class. Large ones use best fit and are coalesced, so that growing
+ *        tables do not fragment. The free lists are inside the arena, so a byte copy is complete.
+ * Rules: the caller passes a block's size when freeing it, as with any fs_alloc.
  * See:   tests/unit/record/format/test_arena.c
  */
 #include "arena.h"
@@ -28,7 +26,7 @@ struct piece {
     size_t bytes;
 };
 
-/* Stands at the begin of the arena. */
+/* Stored at the start of the arena. */
 struct head {
     size_t top; /* everything from here on was never used, or is free again */
     struct piece *classes[CLASSES];
@@ -112,7 +110,7 @@ void arena_destroy(struct arena *arena)
 
 /* ---- large blocks ---- */
 
-static void *take_large(struct head *head, size_t bytes)
+static void *allocate_large(struct head *head, size_t bytes)
 {
     struct piece **best = NULL;
     for (struct piece **at = &head->large; *at != NULL; at = &(*at)->next) {
@@ -132,7 +130,7 @@ static void *take_large(struct head *head, size_t bytes)
     return (char *)piece + piece->bytes;
 }
 
-static void give_large(struct arena *arena, void *block, size_t bytes)
+static void release_large(struct arena *arena, void *block, size_t bytes)
 {
     struct head *head = head_of(arena);
     struct piece **at = &head->large;
@@ -156,7 +154,7 @@ static void give_large(struct arena *arena, void *block, size_t bytes)
 
 /* ---- all blocks ---- */
 
-static void *take_top(struct arena *arena, size_t bytes)
+static void *allocate_top(struct arena *arena, size_t bytes)
 {
     struct head *head = head_of(arena);
     size_t at = head->top;
@@ -167,14 +165,14 @@ static void *take_top(struct arena *arena, size_t bytes)
     return arena->base + at;
 }
 
-static void *take(struct arena *arena, size_t bytes)
+static void *allocate(struct arena *arena, size_t bytes)
 {
     struct head *head = head_of(arena);
     size_t size = 0;
     if (bytes > SMALL_BYTES) {
         size = rounded(bytes, ALIGN);
-        void *found = take_large(head, size);
-        return found != NULL ? found : take_top(arena, size);
+        void *found = allocate_large(head, size);
+        return found != NULL ? found : allocate_top(arena, size);
     }
     size_t class = class_of(bytes, &size);
     struct piece *piece = head->classes[class];
@@ -182,14 +180,14 @@ static void *take(struct arena *arena, size_t bytes)
         head->classes[class] = piece->next;
         return piece;
     }
-    return take_top(arena, size);
+    return allocate_top(arena, size);
 }
 
-static void give(struct arena *arena, void *block, size_t bytes)
+static void release(struct arena *arena, void *block, size_t bytes)
 {
     struct head *head = head_of(arena);
     if (bytes > SMALL_BYTES) {
-        give_large(arena, block, rounded(bytes, ALIGN));
+        release_large(arena, block, rounded(bytes, ALIGN));
         return;
     }
     size_t size = 0;
@@ -214,7 +212,7 @@ static void *resize(void *context, void *block, size_t old_bytes, size_t new_byt
     struct arena *arena = context;
     if (new_bytes == 0) {
         if (block != NULL) {
-            give(arena, block, old_bytes);
+            release(arena, block, old_bytes);
         }
         return NULL;
     }
@@ -224,10 +222,10 @@ static void *resize(void *context, void *block, size_t old_bytes, size_t new_byt
     if (block != NULL && size_of(old_bytes) == size_of(new_bytes)) {
         return block;
     }
-    void *moved = take(arena, new_bytes);
+    void *moved = allocate(arena, new_bytes);
     if (moved != NULL && block != NULL) {
         memcpy(moved, block, old_bytes < new_bytes ? old_bytes : new_bytes);
-        give(arena, block, old_bytes);
+        release(arena, block, old_bytes);
     }
     return moved;
 }
@@ -263,7 +261,7 @@ bool arena_save(const struct arena *arena, struct arena_copy *copy)
 
 void arena_restore(struct arena *arena, const struct arena_copy *copy)
 {
-    /* What was usable once stays so: there is room for all that ever was here. */
+    /* The accessible range never shrinks, so the copy fits. */
     memcpy(arena->base, copy->bytes, copy->count);
 }
 

@@ -1,8 +1,8 @@
 /*
- * arena.h - memory that can be put back to what it was, as a whole.
+ * arena.h - an allocator whose whole content can be saved and restored.
  *
- * A model at an earlier event is a copy of its memory away, and not a fold from the last snapshot:
- * whoever lives in an arena and in nothing else can be copied out and back in, pointers and all.
+ * The base address is fixed, so an object that is entirely in the arena can be restored with its
+ * pointers. This is faster than replaying a model from the last snapshot.
  */
 #ifndef FARSHORE_RECORD_ARENA_H
 #define FARSHORE_RECORD_ARENA_H
@@ -13,23 +13,23 @@
 #include "farshore/base/alloc.h"
 
 struct arena {
-    struct fs_alloc alloc; /* hand this to who shall live here; stays where it is */
+    struct fs_alloc alloc; /* allocates in the arena; the struct must not move */
     char *base;            /* never moves */
-    size_t reserved;       /* addresses */
-    size_t usable;         /* of them, from base on */
+    size_t reserved;       /* bytes of address space */
+    size_t usable;         /* accessible bytes, from base */
 };
 
-/* What stood in an arena. All zero: nothing was saved. */
+/* A saved arena. All zero: nothing was saved. */
 struct arena_copy {
     char *bytes;
     size_t count, capacity;
 };
 
-/* Reserves addresses, not memory; fewer under RLIMIT_AS. False when there are none; destroying is fine then, too. */
+/* Reserve address space (less under RLIMIT_AS). arena_destroy() is safe even after a failure. */
 bool arena_init(struct arena *arena, size_t reserved);
 void arena_destroy(struct arena *arena);
 
-/* Forget everything that lives there. */
+/* Free all blocks. */
 void arena_reset(struct arena *arena);
 
 size_t arena_used(const struct arena *arena);

@@ -1,11 +1,11 @@
 /*
  * compress.c - text into one zstd frame, in memory, with the hash of its bytes.
  *
- * How:   a window of 128 KiB: what a second says is what the second before said, a few KiB ago.
- *        Lazy matching comes within 2 % of the size that zstd's optimal parser reaches on a console's events,
- *        at a third of the time. A frame in a hurry takes a fifteenth of that time.
- * Rules: no checksum in the frame, so that a torn one can be ended by an empty block; the chain of
- *        SHA-256 and the index say what zstd's checksum would.
+ * How:   a 128 KiB window is enough, because events repeat every few KiB. Lazy matching comes
+ *        within 2 % of zstd's optimal parser on a console's events, at a third of the time.
+ *        COMPRESS_FASTEST takes a fifteenth of that time.
+ * Rules: frames have no checksum, so that an empty block can end a torn one. The SHA-256 chain and
+ *        the index detect damage instead.
  * See:   docs/FORMATS.md "Recording"; RFC 8878
  */
 #include "compress.h"
@@ -21,7 +21,7 @@
 #define MATCH_BYTES 5
 #define KEPT_BYTES (256 << 10)
 
-static enum fs_status check(size_t code, struct err *err)
+static enum fs_status zstd_status(size_t code, struct err *err)
 {
     return ZSTD_isError(code) ? err_set(err, ST_NO_MEMORY, "zstd: %s", ZSTD_getErrorName(code))
                               : ST_OK;
@@ -37,7 +37,8 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
                   {ZSTD_c_minMatch, MATCH_BYTES}, {ZSTD_c_checksumFlag, 0}};
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < ARRAY_COUNT(values) && status == ST_OK; i++) {
-        status = check(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err);
+        status =
+            zstd_status(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err);
     }
     return status;
 }
@@ -73,20 +74,20 @@ enum fs_status compress_begin(struct compressor *compressor, enum compress_effor
     if (EVP_DigestInit_ex(compressor->hash, EVP_sha256(), NULL) != 1) {
         return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
-    enum fs_status status = check(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err);
+    enum fs_status status = zstd_status(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err);
     if (status == ST_OK) {
-        status =
-            check(ZSTD_CCtx_setParameter(zstd, ZSTD_c_strategy, efforts[effort].strategy), err);
+        status = zstd_status(
+            ZSTD_CCtx_setParameter(zstd, ZSTD_c_strategy, efforts[effort].strategy), err);
     }
     if (status == ST_OK) {
-        status =
-            check(ZSTD_CCtx_setParameter(zstd, ZSTD_c_searchLog, efforts[effort].search_log), err);
+        status = zstd_status(
+            ZSTD_CCtx_setParameter(zstd, ZSTD_c_searchLog, efforts[effort].search_log), err);
     }
     return status;
 }
 
-static enum fs_status run(struct compressor *compressor, const char *text, size_t length,
-                          ZSTD_EndDirective how, struct err *err)
+static enum fs_status compress_stream(struct compressor *compressor, const char *text,
+                                      size_t length, ZSTD_EndDirective how, struct err *err)
 {
     ZSTD_inBuffer in = {.src = text, .size = length, .pos = 0};
     for (;;) {
@@ -97,7 +98,7 @@ static enum fs_status run(struct compressor *compressor, const char *text, size_
                               .size = compressor->out.capacity - compressor->out.length - 1,
                               .pos = 0};
         size_t left = ZSTD_compressStream2(compressor->zstd, &out, &in, how);
-        if (check(left, err) != ST_OK) {
+        if (zstd_status(left, err) != ST_OK) {
             return ST_NO_MEMORY;
         }
         compressor->out.length += out.pos;
@@ -110,12 +111,12 @@ static enum fs_status run(struct compressor *compressor, const char *text, size_
 enum fs_status compress_write(struct compressor *compressor, const char *text, size_t length,
                               struct err *err)
 {
-    return run(compressor, text, length, ZSTD_e_continue, err);
+    return compress_stream(compressor, text, length, ZSTD_e_continue, err);
 }
 
 enum fs_status compress_flush(struct compressor *compressor, bool is_end, struct err *err)
 {
-    return run(compressor, "", 0, is_end ? ZSTD_e_end : ZSTD_e_flush, err);
+    return compress_stream(compressor, "", 0, is_end ? ZSTD_e_end : ZSTD_e_flush, err);
 }
 
 bool compress_hash(struct compressor *compressor, const char *bytes, size_t count)

@@ -44,7 +44,7 @@ bool compress_hash_text(struct compressor *compressor, char out[SHA256_TEXT_BYTE
 /* Of a text as a whole. */
 bool compress_hash_whole(const char *bytes, size_t count, char out[SHA256_TEXT_BYTES]);
 
-/* What ends a frame behind a flush, whatever it holds: an empty last block. */
+/* An empty last block, which validly ends any frame after a flush. */
 #define COMPRESS_LAST_BLOCK "\x01\x00\x00"
 #define COMPRESS_LAST_BLOCK_BYTES 3
 

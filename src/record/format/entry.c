@@ -1,5 +1,5 @@
 /*
- * entry.c - the index entry behind each frame, written and read.
+ * entry.c - write and read the index entry that follows each frame.
  *
  * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_recording.c
  */

@@ -1,7 +1,7 @@
 /*
- * entry.h - the index entry behind each frame: one JSON line in a skippable zstd frame.
+ * entry.h - the index entry after each frame: one JSON line in a skippable zstd frame.
  *
- * Numbers of the container are little endian whatever the machine; everything else is text.
+ * The container's numbers are little endian; everything else is text.
  */
 #ifndef FARSHORE_RECORD_ENTRY_H
 #define FARSHORE_RECORD_ENTRY_H

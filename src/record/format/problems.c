@@ -1,7 +1,7 @@
 /*
- * problems.c - what was wrong with a file, in words, bounded.
+ * problems.c - a bounded list of messages about a file's damage.
  *
- * Rules: a text is said once; beyond RECORDING_PROBLEMS they are counted.
+ * Rules: duplicates are dropped; messages beyond RECORDING_PROBLEMS are only counted.
  */
 #include "problems.h"
 

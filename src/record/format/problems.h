@@ -1,5 +1,5 @@
 /*
- * problems.h - what was wrong with a file, in words, bounded.
+ * problems.h - a bounded list of messages about a file's damage.
  */
 #ifndef FARSHORE_RECORD_PROBLEMS_H
 #define FARSHORE_RECORD_PROBLEMS_H
@@ -12,7 +12,7 @@
 
 struct problems {
     char text[RECORDING_PROBLEMS][PROBLEM_BYTES];
-    size_t count; /* may exceed those kept */
+    size_t count; /* may exceed those stored */
 };
 
 void problems_add(struct problems *problems, const char *format, ...)

@@ -17,7 +17,7 @@
 #define WINDOW_BYTES 65536
 #define WINDOW_STEPS 16
 
-/* Bytes of a frame's header behind the magic, by its first byte. */
+/* The length of a frame's header after the magic number, from its descriptor byte. */
 static int64_t header_bytes(unsigned char descriptor)
 {
     static const int64_t dictionary[] = {0, 1, 2, 4};
@@ -30,7 +30,6 @@ static int64_t header_bytes(unsigned char descriptor)
     return 1 + (is_single ? 0 : 1) + dictionary[descriptor & 3] + size;
 }
 
-/* Walk the blocks from at on. */
 static struct span walk_blocks(struct span_file *file, struct span span, int64_t at, int64_t size,
                                bool has_checksum)
 {

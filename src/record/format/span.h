@@ -22,10 +22,7 @@ struct span {
     int64_t begin, end;
 };
 
-/*
- * How much a hostile file may have searched: blocks walked, candidates looked at. When it is used
- * up nothing more is found.
- */
+/* A file with a work budget, so that a hostile file cannot cause an endless search. */
 struct span_file {
     int fd;
     int64_t steps; /* left */

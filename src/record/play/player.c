@@ -1,12 +1,10 @@
 /*
- * player.c - stand at any place of a recording, and move.
+ * player.c - seek and step through a recording.
  *
- * Why:   a review jumps: to an incident, a minute back, an event back; each must feel like a key.
- * How:   the events around the place lie decoded on a tape, and the model as it was before them is a
- *        copy of its memory away (arena.h). A place farther off is folded to from the last snapshot
- *        before it.
- * Rules: nothing of a file is believed: places are counted by frames and events, not by the numbers
- *        and times that events tell; what one call may decode has an end.
+ * How:   the events around the position are decoded on a tape, with a saved copy of the model
+ *        before them (arena.h). A distant position is replayed ("folded") from the last snapshot.
+ * Rules: the file is untrusted. Positions are counted in frames and events, not by the sequence
+ *        numbers and times in them, and each call has a decoding budget.
  * See:   player_part.c; docs/FORMATS.md "Recording"; tests/unit/record/play/test_player.c
  */
 #include "farshore/record/player.h"
@@ -17,10 +15,10 @@
 #include "farshore/core/json_decode.h"
 #include "player_impl.h"
 
-#define NEAR_STEP 128                     /* events before the place at which a copy is kept */
+#define NEAR_STEP 128 /* a model is saved this many events before the position */
 #define NEAR_MOST_BYTES ((size_t)4 << 20) /* a larger model is not copied for that */
 #define MODEL_ADDRESSES ((size_t)1 << (sizeof(void *) > 4 ? 30 : 28))
-#define LIMIT_TIMES 4 /* a file's limits against our own */
+#define LIMIT_TIMES 4 /* a file may raise our limits by this factor */
 
 static const struct aim aim_end = {.by = AIM_END, .frame = SIZE_MAX};
 
@@ -33,12 +31,12 @@ bool aim_is_beyond(const struct aim *aim, const struct event *event, size_t fram
 
 /* ---- on the tape ---- */
 
-static const struct event *here(const struct player *player)
+static const struct event *current_event(const struct player *player)
 {
     return &player->tape->events[player->at - 1];
 }
 
-/* The model after the tape's first events, not more than now. */
+/* Rewind the model to the state after the tape's first `at` events. */
 static void go_back(struct player *player, size_t at)
 {
     bool is_near = player->near_at > 0 && player->near_at <= at;
@@ -56,10 +54,10 @@ static void go_back(struct player *player, size_t at)
 static bool is_beyond(const struct player *player, const struct aim *aim, size_t index)
 {
     return aim_is_beyond(aim, &player->tape->events[index], player->frame,
-                         player->behind + index + 1);
+                         player->first_index + index + 1);
 }
 
-/* Go there when it lies between the tape's events. */
+/* Move to the aim if it is on the current tape. */
 static bool go_on_tape(struct player *player, const struct aim *aim)
 {
     const struct tape *tape = player->tape;
@@ -82,7 +80,7 @@ static bool go_on_tape(struct player *player, const struct aim *aim)
 
 /* ---- farther ---- */
 
-/* Go on to the aim, which the player does not stand beyond. */
+/* Advance to the aim, which must not be before the position. */
 static enum fs_status fold(struct player *player, const struct aim *aim, struct err *err)
 {
     enum fs_status status = ST_OK;
@@ -95,8 +93,9 @@ static enum fs_status fold(struct player *player, const struct aim *aim, struct 
     return status == ST_END ? ST_OK : status;
 }
 
-/* From where it can be entered; to the first event of all when there is none at or before it. */
-static enum fs_status fold_anew(struct player *player, const struct aim *aim, struct err *err)
+/* Replay from the nearest mark or snapshot. An aim before all events gives the first event. */
+static enum fs_status fold_from_snapshot(struct player *player, const struct aim *aim,
+                                         struct err *err)
 {
     struct aim part = *aim;
     enum fs_status status = ST_END;
@@ -116,7 +115,7 @@ static enum fs_status fold_anew(struct player *player, const struct aim *aim, st
     return status == ST_OK ? fold(player, aim, err) : status;
 }
 
-/* Is the way there a part of the way from here? */
+/* True if the aim is ahead, with no snapshot in between. */
 static bool is_ahead(const struct player *player, const struct aim *aim)
 {
     return player->frame <= aim->frame && part_entry(player, aim->frame) <= player->frame &&
@@ -133,9 +132,9 @@ static enum fs_status go_to(struct player *player, const struct aim *aim, struct
         return ST_OK;
     }
     enum fs_status status =
-        is_ahead(player, aim) ? fold(player, aim, err) : fold_anew(player, aim, err);
+        is_ahead(player, aim) ? fold(player, aim, err) : fold_from_snapshot(player, aim, err);
     if (status != ST_OK && player->parts == parts) {
-        go_back(player, at); /* the place is as it was */
+        go_back(player, at); /* restore the position */
     } else if (player->at == 0) {
         player_apply(player);
     }
@@ -144,16 +143,17 @@ static enum fs_status go_to(struct player *player, const struct aim *aim, struct
 
 enum fs_status player_next(struct player *player, const struct event **event, struct err *err)
 {
-    uint64_t seq = here(player)->seq;
+    uint64_t seq = current_event(player)->seq;
     player->text_left = PLAYER_TEXT_BYTES;
     enum fs_status status =
         player->at == player->tape->count ? part_next(player, &aim_end, err) : ST_OK;
     if (status == ST_OK || player->at == 0) {
         player_apply(player);
-        player->missing = here(player)->seq > seq ? here(player)->seq - seq - 1 : 0;
+        player->missing =
+            current_event(player)->seq > seq ? current_event(player)->seq - seq - 1 : 0;
     }
     if (event != NULL) {
-        *event = here(player);
+        *event = current_event(player);
     }
     return status;
 }
@@ -161,7 +161,7 @@ enum fs_status player_next(struct player *player, const struct event **event, st
 enum fs_status player_prev(struct player *player, struct err *err)
 {
     struct aim aim = {
-        .by = AIM_COUNT, .count = player->behind + player->at - 1, .frame = player->frame};
+        .by = AIM_COUNT, .count = player->first_index + player->at - 1, .frame = player->frame};
     if (aim.count == 0) {
         if (player->frame <= player->first_frame) {
             return ST_END;
@@ -176,7 +176,7 @@ enum fs_status player_prev(struct player *player, struct err *err)
     uint64_t parts = player->parts;
     enum fs_status status = go_to(player, &aim, err);
     if (player->parts == parts) {
-        mark_look_back(player); /* this step was a short one */
+        mark_look_back(player); /* the step was cheap, so there is time to prefetch */
     }
     return status;
 }
@@ -223,7 +223,7 @@ const struct model *player_model(const struct player *player)
 
 const struct event *player_event(const struct player *player)
 {
-    return here(player);
+    return current_event(player);
 }
 
 const struct recording *player_recording(const struct player *player)
@@ -238,7 +238,7 @@ bool player_is_foreign(const struct player *player)
 
 struct player_place player_place(const struct player *player)
 {
-    const struct event *event = here(player);
+    const struct event *event = current_event(player);
     return (struct player_place){.seq = event->seq,
                                  .mono_ns = event->mono_ns,
                                  .at_ns = event->at_ns,
@@ -368,7 +368,7 @@ int64_t player_mono_of(struct player *player, int64_t at_ns)
 {
     struct recording *recording = player->recording;
     size_t index = 0;
-    /* The first frame in which the clock came there; times may go back from one to the next. */
+    /* Find the first frame that reaches the time; the clock may go back between frames. */
     while (index + 1 < recording->count && recording->slots[index].frame.last_at_ns < at_ns &&
            recording->slots[index + 1].frame.first_at_ns <= at_ns) {
         index++;

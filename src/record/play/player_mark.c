@@ -1,10 +1,9 @@
 /*
- * player_mark.c - frames that need not be folded to again.
+ * player_mark.c - checkpoints at the start of frames.
  *
- * Why:   a frame without a snapshot leans on all since the last one: five minutes of events, to step
- *        back over the begin of a frame.
- * How:   on the way through, the model at a frame's begin and what its lines leave out are kept as
- *        copies of their memory (arena.h), the newest ones, as many as have room.
+ * Why:   stepping back into a frame without a snapshot would replay up to five minutes of events.
+ * How:   while playing, the model and the delta cache are saved at each frame start (arena.h). The
+ *        newest copies are retained, up to MARKS_BYTES.
  * See:   player_part.c
  */
 #include "player_impl.h"
@@ -20,7 +19,7 @@ static void drop(struct mark *mark)
     arena_copy_destroy(&mark->lines);
 }
 
-/* Does the reader know what the frame's lines leave out? */
+/* True if the reader has just finished the previous frame, so its delta cache is valid. */
 static bool is_before(const struct recording *recording, size_t frame)
 {
     const struct cursor *cursor = &recording->cursor;
@@ -102,7 +101,7 @@ size_t mark_pass(struct player *player, size_t frame)
     size_t at = mark_enter(player, frame);
     while (at < frame && player->text_left >= 0) {
         if (!part_pass(player, at, false)) {
-            return mark_enter(player, frame); /* to be read with care from there on */
+            return mark_enter(player, frame); /* the caller handles the damage */
         }
         at++;
         mark_prepare(player, at);

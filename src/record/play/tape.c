@@ -1,8 +1,8 @@
 /*
- * tape.c - decoded events in a row, with their texts.
+ * tape.c - an array of decoded events, with their texts.
  *
- * Why:   stepping back must not decode a frame anew for each step.
- * How:   events are copied whole; a text that stood in an event lately is not copied again.
+ * Why:   stepping back must not decode the frame again for each step.
+ * How:   events are copied whole; recently copied texts are shared.
  */
 #include "tape.h"
 
@@ -43,7 +43,7 @@ void tape_clear(struct tape *tape)
     memset(tape->seen, 0, TAPE_SEEN * sizeof(*tape->seen));
 }
 
-static const char *keep(struct tape *tape, const char *text)
+static const char *intern_text(struct tape *tape, const char *text)
 {
     struct tape_text *seen = &tape->seen[(uintptr_t)text / 16 % TAPE_SEEN];
     if (seen->from == text && strcmp(seen->copy, text) == 0) {
@@ -71,7 +71,7 @@ void tape_put(struct tape *tape, const struct event *event)
         }
         memcpy(&text, at, sizeof(text));
         if (text != NULL) {
-            text = keep(tape, text);
+            text = intern_text(tape, text);
             memcpy(at, &text, sizeof(text));
         }
     }

@@ -11,9 +11,9 @@
 
 #define TAPE_EVENTS 16384
 #define TAPE_TEXT_BYTES ((size_t)2 << 20)
-#define TAPE_SEEN 4096 /* texts that are looked for before one is copied again */
+#define TAPE_SEEN 4096 /* slots in the cache of copied texts */
 
-/* Where a text stood, and its copy: the decoder hands the same ones over again and again. */
+/* A text's address and its copy. The decoder returns the same pointers repeatedly. */
 struct tape_text {
     const char *from, *copy;
 };

@@ -1,11 +1,9 @@
 /*
- * frame_reader.c - one frame's bytes to lines, and those to a handler.
+ * frame_reader.c - decode one frame into lines and pass them to a handler.
  *
- * How:   blocks are decoded into a small buffer, lines are handed on as they end.
- * Rules: a frame gives at most RECORDING_FRAME_BYTES, a line RECORDING_LINE_BYTES, a window 8 MiB,
- *        whatever the file says. The first line that makes no sense ends the frame: what later
- *        lines leave out would not be known. Texts are cleaned here or in core's decoder; a state
- *        line is passed on as it is, and its reader cleans it.
+ * Rules: a frame yields at most RECORDING_FRAME_BYTES and a line RECORDING_LINE_BYTES; the window
+ *        is at most 8 MiB. The first invalid line ends the frame, because later lines depend on it.
+ *        Texts are cleaned here or by core's decoder; snapshot lines by their own reader.
  * See:   docs/FORMATS.md "Recording"; tests/fuzz/fuzz_record_recording.c
  */
 #include "frame_reader.h"
@@ -74,7 +72,7 @@ void frame_reader_begin(struct frame_reader *reader, int64_t begin, int64_t end)
 
 /* ---- one line ---- */
 
-/* Its begin was handed over before: only what is new is of interest. */
+/* True if the start of the frame was delivered before. */
 static bool is_known(const struct frame_reader *reader)
 {
     return reader->skip_events > 0 ||
@@ -240,14 +238,14 @@ static enum fs_status take_end(struct frame_reader *reader, struct json_reader *
     return ST_OK;
 }
 
-static bool is_handed_over(const struct frame_reader *reader, const struct event *event)
+static bool was_delivered(const struct frame_reader *reader, const struct event *event)
 {
     return event->seq <= reader->after_seq || reader->events <= reader->skip_events;
 }
 
-/* The events of a line at which the handler stopped; reader->is_in_line says whether it did again. */
-static enum fs_status frame_line_go_on(struct frame_reader *reader,
-                                       const struct recording_handler *handler, struct err *err)
+/* Deliver the current line's remaining events. Sets reader->is_in_line if the handler stops. */
+static enum fs_status deliver_line_events(struct frame_reader *reader,
+                                          const struct recording_handler *handler, struct err *err)
 {
     struct err reason = {.status = ST_OK};
     enum fs_status status = ST_OK;
@@ -261,7 +259,7 @@ static enum fs_status frame_line_go_on(struct frame_reader *reader,
         reader->last_seq = event.seq;
         reader->last_mono_ns = event.mono_ns;
         reader->last_at_ns = event.at_ns;
-        if (!is_handed_over(reader, &event) && handler->on_event != NULL &&
+        if (!was_delivered(reader, &event) && handler->on_event != NULL &&
             !handler->on_event(handler->context, &event)) {
             reader->is_stopped = true;
         }
@@ -283,7 +281,7 @@ static enum fs_status take_events(struct frame_reader *reader, const char *line,
         reader->last_seq++;
         return ST_OK;
     }
-    return status == ST_OK ? frame_line_go_on(reader, handler, err)
+    return status == ST_OK ? deliver_line_events(reader, handler, err)
                            : err_set(err, ST_CORRUPT, "%s", reason.text);
 }
 
@@ -308,7 +306,7 @@ static enum line_kind kind_of(const struct json_reader *type)
     return (enum line_kind)kind;
 }
 
-/* Nearly all lines are of events, and begin as our writer begins them: no need to look deeper. */
+/* Fast path: nearly all lines are events, which their first bytes show. */
 static bool is_plainly_of_events(const char *line, size_t length)
 {
     static const char begin[] = "{\"type\":\"";
@@ -373,9 +371,9 @@ static enum fs_status frame_line_take(struct frame_reader *reader, const char *l
 
 /* ---- bytes to lines ---- */
 
-/* Keep the begin of a line that goes on. */
-static enum fs_status keep(struct frame_reader *reader, const char *text, size_t length,
-                           struct err *err)
+/* Buffer the start of an incomplete line. */
+static enum fs_status buffer_partial_line(struct frame_reader *reader, const char *text,
+                                          size_t length, struct err *err)
 {
     if (reader->is_line_too_long) {
         return ST_OK;
@@ -403,7 +401,7 @@ static enum fs_status end_line(struct frame_reader *reader, const char *text, si
 {
     enum fs_status status = ST_OK;
     if (reader->is_line_too_long || reader->line.length > 0) {
-        status = keep(reader, text, length, err);
+        status = buffer_partial_line(reader, text, length, err);
         text = reader->line.text;
         length = reader->line.length;
     }
@@ -426,7 +424,7 @@ static enum fs_status split(struct frame_reader *reader, const char *text, size_
     while (at < length && !reader->is_stopped) {
         const char *end = memchr(text + at, '\n', length - at);
         if (end == NULL) {
-            return keep(reader, text + at, length - at, err);
+            return buffer_partial_line(reader, text + at, length - at, err);
         }
         size_t count = (size_t)(end - text) - at;
         enum fs_status status = end_line(reader, text + at, count, handler, err);
@@ -440,13 +438,13 @@ static enum fs_status split(struct frame_reader *reader, const char *text, size_
     return ST_OK;
 }
 
-/* What was decoded before the handler stopped. */
-static enum fs_status go_on(struct frame_reader *reader, const struct recording_handler *handler,
-                            struct err *err)
+/* Deliver what was already decoded when the handler stopped. */
+static enum fs_status resume_delivery(struct frame_reader *reader,
+                                      const struct recording_handler *handler, struct err *err)
 {
     reader->is_stopped = false;
     if (reader->is_in_line) {
-        enum fs_status status = frame_line_go_on(reader, handler, err);
+        enum fs_status status = deliver_line_events(reader, handler, err);
         if (status != ST_OK || reader->is_in_line) {
             return status;
         }
@@ -473,7 +471,7 @@ static bool refill(struct frame_reader *reader)
 }
 
 /* One step of the decoder; *count bytes came out. */
-static enum fs_status step(struct frame_reader *reader, size_t *count, struct err *err)
+static enum fs_status decompress_step(struct frame_reader *reader, size_t *count, struct err *err)
 {
     ZSTD_inBuffer in = {.src = reader->in, .size = reader->in_length, .pos = reader->in_used};
     ZSTD_outBuffer out = {.dst = reader->out, .size = READER_OUT_BYTES, .pos = 0};
@@ -496,7 +494,7 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
     static const struct recording_handler none = {.context = NULL};
     size_t count = READER_OUT_BYTES;
     handler = handler != NULL ? handler : &none;
-    enum fs_status status = reader->is_stopped ? go_on(reader, handler, err) : ST_OK;
+    enum fs_status status = reader->is_stopped ? resume_delivery(reader, handler, err) : ST_OK;
     while (status == ST_OK && !reader->is_whole && !reader->is_stopped) {
         bool is_drained = count < READER_OUT_BYTES && reader->in_used == reader->in_length;
         if (is_drained && reader->at == reader->end) {
@@ -505,7 +503,7 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
         if (reader->in_used == reader->in_length && !refill(reader)) {
             return err_set(err, ST_IO, "the file can no longer be read");
         }
-        status = step(reader, &count, err);
+        status = decompress_step(reader, &count, err);
         if (status == ST_OK) {
             status = split(reader, reader->out, count, handler, err);
         }

@@ -1,8 +1,7 @@
 /*
- * frame_reader.h - one frame's bytes to lines, and those to a handler; it can wait for more.
+ * frame_reader.h - decode one frame into lines and pass them to a handler; resumable.
  *
- * It keeps what lines leave out across frames, so that frames without a snapshot can be read after
- * the one before them.
+ * The delta cache persists across frames, so a frame without a snapshot can follow its predecessor.
  */
 #ifndef FARSHORE_RECORD_FRAME_READER_H
 #define FARSHORE_RECORD_FRAME_READER_H
@@ -34,14 +33,14 @@ struct frame_reader {
     int64_t at, end; /* what is still to be read of the file */
     char *in, *out;
     size_t in_used, in_length;
-    struct strbuf line;    /* one that goes on in the next bytes */
-    bool is_line_too_long; /* its rest is passed over */
+    struct strbuf line;    /* an incomplete line */
+    bool is_line_too_long; /* its rest is skipped */
     int64_t text_bytes;
     bool is_whole; /* the frame's last block was read */
     bool has_head, has_end;
-    bool is_stopped;  /* by the handler; it goes on from there */
-    bool is_in_line;  /* whose events are not all handed over */
-    const char *rest; /* of out, behind the line at which it stopped */
+    bool is_stopped;  /* by the handler; the next run resumes there */
+    bool is_in_line;  /* stopped inside a line of several events */
+    const char *rest; /* the part of out after that line */
     size_t rest_length;
     struct arena memory; /* of delta alone */
     struct event_delta *delta;
@@ -53,7 +52,7 @@ struct frame_reader {
     uint64_t last_seq;
     int64_t last_mono_ns, last_at_ns;
     uint64_t unknown_lines, long_lines;
-    /* What was handed over before is not handed over again: */
+    /* Events to skip because they were delivered before: */
     uint64_t after_seq;   /* events up to this one */
     uint64_t skip_events; /* the frame's first ones */
 };
@@ -61,8 +60,7 @@ struct frame_reader {
 enum fs_status frame_reader_init(struct frame_reader *reader, int fd, struct err *err);
 void frame_reader_destroy(struct frame_reader *reader);
 
-/* Stand at the begin of a frame. What lines leave out is forgotten when the frame's head says so.
- */
+/* Position the reader at the start of a frame. A head with a snapshot resets the delta cache. */
 void frame_reader_begin(struct frame_reader *reader, int64_t begin, int64_t end);
 
 /*

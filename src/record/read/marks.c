@@ -1,9 +1,9 @@
 /*
- * marks.c - what reviewers note beside a recording.
+ * marks.c - reviewers' notes, stored next to a recording.
  *
- * Why:   a note in the recording itself would break the chain that shows nobody changed it.
- * How:   a line of JSON each, appended in one write, kept in memory in the recording's order.
- * Rules: outside data: texts are cleaned, what is no mark is passed over, all of it is bounded.
+ * Why:   a note in the recording itself would break its hash chain.
+ * How:   one JSON line per mark, appended in one write, and sorted in memory by event.
+ * Rules: the file is untrusted: texts are cleaned, invalid lines are skipped, sizes are bounded.
  * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_marks.c
  */
 #include "farshore/record/marks.h"
@@ -158,7 +158,7 @@ static void put_line(struct strbuf *line, const struct recording_incident *place
     strbuf_put_char(line, '\n');
 }
 
-/* Whole, or not at all: what a full disk took half is cut off again. */
+/* Appends all or nothing: a partial write is truncated again. */
 static enum fs_status append(const char *path, const struct strbuf *line, struct err *err)
 {
     struct stat info = {.st_size = 0};

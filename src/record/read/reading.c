@@ -1,33 +1,31 @@
 /*
- * reading.c - read frames one by one, or go on with one that grew.
+ * reading.c - read frames one by one, or resume one that has grown.
  *
- * How:   a cursor knows where its reader stands, so that the next frame, or what was added to an
- *        open one, goes on from there. A frame without a snapshot needs what its lines leave out:
- *        when the reader does not stand behind the frame before, the way from the last snapshot is
- *        read silently.
- * Rules: a frame that leans on one that is damaged or missing is refused, never guessed.
+ * How:   a cursor tracks its reader's position. A frame without a snapshot needs the delta cache of
+ *        the previous one, so after a jump the frames since the last snapshot are decoded silently.
+ * Rules: a frame that depends on a damaged or missing one is refused.
  * See:   frame_reader.c; docs/FORMATS.md "Recording"
  */
 #include "recording_impl.h"
 
 #define MEASURE_BYTES (256 << 20) /* of text, when there are no entries */
 
-/* What is said of a frame once, however often it is read. */
+/* Problems that are reported once per frame, however often it is read. */
 enum {
-    SAID_DAMAGED = 1,
-    SAID_ALONE = 2,
-    SAID_FORMAT = 4,
-    SAID_UNKNOWN = 8,
+    REPORTED_DAMAGED = 1,
+    REPORTED_ALONE = 2,
+    REPORTED_FORMAT = 4,
+    REPORTED_UNKNOWN = 8,
 };
 
-static bool is_news(struct slot *slot, unsigned what)
+static bool should_report(struct slot *slot, unsigned what)
 {
-    bool is_new = (slot->said & what) == 0;
-    slot->said |= what;
+    bool is_new = (slot->reported & what) == 0;
+    slot->reported |= what;
     return is_new;
 }
 
-static bool is_behind(const struct cursor *cursor, size_t index)
+static bool has_finished(const struct cursor *cursor, size_t index)
 {
     return cursor->slot == index && cursor->reader.is_whole && !cursor->reader.is_stopped;
 }
@@ -38,7 +36,7 @@ static bool follows(const struct recording *recording, size_t index)
            recording->slots[index].frame.number == recording->slots[index - 1].frame.number + 1;
 }
 
-/* What the reader found of a frame that no entry tells of. */
+/* For a frame without an index entry, use the reader's counts. */
 static void take_counts(struct slot *slot, const struct frame_reader *reader)
 {
     if (!slot->has_entry && !reader->is_stopped) {
@@ -49,32 +47,32 @@ static void take_counts(struct slot *slot, const struct frame_reader *reader)
     }
 }
 
-static void say_unread(struct recording *recording, struct slot *slot,
-                       const struct frame_reader *reader)
+static void report_unread(struct recording *recording, struct slot *slot,
+                          const struct frame_reader *reader)
 {
     unsigned long long number = (unsigned long long)slot->frame.number;
     bool is_newer = reader->has_head && reader->head.format > RECORDING_FORMAT;
-    if (is_newer && is_news(slot, SAID_FORMAT)) {
+    if (is_newer && should_report(slot, REPORTED_FORMAT)) {
         problems_add(&recording->problems,
                      "frame %llu has format %lld, newer than this program's %d", number,
                      (long long)reader->head.format, RECORDING_FORMAT);
     }
-    if (reader->unknown_lines > 0 && !reader->is_stopped && is_news(slot, SAID_UNKNOWN)) {
+    if (reader->unknown_lines > 0 && !reader->is_stopped && should_report(slot, REPORTED_UNKNOWN)) {
         problems_add(&recording->problems, "frame %llu has %llu events of a newer farshore", number,
                      (unsigned long long)reader->unknown_lines);
     }
 }
 
-/* Go on with the frame that the reader stands in. */
-static enum fs_status run(struct recording *recording, struct cursor *cursor,
-                          const struct recording_handler *handler, struct err *err)
+/* Continue reading the current frame. */
+static enum fs_status read_frame(struct recording *recording, struct cursor *cursor,
+                                 const struct recording_handler *handler, struct err *err)
 {
     struct err reason = {.status = ST_OK};
     struct frame_reader *reader = &cursor->reader;
     struct slot *slot = &recording->slots[cursor->slot];
     enum fs_status status = frame_reader_run(reader, handler, &reason);
     take_counts(slot, reader);
-    say_unread(recording, slot, reader);
+    report_unread(recording, slot, reader);
     if (status == ST_OK && !reader->is_stopped && !reader->is_whole && !slot->frame.is_open) {
         status = err_set(&reason, ST_CORRUPT, "it is truncated");
     }
@@ -85,7 +83,7 @@ static enum fs_status run(struct recording *recording, struct cursor *cursor,
     if (status == ST_CORRUPT) {
         slot->frame.is_bad = true;
     }
-    if (status == ST_CORRUPT && is_news(slot, SAID_DAMAGED)) {
+    if (status == ST_CORRUPT && should_report(slot, REPORTED_DAMAGED)) {
         problems_add(&recording->problems,
                      "frame %llu is damaged: %s; %llu of its events were read",
                      (unsigned long long)slot->frame.number, reason.text,
@@ -95,21 +93,21 @@ static enum fs_status run(struct recording *recording, struct cursor *cursor,
                    reason.text);
 }
 
-static void stand_before(const struct recording *recording, struct cursor *cursor, size_t index)
+static void seek_frame(const struct recording *recording, struct cursor *cursor, size_t index)
 {
     const struct recording_frame *frame = &recording->slots[index].frame;
     frame_reader_begin(&cursor->reader, frame->offset, frame->offset + frame->bytes);
     cursor->slot = index;
 }
 
-/* Have the reader know what the frame's lines leave out. */
-static enum fs_status lean(struct recording *recording, struct cursor *cursor, size_t index,
-                           struct err *err)
+/* Fill the delta cache by decoding the frames that this one depends on. */
+static enum fs_status load_dependencies(struct recording *recording, struct cursor *cursor,
+                                        size_t index, struct err *err)
 {
     unsigned long long number = (unsigned long long)recording->slots[index].frame.number;
     size_t from = index;
     if (recording->slots[index].frame.has_snapshot ||
-        (follows(recording, index) && is_behind(cursor, index - 1))) {
+        (follows(recording, index) && has_finished(cursor, index - 1))) {
         return ST_OK;
     }
     while (!recording->slots[from].frame.has_snapshot) {
@@ -118,15 +116,15 @@ static enum fs_status lean(struct recording *recording, struct cursor *cursor, s
                            number);
         }
         from--;
-        if (is_behind(cursor, from)) {
+        if (has_finished(cursor, from)) {
             from++;
             break;
         }
     }
     for (size_t i = from; i < index; i++) {
         struct err reason = {.status = ST_OK};
-        stand_before(recording, cursor, i);
-        enum fs_status status = run(recording, cursor, NULL, &reason);
+        seek_frame(recording, cursor, i);
+        enum fs_status status = read_frame(recording, cursor, NULL, &reason);
         if (status != ST_OK) {
             return err_set(err, status, "frame %llu depends on %s", number, reason.text);
         }
@@ -134,21 +132,21 @@ static enum fs_status lean(struct recording *recording, struct cursor *cursor, s
     return ST_OK;
 }
 
-/* Stand at the begin of a frame, able to read it. */
+/* Position the reader at the start of a frame, with a valid delta cache. */
 static enum fs_status begin(struct recording *recording, struct cursor *cursor, size_t index,
                             struct err *err)
 {
     struct slot *slot = &recording->slots[index];
-    enum fs_status status = lean(recording, cursor, index, err);
+    enum fs_status status = load_dependencies(recording, cursor, index, err);
     if (status == ST_CORRUPT) {
         slot->frame.is_bad = true;
     }
-    if (status == ST_CORRUPT && is_news(slot, SAID_ALONE)) {
+    if (status == ST_CORRUPT && should_report(slot, REPORTED_ALONE)) {
         problems_add(&recording->problems, "frame %llu is not readable without those before it",
                      (unsigned long long)slot->frame.number);
     }
     if (status == ST_OK) {
-        stand_before(recording, cursor, index);
+        seek_frame(recording, cursor, index);
     }
     return status;
 }
@@ -157,12 +155,12 @@ enum fs_status reading_begin(struct recording *recording, struct cursor *cursor,
                              const struct recording_handler *handler, struct err *err)
 {
     enum fs_status status = begin(recording, cursor, index, err);
-    return status == ST_OK ? run(recording, cursor, handler, err) : status;
+    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
 }
 
-/* Go on from where the reader stands, in a frame that may have grown, or begin. */
-static enum fs_status go_on(struct recording *recording, struct cursor *cursor, size_t index,
-                            bool is_there, struct err *err)
+/* Resume a frame that may have grown if is_there, else start it. */
+static enum fs_status resume_or_begin(struct recording *recording, struct cursor *cursor,
+                                      size_t index, bool is_there, struct err *err)
 {
     const struct recording_frame *frame = &recording->slots[index].frame;
     if (!is_there) {
@@ -178,37 +176,37 @@ enum fs_status reading_after(struct recording *recording, struct cursor *cursor,
 {
     struct frame_reader *reader = &cursor->reader;
     bool is_there = cursor->slot == index && reader->has_head && reader->last_seq <= after_seq;
-    enum fs_status status = go_on(recording, cursor, index, is_there, err);
+    enum fs_status status = resume_or_begin(recording, cursor, index, is_there, err);
     reader->after_seq = after_seq;
     reader->skip_events = 0;
-    return status == ST_OK ? run(recording, cursor, handler, err) : status;
+    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
 }
 
-enum fs_status reading_behind(struct recording *recording, struct cursor *cursor, size_t index,
-                              uint64_t events, const struct recording_handler *handler,
-                              struct err *err)
+enum fs_status reading_skip(struct recording *recording, struct cursor *cursor, size_t index,
+                            uint64_t events, const struct recording_handler *handler,
+                            struct err *err)
 {
     struct frame_reader *reader = &cursor->reader;
     bool is_there = cursor->slot == index && reader->has_head && reader->events == events;
-    enum fs_status status = go_on(recording, cursor, index, is_there, err);
+    enum fs_status status = resume_or_begin(recording, cursor, index, is_there, err);
     reader->after_seq = 0;
     reader->skip_events = events;
-    return status == ST_OK ? run(recording, cursor, handler, err) : status;
+    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
 }
 
-/* ---- frames that no entry tells of ---- */
+/* ---- frames without an index entry ---- */
 
-struct measuring {
+struct measure_ctx {
     struct recording *recording;
     struct slot *slot;
 };
 
 static bool measure_event(void *context, const struct event *event)
 {
-    struct measuring *measuring = context;
+    struct measure_ctx *measure_ctx = context;
     struct incident incident;
     if (incident_of(event, &incident)) {
-        slot_add_incident(measuring->recording, measuring->slot, event, &incident);
+        slot_add_incident(measure_ctx->recording, measure_ctx->slot, event, &incident);
     }
     return true;
 }
@@ -218,12 +216,13 @@ void reading_measure(struct recording *recording, size_t index)
     int64_t text_bytes = 0;
     struct frame_reader *reader = &recording->measurer.reader;
     for (size_t i = index; i < recording->count && text_bytes < MEASURE_BYTES; i++) {
-        struct measuring measuring = {recording, &recording->slots[i]};
-        const struct recording_handler handler = {.context = &measuring, .on_event = measure_event};
-        if (!measuring.slot->has_entry) {
-            (void)reading_behind(recording, &recording->measurer, i, measuring.slot->measured,
-                                 &handler, NULL);
-            measuring.slot->measured = reader->events;
+        struct measure_ctx measure_ctx = {recording, &recording->slots[i]};
+        const struct recording_handler handler = {.context = &measure_ctx,
+                                                  .on_event = measure_event};
+        if (!measure_ctx.slot->has_entry) {
+            (void)reading_skip(recording, &recording->measurer, i, measure_ctx.slot->measured,
+                               &handler, NULL);
+            measure_ctx.slot->measured = reader->events;
             text_bytes += reader->text_bytes;
         }
     }

@@ -100,7 +100,7 @@ static bool is_regular(int fd, int64_t *size)
 }
 
 /* A head that outlives the reader's. */
-static void keep_head(struct recording *recording)
+static void copy_head(struct recording *recording)
 {
     recording->head = recording->measurer.reader.head;
     recording->head_texts = recording->measurer.reader.head_texts;
@@ -112,14 +112,14 @@ static bool find_head(struct recording *recording)
     for (size_t i = 0; i < recording->count; i++) {
         struct slot copy = recording->slots[i];
         if (slot_peek(recording, &copy)) {
-            keep_head(recording);
+            copy_head(recording);
             return recording->head.format > 0;
         }
     }
     return false;
 }
 
-static void say_tail(struct recording *recording)
+static void report_torn_tail(struct recording *recording)
 {
     const struct slot *last = &recording->slots[recording->count - 1];
     int64_t whole = last->frame.is_open ? last->frame.offset + last->frame.bytes : recording->tail;
@@ -148,7 +148,7 @@ static enum fs_status set_up(struct recording *recording, struct err *err)
     if (status == ST_OK) {
         reading_measure(recording, 0);
         scan_compare(recording, 0);
-        say_tail(recording);
+        report_torn_tail(recording);
     }
     return status;
 }
@@ -195,7 +195,7 @@ void recording_close(struct recording *recording)
 
 /* ---- following ---- */
 
-/* Take in what was added; *first is the first slot that is new or changed. */
+/* Scan what was appended; *first receives the first new or changed slot. */
 static enum fs_status refresh(struct recording *recording, size_t *first, struct err *err)
 {
     int64_t size = 0;
@@ -220,7 +220,7 @@ static enum fs_status refresh(struct recording *recording, size_t *first, struct
             last->frame.bytes = span.end - span.begin;
             return ST_OK;
         }
-        if (*first == 0 && span.kind != SPAN_FRAME) { /* there must be one */
+        if (*first == 0 && span.kind != SPAN_FRAME) { /* a recording needs one frame */
             return err_set(err, ST_CORRUPT, "the file's only frame can no longer be read");
         }
         scan_drop(recording, *first);
@@ -228,7 +228,7 @@ static enum fs_status refresh(struct recording *recording, size_t *first, struct
     return scan_tail(recording, err);
 }
 
-/* The slot in which the event after after_seq stands, or would. */
+/* The slot that has, or would have, the event after after_seq. */
 static size_t slot_after(const struct recording *recording, uint64_t after_seq)
 {
     size_t index = recording->count - 1;

@@ -13,7 +13,7 @@
 
 #define NO_SLOT SIZE_MAX
 
-/* A reader, and the frame that it stands in or behind; NO_SLOT none. */
+/* A reader, and the frame that it is reading or has just finished; NO_SLOT none. */
 struct cursor {
     struct frame_reader reader;
     size_t slot;
@@ -22,10 +22,10 @@ struct cursor {
 struct slot {
     struct recording_frame frame;
     bool has_entry;
-    bool is_gap;                    /* no frame: a part of the file that no entry tells of */
-    char sha256[SHA256_TEXT_BYTES]; /* as the entry says */
-    uint64_t measured;              /* events of it, when no entry tells how many there are */
-    unsigned said;                  /* what was said of it already */
+    bool is_gap;                    /* not a frame: a part of the file without entries */
+    char sha256[SHA256_TEXT_BYTES]; /* from the entry */
+    uint64_t measured;              /* events counted so far, without an entry */
+    unsigned reported;              /* problems already reported */
     bool has_bad_state;             /* its snapshot was damaged */
     void *block;                    /* incidents and summary */
     size_t block_bytes;
@@ -33,15 +33,15 @@ struct slot {
 
 struct recording {
     struct span_file file;
-    int64_t size; /* that was looked at */
+    int64_t size; /* at the last scan */
     int64_t tail; /* where what is not known to be whole begins */
     struct slot *slots;
     size_t count, capacity;
     size_t index_bytes;
     struct problems problems;
-    uint64_t damaged_bytes; /* passed over by the scan */
+    uint64_t damaged_bytes; /* skipped by the scan */
     struct cursor cursor;
-    struct cursor measurer; /* for what no entry tells of, so that the other keeps its place */
+    struct cursor measurer; /* a second cursor, for frames without an entry */
     struct recording_head head;
     struct head_texts head_texts;
     char *entry_text; /* ENTRY_MOST_BYTES */
@@ -53,10 +53,10 @@ enum fs_status scan_all(struct recording *recording, struct err *err);
 /* Find what begins at recording->tail; recording->size is new. */
 enum fs_status scan_tail(struct recording *recording, struct err *err);
 
-/* Give back what the slots from index on hold. */
+/* Free the slots from index on. */
 void scan_drop(struct recording *recording, size_t index);
 
-/* Say which numbers are missing, and where the clocks jumped, from slot index on. */
+/* Report missing frames and clock jumps, from slot index on. */
 void scan_compare(struct recording *recording, size_t index);
 
 /* Fill a slot from an entry; ST_FULL when it is beyond the limits: then without texts. */
@@ -65,7 +65,7 @@ enum fs_status slot_fill(struct recording *recording, struct slot *slot, const s
 /* Read only the head of the frame at a slot into it; false when there is none. */
 bool slot_peek(struct recording *recording, struct slot *slot);
 
-/* What a measured frame held, as its index entry will say it; what finds no room is counted. */
+/* Add an incident to a frame that has no entry. Beyond the limits it is only counted. */
 void slot_add_incident(struct recording *recording, struct slot *slot, const struct event *event,
                        const struct incident *incident);
 
@@ -73,20 +73,20 @@ void slot_add_incident(struct recording *recording, struct slot *slot, const str
 enum fs_status reading_begin(struct recording *recording, struct cursor *cursor, size_t index,
                              const struct recording_handler *handler, struct err *err);
 
-/* Go on with a frame: hand over the events after this one. */
+/* Resume a frame: deliver the events after after_seq. */
 enum fs_status reading_after(struct recording *recording, struct cursor *cursor, size_t index,
                              uint64_t after_seq, const struct recording_handler *handler,
                              struct err *err);
 
-/* The same, behind its first events; numbers that a hostile file repeats do not matter here. */
-enum fs_status reading_behind(struct recording *recording, struct cursor *cursor, size_t index,
-                              uint64_t events, const struct recording_handler *handler,
-                              struct err *err);
+/* The same, skipping a count of events, which is safe against repeated sequence numbers. */
+enum fs_status reading_skip(struct recording *recording, struct cursor *cursor, size_t index,
+                            uint64_t events, const struct recording_handler *handler,
+                            struct err *err);
 
-/* Count what frames from index on hold, and find their incidents, where no entry tells. */
+/* Count the events and find the incidents of frames without an entry, from index on. */
 void reading_measure(struct recording *recording, size_t index);
 
-/* Are a frame's bytes those that its recorder hashed? True also when the file does not tell. */
+/* True if a frame's bytes match the recorded hash, or if there is no hash. */
 bool recording_is_untouched(struct recording *recording, size_t index);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * scan.c - find the frames of a file, whatever of it is good.
+ * scan.c - find the intact frames of a file.
  *
- * How:   entries are walked backward from the end, which reads none of the frames. Where no entry
- *        ends, the nearest one before is searched for, and the part between is walked forward by
- *        the lengths of frames and blocks; what is neither is passed over to the next magic number.
- * Rules: nothing is believed that does not lie where it says. What is passed over is said.
+ * How:   index entries are walked backward from the end, without reading frames. A gap between
+ *        entries is walked forward by frame and block lengths; garbage is skipped up to the next
+ *        magic number.
+ * Rules: an entry counts only if its frame is where it claims. Skipped bytes are reported.
  * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include <stdlib.h>
@@ -14,8 +14,8 @@
 #include "farshore/base/file.h"
 #include "recording_impl.h"
 
-#define CLOCK_SET_NS NS_PER_S   /* wall and monotonic time drifted apart by more: it was set */
-#define LEAP_NS (30 * NS_PER_S) /* no event for so long: nothing ran, or it slept */
+#define CLOCK_SET_NS NS_PER_S           /* more drift means that the wall clock was set */
+#define LEAP_NS (30 * NS_PER_S)         /* a longer pause is reported as a gap */
 #define SAMPLE_BYTES (INT64_C(4) << 20) /* at each end of a large file, searched before the rest */
 #define SAMPLE_FRAMES 256
 
@@ -103,7 +103,7 @@ static enum fs_status walk_backward(struct recording *recording)
 
 /* ---- forward ---- */
 
-/* A whole frame: by the entry behind it where there is a good one, else by its head. */
+/* Add a frame, from the entry after it if that is valid, else from its head. */
 static enum fs_status add_frame(struct recording *recording, const struct span *span, int64_t limit,
                                 int64_t *end)
 {
@@ -123,7 +123,7 @@ static enum fs_status add_frame(struct recording *recording, const struct span *
     }
     slot->frame.offset = span->begin;
     slot->frame.bytes = span->end - span->begin;
-    /* Whole, and its entry is not there yet: looked at again when more came. */
+    /* A complete frame whose entry is not written yet is scanned again later. */
     bool is_last = limit == recording->size && next.kind == SPAN_TORN;
     slot->frame.is_open = span->kind == SPAN_OPEN || is_last;
     if (!slot_peek(recording, slot)) {
@@ -138,7 +138,7 @@ static enum fs_status add_frame(struct recording *recording, const struct span *
     return ST_OK;
 }
 
-/* Pass over what is neither frame nor entry. */
+/* Skip bytes that are neither a frame nor an entry. */
 static int64_t resume_at(struct recording *recording, int64_t at, int64_t end)
 {
     int64_t next = span_search(&recording->file, at + 1, end);
@@ -188,7 +188,7 @@ static enum fs_status walk_forward(struct recording *recording, int64_t at, int6
 }
 
 /* Turn the slots around, and put the frames of the gaps where the gaps are. */
-static enum fs_status settle(struct recording *recording)
+static enum fs_status resolve_gaps(struct recording *recording)
 {
     struct slot *found = recording->slots;
     size_t count = recording->count;
@@ -214,7 +214,7 @@ static enum fs_status settle(struct recording *recording)
     return status;
 }
 
-/* ---- what stands between frames ---- */
+/* ---- gaps between frames ---- */
 
 static void compare(struct recording *recording, const struct recording_frame *before,
                     const struct recording_frame *after)
@@ -278,10 +278,8 @@ void scan_compare(struct recording *recording, size_t index)
     }
 }
 
-/*
- * Frames from index on that tell again what stands before them: the file was written twice, or copied
- * into itself. Both the number and the events must say so: one of them may be a flipped bit.
- */
+/* Drop duplicate frames from index on, as in a file that was appended to itself. Both the frame
+ * number and the sequence must repeat, because one alone may be a flipped bit. */
 static void leave_out_copies(struct recording *recording, size_t index)
 {
     size_t kept = index > 0 ? index : 1;
@@ -333,7 +331,7 @@ enum fs_status scan_all(struct recording *recording, struct err *err)
     }
     enum fs_status status = walk_backward(recording);
     if (status == ST_OK) {
-        status = settle(recording);
+        status = resolve_gaps(recording);
     }
     if (status != ST_OK) {
         return err_set(err, status, "no memory");

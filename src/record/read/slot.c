@@ -14,7 +14,7 @@
 #define INCIDENTS_MOST 64
 #define KIND_BYTES 64
 
-struct reading {
+struct incident_list {
     struct recording_incident incidents[INCIDENTS_MOST];
     size_t kind_at[INCIDENTS_MOST], text_at[INCIDENTS_MOST];
     size_t count;
@@ -22,37 +22,38 @@ struct reading {
     struct strbuf texts;
 };
 
-static void put_text(struct reading *reading, const char *text, size_t *at)
+static void put_text(struct incident_list *incident_list, const char *text, size_t *at)
 {
-    *at = reading->texts.length;
-    strbuf_put(&reading->texts, text);
-    strbuf_put_bytes(&reading->texts, "", 1);
+    *at = incident_list->texts.length;
+    strbuf_put(&incident_list->texts, text);
+    strbuf_put_bytes(&incident_list->texts, "", 1);
 }
 
-static void read_incidents(const struct entry *entry, struct reading *reading)
+static void read_incidents(const struct entry *entry, struct incident_list *incident_list)
 {
     for (struct json_list list = json_list(entry->incidents, ""); json_list_next(&list);) {
         struct entry_incident read;
-        size_t i = reading->count;
+        size_t i = incident_list->count;
         if (i == INCIDENTS_MOST || !entry_read_incident(list.item, &read)) {
-            reading->more++;
+            incident_list->more++;
             continue;
         }
-        reading->incidents[i] = (struct recording_incident){
+        incident_list->incidents[i] = (struct recording_incident){
             .seq = read.seq, .mono_ns = read.mono_ns, .at_ns = read.at_ns};
-        put_text(reading, read.kind, &reading->kind_at[i]);
-        put_text(reading, read.text, &reading->text_at[i]);
-        reading->count++;
+        put_text(incident_list, read.kind, &incident_list->kind_at[i]);
+        put_text(incident_list, read.text, &incident_list->text_at[i]);
+        incident_list->count++;
     }
 }
 
 /* One block: incidents, then their texts, then the summary. */
 static enum fs_status take_block(struct recording *recording, struct slot *slot,
-                                 const struct entry *entry, const struct reading *reading)
+                                 const struct entry *entry,
+                                 const struct incident_list *incident_list)
 {
-    size_t head_bytes = reading->count * sizeof(struct recording_incident);
+    size_t head_bytes = incident_list->count * sizeof(struct recording_incident);
     size_t summary_bytes = entry->summary.text != NULL ? entry->summary.length + 1 : 0;
-    size_t bytes = head_bytes + reading->texts.length + summary_bytes;
+    size_t bytes = head_bytes + incident_list->texts.length + summary_bytes;
     if (bytes == 0) {
         return ST_OK;
     }
@@ -60,26 +61,26 @@ static enum fs_status take_block(struct recording *recording, struct slot *slot,
         return ST_FULL;
     }
     char *block = malloc(bytes);
-    if (block == NULL || reading->texts.has_failed) {
+    if (block == NULL || incident_list->texts.has_failed) {
         free(block);
         return ST_NO_MEMORY;
     }
     struct recording_incident *incidents = (struct recording_incident *)(void *)block;
     char *texts = block + head_bytes;
-    memcpy(block, reading->incidents, head_bytes);
-    memcpy(texts, reading->texts.text, reading->texts.length);
-    for (size_t i = 0; i < reading->count; i++) {
-        incidents[i].kind = texts + reading->kind_at[i];
-        incidents[i].text = texts + reading->text_at[i];
+    memcpy(block, incident_list->incidents, head_bytes);
+    memcpy(texts, incident_list->texts.text, incident_list->texts.length);
+    for (size_t i = 0; i < incident_list->count; i++) {
+        incidents[i].kind = texts + incident_list->kind_at[i];
+        incidents[i].text = texts + incident_list->text_at[i];
     }
     if (summary_bytes > 0) {
-        char *summary = texts + reading->texts.length;
+        char *summary = texts + incident_list->texts.length;
         memcpy(summary, entry->summary.text, entry->summary.length);
         summary[entry->summary.length] = '\0';
         slot->frame.summary = summary;
     }
-    slot->frame.incidents = reading->count > 0 ? incidents : NULL;
-    slot->frame.incident_count = reading->count;
+    slot->frame.incidents = incident_list->count > 0 ? incidents : NULL;
+    slot->frame.incident_count = incident_list->count;
     slot->block = block;
     slot->block_bytes = bytes;
     recording->index_bytes += bytes;
@@ -88,10 +89,10 @@ static enum fs_status take_block(struct recording *recording, struct slot *slot,
 
 enum fs_status slot_fill(struct recording *recording, struct slot *slot, const struct entry *entry)
 {
-    struct reading reading;
-    reading.count = 0;
-    reading.more = 0;
-    strbuf_init(&reading.texts, alloc_heap());
+    struct incident_list incident_list;
+    incident_list.count = 0;
+    incident_list.more = 0;
+    strbuf_init(&incident_list.texts, alloc_heap());
     slot->has_entry = true;
     memcpy(slot->sha256, entry->sha256, sizeof(slot->sha256));
     slot->frame = (struct recording_frame){.number = entry->number,
@@ -105,12 +106,12 @@ enum fs_status slot_fill(struct recording *recording, struct slot *slot, const s
                                            .first_at_ns = entry->first_at_ns,
                                            .last_at_ns = entry->last_at_ns,
                                            .events = entry->events};
-    read_incidents(entry, &reading);
-    enum fs_status status = take_block(recording, slot, entry, &reading);
+    read_incidents(entry, &incident_list);
+    enum fs_status status = take_block(recording, slot, entry, &incident_list);
     bool is_left_out = status == ST_FULL;
     slot->frame.incidents_more =
-        entry->incidents_more + reading.more + (is_left_out ? reading.count : 0);
-    strbuf_destroy(&reading.texts);
+        entry->incidents_more + incident_list.more + (is_left_out ? incident_list.count : 0);
+    strbuf_destroy(&incident_list.texts);
     return status;
 }
 

@@ -1,9 +1,9 @@
 /*
  * verify.c - is a recording what its recorder wrote?
  *
- * How:   every frame is hashed and read: its hash must be the one that its entry and the next
- *        frame's head name, its lines must be whole, and its entry must say what they say.
- * Rules: a torn tail is no damage, and a loss that the recorder itself states is none of the file.
+ * How:   each frame's hash must match its index entry and the next frame's head. Its lines must be
+ *        valid and agree with the entry.
+ * Rules: a torn tail, and losses that the recorder itself noted, are not damage.
  * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include "farshore/record/verify.h"
@@ -23,7 +23,7 @@ struct check {
     struct recording_report *report;
     char prev_sha256[SHA256_TEXT_BYTES]; /* of the frame before; "" unknown */
     uint64_t prev_number;
-    char named_sha256[SHA256_TEXT_BYTES]; /* by the frame that is read */
+    char named_sha256[SHA256_TEXT_BYTES]; /* prev_sha256 in the current head */
     uint64_t named_number;
     bool has_head;
     bool is_quick; /* hashes and heads alone */
@@ -119,7 +119,7 @@ static void check_entry(struct check *check, const struct slot *slot)
     }
 }
 
-/* All of a frame; or only its head, which leans on no other frame. */
+/* Read the whole frame, or in quick mode only its head. */
 static enum fs_status read_frame(struct check *check, size_t index)
 {
     const struct recording_handler handler = {
@@ -241,7 +241,7 @@ enum fs_status recording_verify_hashes(const char *path, struct recording_report
     return verify(path, true, report, err);
 }
 
-/* By its index entry, else by the frame after it; "" by none. */
+/* The hash from the frame's index entry, else from the next frame's head; "" if neither has it. */
 static const char *expected_hash(struct recording *recording, size_t index)
 {
     const struct slot *slot = &recording->slots[index];

@@ -1,9 +1,9 @@
 /*
  * outfile.c - the file that a recorder writes.
  *
- * How:   a shared lock is held while the file is open; retention asks for an exclusive one first,
- *        so that no recorder removes another's file.
- * Rules: 0600 in a folder of 0700; never through a link, never over a file that is there.
+ * How:   a shared lock is held while the file is open. Retention needs an exclusive lock, so no
+ *        recorder removes another's file.
+ * Rules: mode 0600 in a folder of 0700; never follows a link or overwrites a file.
  * See:   retain.c; tests/unit/record/write/test_recorder.c
  */
 #include "outfile.h"

@@ -1,5 +1,5 @@
 /*
- * outfile.h - the file that a recorder writes: made, appended to, cut back after a failure.
+ * outfile.h - create and append to a recorder's file, and truncate it after a failure.
  *
  * Thread: the writer's only.
  */
@@ -17,14 +17,14 @@ struct outfile {
     int fd; /* -1 none */
     char path[RELAY_PATH_BYTES];
     char name[OUTFILE_NAME_BYTES]; /* the last part of path */
-    int64_t good;                  /* bytes that are whole; what is behind them was torn */
+    int64_t good;                  /* length of the complete writes */
 };
 
 /*
- * Make a new file.
+ * Create a file.
  *
- * folder   made with mode 0700 where it is missing; the name is of at_ns and mode. NULL: see path.
- * path     exactly this one, which must not be there.
+ * folder  created with mode 0700 if missing. The name is built from at_ns and mode.
+ * path    if not NULL, used instead of folder; the file must not exist.
  */
 enum fs_status outfile_open(struct outfile *file, const char *folder, const char *path,
                             const char *mode, int64_t at_ns, struct err *err);
@@ -33,7 +33,7 @@ enum fs_status outfile_open(struct outfile *file, const char *folder, const char
 enum fs_status outfile_append(struct outfile *file, const char *bytes, size_t count,
                               struct err *err);
 
-/* Take away what stands behind good. */
+/* Truncate the file to `good` bytes. */
 enum fs_status outfile_cut(struct outfile *file, struct err *err);
 
 enum fs_status outfile_sync(struct outfile *file, struct err *err);

@@ -1,13 +1,11 @@
 /*
- * recorder.c - the loop's side of the recorder: what becomes of each event.
+ * recorder.c - the loop thread's side of the recorder.
  *
- * Why:   recording must cost the loop a few microseconds an event and never a wait.
- * How:   events become lines in a buffer of our own, which goes to the writer as a message when a
- *        flush is due; a frame begins with the model's snapshot when many events came since the
- *        last one. Time is the events' own, so that a recording made of the same events has the
- *        same frames.
- * Rules: what cannot be handed over is lost, counted, and said in the next frame, which then begins
- *        with a snapshot; nothing that was begun is left half.
+ * Why:   recording must cost the loop a few microseconds per event, and never block it.
+ * How:   events are encoded into a buffer, which is sent to the writer when a flush is due. A frame
+ *        starts with a snapshot after many events. Time comes from the events, so the same events
+ *        give the same frames.
+ * Rules: events that cannot be sent are dropped. The next frame has their count and a snapshot.
  * See:   docs/FORMATS.md "Recording"; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
@@ -28,8 +26,8 @@
 
 #define DAY_NS (86400 * NS_PER_S)
 #define HAND_OVER_BYTES (64 << 10)
-#define STUCK_NS (3 * NS_PER_S) /* the disk takes nothing for so long: say so */
-#define CLOSE_NS (3 * NS_PER_S) /* patience at the end */
+#define STUCK_NS (3 * NS_PER_S) /* a disk call this long counts as FAILING */
+#define CLOSE_NS (3 * NS_PER_S) /* timeout for the writer to finish */
 #define SNAPSHOT_SMALL_BYTES (2 << 20)
 #define SNAPSHOT_SIZES 16 /* a snapshot is due after so many times its size of lines */
 #define KIND_BYTES 32
@@ -45,15 +43,15 @@ struct recorder {
     struct strbuf lines; /* of events, not handed over yet */
     struct strbuf state; /* a snapshot or a summary, while it is made */
     bool is_in_frame, is_broken, wants_new_file;
-    char reason[RELAY_REASON_BYTES]; /* of is_broken by ourselves; "" else */
+    char reason[RELAY_REASON_BYTES]; /* why the loop side broke off, or "" */
     struct reach last;               /* the event taken last */
-    uint64_t taken, handed;          /* events of this frame: in all, with the writer */
+    uint64_t taken, handed;          /* events of this frame: all, and those sent */
     int64_t begun_ns, flushed_ns;    /* mono_ns */
     int64_t frame_bytes;
-    uint64_t events_since, bytes_since; /* the last snapshot */
+    uint64_t events_since, bytes_since; /* since the last snapshot */
     uint64_t snapshot_bytes;
     int64_t day;   /* of the file, UTC */
-    uint64_t lost; /* not told to the writer yet */
+    uint64_t lost; /* not yet reported to the writer */
     enum recorder_health health;
     int64_t since_ns;
     uint64_t failures;
@@ -67,8 +65,8 @@ static bool is_stuck(const struct relay *relay, int64_t now_ns)
 }
 
 /* Under the relay's mutex. */
-static enum recorder_health judge(const struct recorder *recorder, const struct relay *relay,
-                                  int64_t now_ns)
+static enum recorder_health health_of(const struct recorder *recorder, const struct relay *relay,
+                                      int64_t now_ns)
 {
     if (recorder->is_broken || relay->has_failed || is_stuck(relay, now_ns)) {
         return RECORDER_FAILING;
@@ -85,20 +83,20 @@ static void take_health(struct recorder *recorder, enum recorder_health health)
     }
 }
 
-static void observe(struct recorder *recorder)
+static void update_health(struct recorder *recorder)
 {
     struct relay *relay = &recorder->writer->relay;
     int64_t now_ns = clock_mono_ns();
     pthread_mutex_lock(&relay->mutex);
-    enum recorder_health health = judge(recorder, relay, now_ns);
+    enum recorder_health health = health_of(recorder, relay, now_ns);
     pthread_mutex_unlock(&relay->mutex);
     take_health(recorder, health);
 }
 
 /* ---- losing ---- */
 
-/* The frame cannot go on; what was not handed over is lost. reason NULL: the writer has one. */
-static void break_off(struct recorder *recorder, const char *reason)
+/* Abort the frame and count its unsent events as lost. reason is NULL if the writer failed. */
+static void abort_frame(struct recorder *recorder, const char *reason)
 {
     if (recorder->is_in_frame) {
         recorder->lost += recorder->taken - recorder->handed;
@@ -108,7 +106,7 @@ static void break_off(struct recorder *recorder, const char *reason)
     (void)snprintf(recorder->reason, sizeof(recorder->reason), "%s", reason != NULL ? reason : "");
     event_delta_reset(recorder->delta);
     strbuf_destroy(&recorder->lines);
-    observe(recorder);
+    update_health(recorder);
 }
 
 static bool may_resume(struct recorder *recorder)
@@ -118,7 +116,7 @@ static bool may_resume(struct recorder *recorder)
     bool may = relay->has_failed ? relay->may_retry
                                  : relay->line_bytes <= recorder->limits.buffer_bytes / 4;
     if (may) {
-        relay->may_retry = false; /* once a try */
+        relay->may_retry = false; /* one attempt per offer */
     }
     pthread_mutex_unlock(&relay->mutex);
     return may;
@@ -131,11 +129,11 @@ static bool post(struct recorder *recorder, const struct message *message, const
     if (relay_post(&recorder->writer->relay, message, bytes)) {
         return true;
     }
-    break_off(recorder, "no memory");
+    abort_frame(recorder, "no memory");
     return false;
 }
 
-/* All lines, the one that is kept back too. */
+/* Send all lines to the writer, including the buffered run. */
 static bool hand_over(struct recorder *recorder)
 {
     event_delta_end(recorder->delta, &recorder->lines);
@@ -148,7 +146,7 @@ static bool hand_over(struct recorder *recorder)
                               .reach = recorder->last,
                               .events = recorder->taken - recorder->handed};
     if (recorder->lines.has_failed) {
-        break_off(recorder, "no memory");
+        abort_frame(recorder, "no memory");
         return false;
     }
     if (!post(recorder, &message, recorder->lines.text)) {
@@ -158,7 +156,7 @@ static bool hand_over(struct recorder *recorder)
     recorder->frame_bytes += (int64_t)recorder->lines.length;
     recorder->bytes_since += recorder->lines.length;
     relay_recycle(&recorder->lines);
-    observe(recorder);
+    update_health(recorder);
     return true;
 }
 
@@ -223,7 +221,7 @@ static bool make_snapshot(struct recorder *recorder)
     return !recorder->state.has_failed && recorder->state.length <= UINT32_MAX / 2;
 }
 
-/* Making one holds the loop, 10 ms a MiB: a large one is made only when the lines weigh more. */
+/* A snapshot blocks the loop for 10 ms per MiB, so a large one waits for many more event bytes. */
 static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
 {
     uint64_t size = recorder->snapshot_bytes > SNAPSHOT_LEAST_BYTES ? recorder->snapshot_bytes
@@ -235,7 +233,7 @@ static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
            recorder->bytes_since / SNAPSHOT_SIZES >= size;
 }
 
-/* A clock that is set back over midnight makes none; one that was far ahead, and is right again, does. */
+/* Setting the clock back across midnight starts no new file; a larger correction does. */
 static bool is_other_day(const struct recorder *recorder, int64_t day)
 {
     return day > recorder->day || day + 1 < recorder->day;
@@ -251,7 +249,7 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
     if (has_snapshot) {
         if (!make_snapshot(recorder)) {
             recorder->lost++;
-            break_off(recorder, "no memory for a snapshot");
+            abort_frame(recorder, "no memory for a snapshot");
             return;
         }
         event_delta_reset(recorder->delta);
@@ -265,7 +263,7 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
                               .has_snapshot = has_snapshot,
                               .is_new_file = is_new_file};
     if (!relay_give(&recorder->writer->relay, &message, &recorder->state)) {
-        break_off(recorder, "no memory");
+        abort_frame(recorder, "no memory");
         recorder->lost++;
         return;
     }
@@ -289,21 +287,21 @@ static bool is_frame_due(const struct recorder *recorder, const struct event *ev
 
 /* ---- events ---- */
 
-static void take(struct recorder *recorder, const struct event *event)
+static void record_event(struct recorder *recorder, const struct event *event)
 {
     event_delta_write(recorder->delta, event, &recorder->lines);
     recorder->taken++;
     recorder->events_since++;
     recorder->last = (struct reach){event->seq, event->mono_ns, event->at_ns};
     if (recorder->lines.has_failed) {
-        break_off(recorder, "no memory");
+        abort_frame(recorder, "no memory");
         return;
     }
     if (waiting_bytes(recorder) > recorder->limits.buffer_bytes) {
         char reason[RELAY_REASON_BYTES];
         (void)snprintf(reason, sizeof(reason), "the disk is too slow: %lld KiB are queued",
                        (long long)(waiting_bytes(recorder) >> 10));
-        break_off(recorder, reason);
+        abort_frame(recorder, reason);
         return;
     }
     bool is_due = event->mono_ns - recorder->flushed_ns >= recorder->limits.flush_ns / 4 * 3;
@@ -321,11 +319,11 @@ static bool writer_has_failed(struct recorder *recorder)
     return has_failed;
 }
 
-static void put(void *context, const struct event *event)
+static void on_event(void *context, const struct event *event)
 {
     struct recorder *recorder = context;
     if (!recorder->is_broken && writer_has_failed(recorder)) {
-        break_off(recorder, NULL);
+        abort_frame(recorder, NULL);
     }
     if (recorder->is_broken && !may_resume(recorder)) {
         recorder->lost++;
@@ -339,16 +337,16 @@ static void put(void *context, const struct event *event)
         begin_frame(recorder, event);
     }
     if (recorder->is_in_frame) {
-        take(recorder, event);
+        record_event(recorder, event);
     }
 }
 
 struct event_sink recorder_sink(struct recorder *recorder)
 {
-    return (struct event_sink){recorder, put};
+    return (struct event_sink){recorder, on_event};
 }
 
-/* ---- asked by the program ---- */
+/* ---- requests ---- */
 
 void recorder_incident(struct recorder *recorder, const char *kind, const char *text)
 {
@@ -393,7 +391,7 @@ void recorder_state(struct recorder *recorder, struct recorder_state *out)
     int64_t now_ns = clock_mono_ns();
     memset(out, 0, sizeof(*out));
     pthread_mutex_lock(&relay->mutex);
-    take_health(recorder, judge(recorder, relay, now_ns));
+    take_health(recorder, health_of(recorder, relay, now_ns));
     out->health = recorder->health;
     if (recorder->is_broken && recorder->reason[0] != '\0') {
         memcpy(out->reason, recorder->reason, sizeof(out->reason));
@@ -417,7 +415,7 @@ void recorder_state(struct recorder *recorder, struct recorder_state *out)
 
 /* ---- begin and end ---- */
 
-static void take_limits(struct recorder_limits *limits)
+static void apply_default_limits(struct recorder_limits *limits)
 {
     static const struct recorder_limits usual = {.frame_ns = 120 * NS_PER_S,
                                                  .frame_bytes = 1 << 20,
@@ -464,7 +462,7 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     if (recorder == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    take_limits(&own.limits);
+    apply_default_limits(&own.limits);
     recorder->source = own.source;
     recorder->limits = own.limits;
     recorder->has_own_file = own.file != NULL;
@@ -496,14 +494,14 @@ enum fs_status recorder_close(struct recorder *recorder, struct err *err)
     }
     struct writer *writer = recorder->writer;
     if (!recorder->is_broken && writer_has_failed(recorder)) {
-        break_off(recorder, NULL);
+        abort_frame(recorder, NULL);
     }
     end_frame(recorder);
     uint64_t lost = recorder->lost;
     bool is_broken = recorder->is_broken;
-    bool is_reported = relay_post(&writer->relay, &(struct message){.kind = MESSAGE_STOP}, NULL);
+    bool is_posted = relay_post(&writer->relay, &(struct message){.kind = MESSAGE_STOP}, NULL);
     destroy(recorder);
-    if (!is_reported || !join(writer)) {
+    if (!is_posted || !join(writer)) {
         return err_set(err, ST_TIMEOUT, "disk writes are blocked: the last events are lost");
     }
     bool has_failed = writer->relay.has_failed || is_broken || lost > 0;

@@ -1,8 +1,8 @@
 /*
- * relay.c - what the loop thread hands to the writer's thread.
+ * relay.c - the queue from the loop thread to the writer thread.
  *
- * How:   messages stand one behind the other in one growing buffer; taking is a swap.
- * Rules: whoever posts also bounds: recorder.c looks at line_bytes first.
+ * How:   messages are concatenated in one growing buffer, which the writer takes by a swap.
+ * Rules: the queue itself is unbounded: recorder.c checks line_bytes before it posts.
  * See:   tests/unit/record/write/test_recorder.c
  */
 #include "relay.h"
@@ -13,7 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
-#define KEPT_BYTES (256 << 10) /* of an empty buffer; a larger one was an exception */
+#define KEPT_BYTES (256 << 10) /* a larger buffer is freed after use */
 #define SMALL_BYTES (32 << 10) /* a buffer of this size is kept however little it held */
 
 static bool make_condition(pthread_cond_t *condition)
@@ -55,7 +55,7 @@ void relay_destroy(struct relay *relay)
     strbuf_destroy(&relay->queue);
 }
 
-static struct timespec until(int64_t until_ns)
+static struct timespec to_timespec(int64_t until_ns)
 {
     return (struct timespec){.tv_sec = (time_t)(until_ns / NS_PER_S),
                              .tv_nsec = until_ns % NS_PER_S};
@@ -71,7 +71,7 @@ void relay_end(struct relay *relay)
 
 bool relay_await_end(struct relay *relay, int64_t until_ns)
 {
-    const struct timespec end = until(until_ns);
+    const struct timespec end = to_timespec(until_ns);
     pthread_mutex_lock(&relay->mutex);
     while (!relay->has_ended && pthread_cond_timedwait(&relay->ended, &relay->mutex, &end) == 0) {
     }
@@ -133,7 +133,7 @@ void relay_recycle(struct strbuf *buffer)
 
 void relay_take(struct relay *relay, struct strbuf *into, int64_t until_ns)
 {
-    const struct timespec end = until(until_ns);
+    const struct timespec end = to_timespec(until_ns);
     relay_recycle(into);
     pthread_mutex_lock(&relay->mutex);
     while (relay->queue.length == 0) {

@@ -1,8 +1,8 @@
 /*
- * relay.h - what the loop thread hands to the writer's thread, and what it hears back.
+ * relay.h - the queue from the loop thread to the writer thread, and the writer's status.
  *
- * The loop appends messages and never waits: the mutex is held for a copy, never for I/O. The
- * writer takes all that waits at once. Each number below says who writes it.
+ * The loop never blocks on I/O: the mutex is held only for a copy. The writer takes all queued
+ * messages at once.
  */
 #ifndef FARSHORE_RECORD_RELAY_H
 #define FARSHORE_RECORD_RELAY_H
@@ -19,7 +19,7 @@ enum message_kind {
     MESSAGE_LINES,    /* of events; written and flushed at once */
     MESSAGE_INCIDENT, /* bytes: one JSON object for the index entry */
     MESSAGE_END,      /* of the frame; bytes: its summary */
-    MESSAGE_SYNC,     /* have what came before on the disk */
+    MESSAGE_SYNC,     /* sync everything so far to disk */
     MESSAGE_STOP,
 };
 
@@ -43,8 +43,8 @@ struct message {
 
 struct relay {
     pthread_mutex_t mutex;
-    pthread_cond_t wake;  /* the writer: something waits */
-    pthread_cond_t ended; /* the loop: the writer is through */
+    pthread_cond_t wake;  /* to the writer: the queue is not empty */
+    pthread_cond_t ended; /* to the loop: the writer has finished */
     struct strbuf queue;
     int64_t line_bytes; /* of LINES that wait; the loop adds, the writer takes off */
     /* By the writer: */
@@ -54,7 +54,7 @@ struct relay {
     bool has_ended;
     char reason[RELAY_REASON_BYTES];
     char path[RELAY_PATH_BYTES];
-    int64_t busy_since_ns; /* CLOCK_MONOTONIC at which the disk was asked; 0 it is not being */
+    int64_t busy_since_ns; /* start of the running disk call (monotonic); 0 none */
     uint64_t events, lost, bytes, synced_seq, removed;
 };
 
@@ -71,20 +71,20 @@ bool relay_give(struct relay *relay, const struct message *message, struct strbu
 void relay_recycle(struct strbuf *buffer);
 
 /*
- * Swap what waits against an empty buffer; waits for it until a time.
+ * Swap the queue with an empty buffer, waiting for a message if it is empty.
  *
- * until_ns  CLOCK_MONOTONIC; INT64_MAX for ever.
+ * until_ns  CLOCK_MONOTONIC; INT64_MAX waits forever.
  */
 void relay_take(struct relay *relay, struct strbuf *into, int64_t until_ns);
 
-/* The message at *at in what was taken; moves *at behind it. False at the end. */
+/* Read the message at offset *at of a taken buffer, and advance *at. False at the end. */
 bool relay_next(const struct strbuf *taken, size_t *at, struct message *message,
                 const char **bytes);
 
-/* The writer's last word. */
+/* Signal that the writer has finished. */
 void relay_end(struct relay *relay);
 
-/* Wait for it; false when it did not come until then (CLOCK_MONOTONIC). */
+/* Wait for relay_end(); false on timeout (CLOCK_MONOTONIC). */
 bool relay_await_end(struct relay *relay, int64_t until_ns);
 
 #endif

@@ -55,7 +55,7 @@ static bool remove_one(int folder, const char *name)
     char marks[256 + sizeof(MARKS_SUFFIX)];
     (void)snprintf(marks, sizeof(marks), "%.255s" MARKS_SUFFIX, name);
     if (is_gone) {
-        (void)unlinkat(folder, marks, 0); /* they are of no use without it */
+        (void)unlinkat(folder, marks, 0); /* remove its marks file too */
     }
     close(fd);
     return is_gone;
@@ -64,13 +64,13 @@ static bool remove_one(int folder, const char *name)
 #define NEVER_OLD 5 /* recordings */
 
 struct limits {
-    int64_t oldest_ns; /* of a file that is kept; INT64_MIN any */
-    int64_t bytes;     /* over what is kept; <= 0 fits */
+    int64_t oldest_ns; /* older files are removed; INT64_MIN no limit */
+    int64_t bytes;     /* in excess of the limit; <= 0 fits */
 };
 
-/* One file: remove it when a limit wants so. */
-static bool consider(const struct outfile *file, int folder, const char *name,
-                     struct limits *limits)
+/* Remove the file if it is too old, or the folder is too large. */
+static bool remove_if_over_limit(const struct outfile *file, int folder, const char *name,
+                                 struct limits *limits)
 {
     struct stat info;
     if ((file->fd >= 0 && strcmp(name, file->name) == 0) ||
@@ -107,7 +107,7 @@ uint64_t outfile_retain(const struct outfile *file, const char *folder, int64_t 
     }
     for (int i = 0; i < count; i++) {
         limits.oldest_ns = i < count - NEVER_OLD ? limits.oldest_ns : INT64_MIN;
-        removed += consider(file, fd, rows[i]->d_name, &limits) ? 1 : 0;
+        removed += remove_if_over_limit(file, fd, rows[i]->d_name, &limits) ? 1 : 0;
         free(rows[i]);
     }
     free(rows);
@@ -144,7 +144,8 @@ static void compare_newest(struct newest *newest, int folder, const struct diren
     }
 }
 
-/* Did a file begin before the named one, as far as names tell? */
+/* True if the file's name sorts earlier than `before`; if that is no recorder's name, if it
+ * differs. */
 static bool is_before(const struct dirent *row, const struct dirent *before)
 {
     return is_recording(before) == 0

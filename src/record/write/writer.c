@@ -1,12 +1,10 @@
 /*
- * writer.c - the recorder's own thread: takes messages, and writes frames and index entries.
+ * writer.c - the recorder's thread, which writes frames and index entries.
  *
- * Why:   a disk may be slow, full or dead; the loop must not notice.
- * How:   after a failure every message is thrown away and its events counted, until a frame begins
- *        that stands on its own; such a one is asked for every few seconds.
- * Rules: frame.last and frame.events describe what is in the file; they change only after a complete
- *        write. The hash covers only bytes that are in the file. After a failure nothing is written
- *        until writer_repair().
+ * How:   after a failure, messages are dropped and their events counted until a frame with a
+ *        snapshot begins. The writer requests one every few seconds.
+ * Rules: frame.last, frame.events and the hash cover only complete writes. After a failure nothing
+ *        is written until writer_repair().
  * See:   docs/FORMATS.md "Recording"; tests/unit/record/write/test_recorder.c
  */
 #include "writer.h"
@@ -20,14 +18,14 @@
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 
-#define RETAIN_FRAMES 60        /* between looks at what is too old */
+#define RETAIN_FRAMES 60        /* frames between retention runs */
 #define MUCH_BYTES (1 << 20)    /* of text */
 #define BUSY_NS (30 * NS_PER_S) /* a frame that is full sooner belongs to a large deployment */
 #define ZERO_SHA256 "0000000000000000000000000000000000000000000000000000000000000000"
 
 /* ---- to the file ---- */
 
-/* Tell the loop that the disk is being asked, or not any more. */
+/* Publish the start or end of a disk call, so that the loop can detect a hang. */
 static void writer_set_busy(struct writer *writer, bool is_busy)
 {
     int64_t since_ns = is_busy ? clock_mono_ns() : 0;
@@ -53,7 +51,7 @@ static enum fs_status append(struct writer *writer, const char *bytes, size_t co
     return status;
 }
 
-/* Everything that was squeezed so far. */
+/* Write all compressed output to the file. */
 static enum fs_status flush(struct writer *writer, bool is_end, struct err *err)
 {
     struct strbuf *out = &writer->compressor.out;
@@ -140,7 +138,7 @@ static void reset_frame(struct writer *writer, const struct message *message)
     frame->last.seq = message->reach.seq > 0 ? message->reach.seq - 1 : 0;
 }
 
-/* More waits than a second's work: better a large frame than events that find no room. */
+/* True if over a second's work is queued. A larger frame is then better than lost events. */
 static bool is_behind(struct writer *writer, const struct message *message)
 {
     pthread_mutex_lock(&writer->relay.mutex);
@@ -324,7 +322,7 @@ static enum fs_status writer_repair(struct writer *writer, struct err *err)
         return status;
     }
     if (writer->file.good == frame->offset) {
-        frame->is_open = false; /* nothing of it is there: its number is free again */
+        frame->is_open = false; /* nothing was written: reuse the number */
         writer->next_number = frame->number;
         return ST_OK;
     }
@@ -336,9 +334,9 @@ static enum fs_status writer_repair(struct writer *writer, struct err *err)
     return status == ST_OK ? put_entry(writer, true, NULL, 0, err) : status;
 }
 
-/* ---- what the loop hears ---- */
+/* ---- status for the loop ---- */
 
-static void say_file(struct writer *writer)
+static void publish_path(struct writer *writer)
 {
     pthread_mutex_lock(&writer->relay.mutex);
     writer->relay.has_file = true;
@@ -416,7 +414,7 @@ static enum fs_status open_file(struct writer *writer, int64_t at_ns, struct err
                      writer->mode, at_ns, err);
     writer_set_busy(writer, false);
     if (status == ST_OK) {
-        say_file(writer);
+        publish_path(writer);
         retain(writer, at_ns);
     }
     return status;
@@ -424,8 +422,8 @@ static enum fs_status open_file(struct writer *writer, int64_t at_ns, struct err
 
 /* ---- messages ---- */
 
-static enum fs_status begin(struct writer *writer, const struct message *message, const char *bytes,
-                            struct err *err)
+static enum fs_status handle_begin(struct writer *writer, const struct message *message,
+                                   const char *bytes, struct err *err)
 {
     enum fs_status status = ST_OK;
     bool was_torn = writer->is_failing || writer->frame.is_open;
@@ -455,7 +453,7 @@ static enum fs_status handle(struct writer *writer, const struct message *messag
 {
     switch (message->kind) {
     case MESSAGE_BEGIN:
-        return begin(writer, message, bytes, err);
+        return handle_begin(writer, message, bytes, err);
     case MESSAGE_LINES:
         return writer_lines(writer, message, bytes, err);
     case MESSAGE_INCIDENT:
@@ -471,8 +469,8 @@ static enum fs_status handle(struct writer *writer, const struct message *messag
     return ST_OK;
 }
 
-/* One message, whatever the state; a failure counts the events of it. */
-static void take(struct writer *writer, const struct message *message, const char *bytes)
+/* Handle one message. The events of a failed or dropped message are counted as lost. */
+static void process_message(struct writer *writer, const struct message *message, const char *bytes)
 {
     struct err err = {.status = ST_OK};
     enum fs_status status = ST_OK;
@@ -481,21 +479,21 @@ static void take(struct writer *writer, const struct message *message, const cha
         writer->relay.line_bytes -= message->bytes;
         pthread_mutex_unlock(&writer->relay.mutex);
     }
-    bool is_passed_over =
+    bool is_dropped =
         writer->is_failing && !(message->kind == MESSAGE_BEGIN && message->has_snapshot);
-    if (!is_passed_over) {
+    if (!is_dropped) {
         status = handle(writer, message, bytes, &err);
     }
     if (status != ST_OK) {
         fail(writer, &err);
     }
-    if (message->kind == MESSAGE_LINES && (is_passed_over || status != ST_OK)) {
+    if (message->kind == MESSAGE_LINES && (is_dropped || status != ST_OK)) {
         count_lost(writer, message->events);
     }
 }
 
-/* Here and not where the loop would wait for it. After a failure the head lacks the hash. */
-static void name_config(struct writer *writer)
+/* Runs on this thread so that the loop does not wait. On failure, heads omit the hash. */
+static void hash_config(struct writer *writer)
 {
     if (writer->config != NULL &&
         !compress_hash_whole(writer->config, strlen(writer->config), writer->config_sha256)) {
@@ -503,11 +501,11 @@ static void name_config(struct writer *writer)
     }
 }
 
-static void *run(void *context)
+static void *writer_main(void *context)
 {
     struct writer *writer = context;
     bool is_stopped = false;
-    name_config(writer);
+    hash_config(writer);
     while (!is_stopped) {
         struct message message;
         const char *bytes = NULL;
@@ -515,7 +513,7 @@ static void *run(void *context)
         bool waits = writer->is_failing && writer->retry_ns != INT64_MAX;
         relay_take(&writer->relay, &writer->taken, waits ? writer->retry_ns : INT64_MAX);
         while (relay_next(&writer->taken, &at, &message, &bytes)) {
-            take(writer, &message, bytes);
+            process_message(writer, &message, bytes);
             is_stopped = is_stopped || message.kind == MESSAGE_STOP;
         }
         offer_retry(writer);
@@ -589,7 +587,7 @@ enum fs_status writer_start(const struct recorder_options *options, struct write
         status = err_set(err, ST_NO_MEMORY, "no memory");
     }
     if (status == ST_OK) {
-        status = thread_start(&writer->thread, run, writer, err);
+        status = thread_start(&writer->thread, writer_main, writer, err);
     }
     if (status != ST_OK) {
         writer_destroy(writer);

@@ -55,9 +55,9 @@ struct writer {
     uint64_t next_number;
     uint64_t snapshot_frame; /* number of the last one with a snapshot */
     char prev_sha256[SHA256_TEXT_BYTES];
-    char prev_file[OUTFILE_NAME_BYTES]; /* of a file that goes on another; "" else */
+    char prev_file[OUTFILE_NAME_BYTES]; /* the file before a rotation, or "" */
     char prev_file_sha256[SHA256_TEXT_BYTES];
-    uint64_t lost; /* events since the last frame began, not yet said in the file */
+    uint64_t lost; /* lost events that the file does not note yet */
     bool is_failing;
     int64_t retry_ns; /* CLOCK_MONOTONIC */
     uint64_t frames_since_retain;
