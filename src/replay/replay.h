@@ -34,7 +34,7 @@ struct replay_open_options {
     void (*mark)(void *context, uint64_t seq, int64_t at_ns, const char *note);
 };
 
-/* As player_open(); ST_INVALID also for an `at` that is no time. */
+/* As player_open(); also ST_INVALID if `at` is not a valid time. */
 enum fs_status replay_open(const struct replay_open_options *options, struct replay **out,
                            struct err *err);
 void replay_close(struct replay *replay);

@@ -10,7 +10,7 @@
 
 struct replay_opening;
 
-/* Begin; the path is copied, options.at must be NULL. ST_NO_MEMORY, ST_IO: there is no thread. */
+/* Start the thread. Copies the path; options.at must be NULL. Fails with ST_NO_MEMORY or ST_IO. */
 enum fs_status replay_opening_start(const struct replay_open_options *options,
                                     struct replay_opening **out, struct err *err);
 

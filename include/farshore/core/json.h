@@ -73,10 +73,8 @@ bool json_skip(struct json_reader *in);
 /* Skip the rest of a value whose first token json_next() or json_element() returned. */
 bool json_skip_rest(struct json_reader *in, enum json_token first);
 
-/*
- * Read the value that follows a key. A value of another kind is passed over and leaves *out alone
- * and returns false, without failing the reader: servers change.
- */
+/* Read the value that follows a key. A value of another type is skipped and returns false, leaving
+ * *out and the reader intact, because servers change their formats. */
 bool json_read_u64(struct json_reader *in, uint64_t *out);
 bool json_read_i64(struct json_reader *in,
                    int64_t *out); /* a fraction is cut off, an exponent not */
@@ -92,7 +90,7 @@ bool json_read_name(struct json_reader *in, char *out, size_t out_bytes);
 bool json_read_time(struct json_reader *in, int64_t *out_ns);
 bool json_read_duration(struct json_reader *in, int64_t *out_ns);
 
-/* Expect an object or array after a key; false (passed over) when it is something else. */
+/* Enter the object or array after a key. Any other value is skipped, and returns false. */
 bool json_enter_object(struct json_reader *in);
 bool json_enter_array(struct json_reader *in);
 

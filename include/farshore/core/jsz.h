@@ -36,7 +36,7 @@ struct jsz_reply {
     struct json_span data, statsz;
 };
 
-/* False when the text is no whole object; out has what came before the error. */
+/* False if the text is not a complete object; out has what came before the error. */
 bool jsz_decode_reply(struct json_span text, struct jsz_reply *out);
 
 /* The meta group as this server sees it. */
@@ -122,7 +122,7 @@ struct jsz_stream {
     struct json_span sources;   /* array: the state of each source */
 };
 
-/* Decode the reader's next value. False when it is no whole object, or has no name. */
+/* Decode the reader's next value. False if it is not a complete object, or has no name. */
 bool jsz_read_stream(struct json_reader *in, struct jsz_stream *out);
 
 /* Does this server lead the stream? */
@@ -150,7 +150,7 @@ struct jsz_consumer {
     struct json_span config;
 };
 
-/* Decode the reader's next value. False when it is no whole object, or has no config. */
+/* Decode the reader's next value. False if it is not a complete object, or has no config. */
 bool jsz_read_consumer(struct json_reader *in, struct jsz_consumer *out);
 
 #endif

@@ -31,7 +31,7 @@ bool tail_mirror_name(const char *origin, char out[STREAM_NAME_BYTES]);
 /* The origin that a tail mirror of this name belongs to; NULL for any other stream. */
 const char *tail_mirror_origin(const char *stream);
 
-/* Is a server of this version too old to keep stream names? False for what is no version. */
+/* True if this server version is too old to keep stream names; false if it cannot be parsed. */
 bool tail_mirror_is_too_old(const char *server_version);
 
 /*

@@ -81,9 +81,9 @@ size_t view_witnesses(const struct model *model, size_t region_index,
 size_t view_controls(const struct model *model, struct witness_view out[CONTROLS_MOST]);
 
 /*
- * The verdict's grounds: who agrees, who does not, what would change it, what is left of its times.
+ * The evidence for a verdict: agreement, dissent, what would change it, and its timers.
  *
- * region_index  below view_regions(). Texts in out are its own.
+ * region_index  below view_regions(). Texts are copied into out.
  */
 void view_verdict(const struct model *model, size_t region_index, struct verdict_view *out);
 
@@ -95,10 +95,8 @@ void view_verdict(const struct model *model, size_t region_index, struct verdict
 size_t view_writes(const struct model *model);
 void view_write(const struct model *model, size_t index, struct write_view *out);
 
-/*
- * Changes of verdicts so far; each has a number from 0 on, and the last 32 can be read. false when
- * the number is not kept any more, or not given yet.
- */
+/* Changes of verdict are numbered from 0, and the last 32 can be read. view_transition() returns
+ * false for any other number. */
 uint64_t view_transitions(const struct model *model);
 bool view_transition(const struct model *model, uint64_t number, struct transition_view *out);
 
@@ -122,7 +120,7 @@ struct conclusion {
     enum verdict verdict;   /* of this moment: never DOWN or FLAPPING, which need time */
     bool is_downable;       /* silent by class A and by another: DOWN after the hold */
     bool is_cut;            /* a witness lost contact; counts toward flapping */
-    bool is_own;            /* class A saw trouble itself */
+    bool is_own;            /* class A saw a problem itself */
     bool is_apart;          /* we reach its servers, but no reporting region does */
     bool is_seen_elsewhere; /* another region sees it alive */
 };

@@ -1,10 +1,8 @@
 /*
- * delta_kinds.c - the last event of each kind, as the delta codec keeps it.
+ * delta_kinds.c - the delta codec's cache of the last event of each kind.
  *
- * Why:   what a line leaves out is what the line before it said; both sides must know that line.
  * How:   records in a growing table, found by a hash of type and keys.
- * Rules: every limit depends on the events alone, never on memory or time, or the reader would
- *        disagree with the writer.
+ * Rules: limits depend only on the events, never on memory or time, so reader and writer agree.
  * See:   docs/FORMATS.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include "delta_kinds.h"
@@ -181,7 +179,7 @@ static bool reserve_record(struct delta_kinds *kinds)
     return block != NULL;
 }
 
-/* Copy the keys; ST_FULL when one is too long to be kept. */
+/* Copy the keys; ST_FULL if one is too long to cache. */
 static enum fs_status take_keys(struct delta_kinds *kinds, struct delta_record *record,
                                 const struct event *event)
 {

@@ -123,7 +123,7 @@ void dns_judge(struct model *model, struct dns_row *record);
 
 /* ---- probe_subject.c ---- */
 
-/* A config of a stream that is no mirror, as the server has it. */
+/* Derive the probe subject from one server's config of a stream that is not a mirror. */
 void subject_apply(struct model *model, struct stream_row *row, const char *server,
                    const char *subjects);
 void subject_want(struct model *model, struct stream_row *row);

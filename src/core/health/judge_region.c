@@ -259,7 +259,7 @@ static void update_reason(struct model *model, uint32_t region, const struct wit
                           size_t count)
 {
     struct region_row *row = &model->regions[region];
-    reason_give(model, region, witnesses, count);
+    reason_build(model, region, witnesses, count);
     if (judge_is_dying(row) && judge_is_refusing(model, region)) {
         text_copy(row->reason, sizeof(row->reason),
                   "every NATS port refuses connections; no other region can confirm it");

@@ -26,7 +26,7 @@ void moved_settle_end(struct stream_row *row);
 void moved_note_sample(const struct model *model, struct stream_row *row,
                        const struct evt_stream *event);
 
-/* One server's config of a stream that is no mirror; then the end of its list. */
+/* Record one server's config of a non-mirror stream, and the end of that server's list. */
 void moved_note_config(struct model *model, struct stream_row *row,
                        const struct evt_stream_config *event);
 void moved_note_list(struct model *model, uint32_t server, const struct evt_streams *event);

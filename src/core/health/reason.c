@@ -215,8 +215,8 @@ static void put_flaps(const struct model *model, struct region_row *row)
     put_lag(row, judge_flap_window_ns(model));
 }
 
-void reason_give(struct model *model, uint32_t region, const struct witness *witnesses,
-                 size_t count)
+void reason_build(struct model *model, uint32_t region, const struct witness *witnesses,
+                  size_t count)
 {
     struct region_row *row = &model->regions[region];
     row->reason[0] = '\0';

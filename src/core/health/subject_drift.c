@@ -123,7 +123,7 @@ static bool is_settled(const struct split_row *split)
     return split->count > 1 || (split->count == 1 && split->entries[0].reports >= REPORTS_SURE);
 }
 
-/* ---- who is right ---- */
+/* ---- which subjects are stale ---- */
 
 static uint64_t hash_of_last_change(const struct split_row *split)
 {

@@ -50,7 +50,7 @@ static void put_lag(char *out, size_t out_bytes, int64_t ns)
     put(out, out_bytes, text);
 }
 
-/* ---- who agrees ---- */
+/* ---- agreement ---- */
 
 struct sides {
     uint32_t agree, disagree;

@@ -91,7 +91,7 @@ size_t witness_link_out(const struct model *model, uint32_t region, struct witne
 size_t witness_testimony(const struct model *model, uint32_t region, uint32_t other,
                          struct witness *out, size_t count);
 
-/* Canaries of our own link. except: a region that is not asked about itself, or ROW_NONE. */
+/* The canaries of our own link, without that of region `except` (ROW_NONE: all of them). */
 size_t witness_controls(const struct model *model, uint32_t except,
                         struct witness out[CONTROLS_MOST]);
 
@@ -115,10 +115,10 @@ int64_t witness_fresh_ns(const struct model *model);
 /* The newest sign of life that any of them saw; NEVER. */
 int64_t witness_last_life(const struct witness *witnesses, size_t count);
 
-/* For or against the verdict: 1, -1, or 0 when it says nothing about it. */
+/* 1 if the witness supports the verdict, -1 if it contradicts it, else 0. */
 int witness_side(const struct witness *witness, enum verdict verdict);
 
-/* Texts of a witness; model's region names. */
+/* Fill in a witness's id, name and detail. number is its index in the list. */
 void witness_text(const struct model *model, uint32_t region, const struct witness *witness,
                   size_t number, struct witness_view *out);
 
@@ -133,8 +133,8 @@ void witness_note_transition(struct model *model, uint32_t region, enum verdict 
                              int64_t before_for_ns, const struct witness *witnesses, size_t count);
 
 /* Write the one-line reason for the verdict into the region's row. */
-void reason_give(struct model *model, uint32_t region, const struct witness *witnesses,
-                 size_t count);
+void reason_build(struct model *model, uint32_t region, const struct witness *witnesses,
+                  size_t count);
 
 /* ---- witness_streams.c ---- */
 

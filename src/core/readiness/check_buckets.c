@@ -162,17 +162,17 @@ static void check_buckets(struct ready_ctx *ctx)
     const char *region = ready_lock_region(ctx);
     struct advice advice = {0};
     struct ready_number there;
-    if (!ready_tells_anything(ctx, region)) {
+    if (!ready_has_listing(ctx, region)) {
         (void)ready_need_region(ctx, region);
         return;
     }
-    ready_rests_on(ctx, ctx->facts_age_ns);
+    ready_note_age(ctx, ctx->facts_age_ns);
     const char *account = ready_own_account(ctx);
     for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
         judge_bucket(ctx, &buckets[i], account, &advice);
     }
     EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 buckets are in ", region);
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (advice.listed != NULL) {
         ADD_REMEDY(ctx, "list the login of account ", ready_account_name(ctx, advice.listed),
                    " first under nats.operator.app and nats.observe");
@@ -196,7 +196,7 @@ static void check_observer(struct ready_ctx *ctx)
 {
     struct observer_view observer;
     view_observer(ctx->model, &observer);
-    ready_rests_on(ctx, observer.age_ns);
+    ready_note_age(ctx, observer.age_ns);
     EVIDENCE(ctx, observer.text);
     switch (observer.state) {
     case OBSERVER_ALIVE:
@@ -248,7 +248,7 @@ static void check_rehearsal(struct ready_ctx *ctx)
     }
     int64_t now_ns = model_at_ns(ctx->model);
     int64_t age_ns = now_ns > last->at_ns ? now_ns - last->at_ns : 0;
-    ready_rests_on(ctx, age_ns);
+    ready_note_age(ctx, age_ns);
     (void)duration_print_age(age.text, age_ns);
     EVIDENCE(ctx, "last passed ", age.text, " ago in account ", last->account,
              ", with a write gap of ", ready_print(&gap, last->gap_ms), " ms");

@@ -180,7 +180,7 @@ static void judge_complete(struct ready_ctx *ctx, const struct ready_stream *mir
 static void check_complete(struct ready_ctx *ctx)
 {
     if (ready_each_mirror(ctx, judge_complete)) {
-        ready_say_counts(ctx, "mirrors have every message up to their last one");
+        ready_report_counts(ctx, "mirrors have every message up to their last one");
         ready_add_fate_remedies(ctx);
         if (ctx->has_removed) {
             ADD_REMEDY(ctx, "repeat each delete and purge of an origin on its mirror, or create "

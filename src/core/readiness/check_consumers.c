@@ -49,7 +49,7 @@ static bool each_origin(struct ready_ctx *ctx, struct tally *tally,
             tally->streams += set.count > 0 ? 1 : 0;
             tally->consumers += set.count;
             judge(ctx, &set, ready_name_item(ctx, name, origin->account, origin->name), tally);
-            ready_rests_on(ctx, set.age_ns);
+            ready_note_age(ctx, set.age_ns);
             consumer_set_end(&set);
         }
     }

@@ -124,7 +124,7 @@ static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
              all->streams == 1 ? " stream in " : " streams in ", ctx->primary, ", ",
              ready_print(&stops, ready_count(ctx, READY_STOP)),
              " without a mirror and not in accept_loss");
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (ready_count(ctx, READY_WARN) > 0) {
         EVIDENCE(ctx, ", ", ready_print(&count, ready_count(ctx, READY_WARN)),
                  " would not fail over unchanged");
@@ -147,7 +147,7 @@ static void check_coverage(struct ready_ctx *ctx)
     struct ready_number number;
     if (!ready_need_region(ctx, ctx->primary)) {
         judge_primary(ctx, &all); /* as an observer last saw it */
-    } else if (!ready_tells_anything(ctx, ctx->standby)) {
+    } else if (!ready_has_listing(ctx, ctx->standby)) {
         (void)ready_need_region(ctx, ctx->standby);
     } else {
         judge_primary(ctx, &all);

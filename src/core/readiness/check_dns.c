@@ -207,7 +207,7 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
     const struct ready_record *api = find_surveyed(ctx, &record);
     enum ready_result result = flips[api->flip].result;
     take_surveyed(ctx->model, api, &record);
-    ready_rests_on(ctx, record.age_ns);
+    ready_note_age(ctx, record.age_ns);
     if (api->flip == READY_FLIP_UNVERIFIED || api->flip == READY_FLIP_INCOMPLETE) {
         tally->unchecked = tally->unchecked != NULL ? tally->unchecked : api;
     }
@@ -248,7 +248,7 @@ static void write_evidence(struct ready_ctx *ctx, const struct tally *tally, uin
     EVIDENCE(ctx, " of ", ready_print(&count, records),
              is_proven ? " records can be flipped within " : " records have a TTL of at most ");
     EVIDENCE(ctx, ready_print(&count, TTL_MOST_S), " s");
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (ctx->facts->flip_region != NULL && !text_equal(ctx->facts->flip_region, ctx->standby)) {
         EVIDENCE(ctx, "; the flip back to ", ctx->facts->flip_region, " was tested");
     }

@@ -46,7 +46,7 @@ static void report_counts(struct ready_ctx *ctx, const struct kube_view *view,
     struct ready_number count;
     struct ready_number of;
     begin_evidence(ctx, view);
-    ready_rests_on(ctx, list->age_ns);
+    ready_note_age(ctx, list->age_ns);
     if (list->trust != TRUST_OK) {
         EVIDENCE(ctx, "unknown");
     } else if (list->state == KUBE_LIST_NOT_INSTALLED) {
@@ -218,7 +218,7 @@ static void report_velero(struct ready_ctx *ctx, const struct kube_view *view)
     const struct kube_velero_view *velero = &view->velero;
     struct ready_number age;
     begin_evidence(ctx, view);
-    ready_rests_on(ctx, velero->list.age_ns);
+    ready_note_age(ctx, velero->list.age_ns);
     if (velero->list.trust == TRUST_OK && velero->last_good != NULL) {
         EVIDENCE(ctx, "last good backup ", ready_print_time(&age, velero->last_good_age_ns),
                  " ago");

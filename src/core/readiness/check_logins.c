@@ -300,8 +300,8 @@ static void check_logins(struct ready_ctx *ctx)
         EVIDENCE(ctx, "no login was tested");
         return;
     }
-    ready_rests_on(ctx, ctx->facts_age_ns);
-    ready_say_counts(ctx, "logins work");
+    ready_note_age(ctx, ctx->facts_age_ns);
+    ready_report_counts(ctx, "logins work");
     strbuf_init(&faults.missing, ctx->report->alloc);
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
         judge_accounts(ctx, ctx->facts->regions[i].name, &faults);

@@ -43,7 +43,7 @@ static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
     char name[READY_NAME_BYTES];
     struct ready_number contact;
     bool has_responded = mirror->contact_ns.trust != TRUST_UNKNOWN;
-    ready_rests_on(ctx, mirror->contact_ns.age_ns);
+    ready_note_age(ctx, mirror->contact_ns.age_ns);
     ITEM(ctx, ready_of_mirror(mirror->state),
          ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream),
          name_of(&names_mirror_state, mirror->state), ", last contact with its origin ",
@@ -82,7 +82,7 @@ static bool each_view(struct ready_ctx *ctx,
 static void check_fresh(struct ready_ctx *ctx)
 {
     if (each_view(ctx, judge_fresh)) {
-        ready_say_counts(ctx, "mirrors are in contact with their origins");
+        ready_report_counts(ctx, "mirrors are in contact with their origins");
         ready_contact_remedy(ctx);
     }
 }
@@ -149,7 +149,7 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
              is_counted ? " messages behind, and receiving nothing" : "");
         return;
     }
-    ready_rests_on(ctx, mirror->lag_ns.age_ns);
+    ready_note_age(ctx, mirror->lag_ns.age_ns);
     if (row != NULL && violates_metadata_limits(ctx, name, mirror, row)) {
         return;
     }
@@ -173,7 +173,7 @@ static void check_lag(struct ready_ctx *ctx)
     if (!each_view(ctx, judge_lag)) {
         return;
     }
-    ready_say_counts(ctx, "mirrors are within their limits");
+    ready_report_counts(ctx, "mirrors are within their limits");
     if (ready_count(ctx, READY_WARN) > ctx->contact.groups[MIRROR_ASLEEP].count) {
         REMEDY(ctx, "find out what slows the gateway or the mirror; a failover now would lose the "
                     "messages not yet mirrored");
@@ -221,7 +221,7 @@ static void check_subjects(struct ready_ctx *ctx)
     if (!ready_each_mirror(ctx, judge_subjects)) {
         return;
     }
-    ready_say_counts(ctx, "mirrors could take over their origins' subjects");
+    ready_report_counts(ctx, "mirrors could take over their origins' subjects");
     if (ready_count(ctx, READY_STOP) > 0) {
         REMEDY(ctx, "remove the subjects from the other stream: servers allow an overlap across "
                     "domains, and both streams would store every message");

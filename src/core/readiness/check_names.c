@@ -255,7 +255,7 @@ static void check_names(struct ready_ctx *ctx)
     if (!ready_need_region(ctx, ctx->primary)) {
         return;
     }
-    if (!ready_tells_anything(ctx, ctx->standby)) {
+    if (!ready_has_listing(ctx, ctx->standby)) {
         (void)ready_need_region(ctx, ctx->standby);
         return;
     }

@@ -250,7 +250,7 @@ static void report_retention(struct ready_ctx *ctx, const struct retention_notes
     } else {
         EVIDENCE(ctx, "unknown whether the mirrored streams delete acknowledged messages");
     }
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (stops > 0) {
         ctx->check->is_waivable = true;
         REMEDY(ctx,

@@ -168,7 +168,7 @@ static void check_reclaim(struct ready_ctx *ctx)
     struct ready_mirrored mirrored = {0};
     struct ready_number bytes;
     if (!ctx->facts->keeps_names && ready_knows_streams(ctx)) {
-        ready_rests_on(ctx, ctx->facts_age_ns);
+        ready_note_age(ctx, ctx->facts_age_ns);
         EVIDENCE(ctx, "not needed: keep_names is off");
         return;
     }

@@ -101,12 +101,12 @@ static void check_regions(struct ready_ctx *ctx)
             judge_region(ctx, &region);
         }
     }
-    ready_rests_on(ctx, oldest_answer(ctx, false));
+    ready_note_age(ctx, oldest_answer(ctx, false));
     if (ctx->check->item_count == 0) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "no region is configured");
     } else {
-        ready_say_counts(ctx, "regions are OK");
+        ready_report_counts(ctx, "regions are OK");
     }
     if (view_account_api_problem(ctx->model) != NULL) {
         ready_raise(ctx, READY_UNKNOWN);
@@ -236,7 +236,7 @@ static void check_versions(struct ready_ctx *ctx)
         EVIDENCE(ctx, "the lowest is ", text, view_servers(ctx->model) > 0 ? ": " : "");
         report_servers_of(ctx, text);
         judge_lowest(ctx, &lowest);
-        ready_rests_on(ctx, oldest_answer(ctx, true));
+        ready_note_age(ctx, oldest_answer(ctx, true));
     }
     if (!is_whole) {
         ready_raise(ctx, READY_UNKNOWN);
@@ -357,7 +357,7 @@ static void check_quorum(struct ready_ctx *ctx)
         REMEDY(ctx, "observe longer, e.g. --for 15s");
         return;
     }
-    ready_rests_on(ctx, meta.leader_age_ns);
+    ready_note_age(ctx, meta.leader_age_ns);
     if (meta.has_quorum == TRI_NO) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "the quorum is lost: ");

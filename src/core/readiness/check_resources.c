@@ -105,10 +105,10 @@ static void check_clock(struct ready_ctx *ctx)
         return;
     }
     struct ready_number servers;
-    ready_rests_on(ctx, ctx->facts_age_ns);
+    ready_note_age(ctx, ctx->facts_age_ns);
     EVIDENCE(ctx, "at most ", ready_print_time(&most, most_ns), " of skew across ",
              ready_print(&servers, reported), reported == 1 ? " server" : " servers");
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (unnamed > 0) {
         struct ready_number more;
         ready_raise(ctx, READY_UNKNOWN);
@@ -269,7 +269,7 @@ static void check_limits(struct ready_ctx *ctx)
              is_short                         ? ": not enough space"
              : ctx->check->result == READY_GO ? ": enough space"
                                               : ": free space is unknown");
-    ready_say_unknown(ctx, ", ");
+    ready_report_unknown(ctx, ", ");
     if (ctx->check->result == READY_STOP || ctx->check->result == READY_WARN) {
         ADD_REMEDY(
             ctx,
@@ -336,8 +336,8 @@ static void check_places(struct ready_ctx *ctx)
         EVIDENCE(ctx, "no directory was checked");
         return;
     }
-    ready_rests_on(ctx, ctx->facts_age_ns);
-    ready_say_counts(ctx, "directories are writable and have space");
+    ready_note_age(ctx, ctx->facts_age_ns);
+    ready_report_counts(ctx, "directories are writable and have space");
     if (snapshots > 0) {
         struct ready_number bytes;
         EVIDENCE(ctx, is_certain ? "; snapshots need twice " : "; snapshots may need twice ",

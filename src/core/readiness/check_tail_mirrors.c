@@ -137,11 +137,11 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
     if ((is_needed || !ready_knows_streams(ctx)) && !ready_need_region(ctx, ctx->primary)) {
         return;
     }
-    if (is_needed && !ready_tells_anything(ctx, ctx->standby)) {
+    if (is_needed && !ready_has_listing(ctx, ctx->standby)) {
         (void)ready_need_region(ctx, ctx->standby);
         return;
     }
-    ready_rests_on(ctx, ctx->facts_age_ns);
+    ready_note_age(ctx, ctx->facts_age_ns);
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
         const struct ready_stream *mirror = ready_any_mirror(ctx, stream);

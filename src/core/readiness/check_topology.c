@@ -1,8 +1,9 @@
 /*
- * check_topology.c - the checks as they are where the regions are no super-cluster.
+ * check_topology.c - variants of the checks for topologies other than a supercluster.
  *
- * Rules: where a failover is refused, `regions` is STOP with the cause that the plan gives. A stretch
- *        cluster fails over by itself, so there `coverage` is about the streams' quorums instead.
+ * Rules: where a failover is refused, `regions` is STOP with the cause that the plan gives. A
+ *        stretch cluster fails over by itself, so there `coverage` is about the streams' quorums
+ *        instead.
  * See:   docs/TOPOLOGIES.md; tests/unit/core/query/test_topology.c
  */
 #include "check_topology.h"
@@ -114,7 +115,7 @@ static void put_source(struct ready_ctx *ctx, const struct source_view *source, 
     bool is_late =
         is_lag && result == READY_GO && source->behind_ns.number > ctx->facts->lag_warn_ns;
     bool has_lag = is_lag && source->lag_msgs.trust != TRUST_UNKNOWN;
-    ready_rests_on(ctx, source->contact_ns.age_ns);
+    ready_note_age(ctx, source->contact_ns.age_ns);
     bool is_undecided = is_lag && !is_late && result == READY_GO &&
                         source->state == MIRROR_BEHIND &&
                         source->backlog.rpo_ns < 0; /* it was never seen caught up */
@@ -138,7 +139,7 @@ static void check_sources(struct ready_ctx *ctx, bool is_lag)
         view_source(ctx->model, i, &source);
         put_source(ctx, &source, is_lag);
     }
-    ready_say_counts(ctx, what);
+    ready_report_counts(ctx, what);
     if (ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0) {
         REMEDY(ctx, "check the gateways, and the source's error in `nats stream info STREAM`");
     }

@@ -146,7 +146,7 @@ void ready_leave_unchecked(struct ready_ctx *ctx, const char *what)
     EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", what, " " NO_SYSTEM_ACCOUNT_TEXT);
 }
 
-void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns)
+void ready_note_age(struct ready_ctx *ctx, int64_t age_ns)
 {
     if (age_ns > ctx->check->age_ns) {
         ctx->check->age_ns = age_ns;
@@ -162,7 +162,7 @@ uint32_t ready_count(const struct ready_ctx *ctx, enum ready_result result)
     return count;
 }
 
-void ready_say_unknown(struct ready_ctx *ctx, const char *before)
+void ready_report_unknown(struct ready_ctx *ctx, const char *before)
 {
     struct ready_number unknown;
     struct ready_number all;
@@ -173,7 +173,7 @@ void ready_say_unknown(struct ready_ctx *ctx, const char *before)
     }
 }
 
-void ready_say_counts(struct ready_ctx *ctx, const char *what)
+void ready_report_counts(struct ready_ctx *ctx, const char *what)
 {
     struct ready_number good;
     struct ready_number all;

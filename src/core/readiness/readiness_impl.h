@@ -84,15 +84,15 @@ void ready_raise(struct ready_ctx *ctx, enum ready_result result);
 void ready_leave_unchecked(struct ready_ctx *ctx, const char *what);
 
 /* Record the age of an input; the check keeps the oldest. A negative age is ignored. */
-void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns);
+void ready_note_age(struct ready_ctx *ctx, int64_t age_ns);
 
 /* The number of items with this result. */
 uint32_t ready_count(const struct ready_ctx *ctx, enum ready_result result);
 
 /* Append "2 of 3 WHAT, unknown for 1" to the evidence. */
-void ready_say_counts(struct ready_ctx *ctx, const char *what);
+void ready_report_counts(struct ready_ctx *ctx, const char *what);
 /* Append "unknown for 1 of 3", after `before`; nothing if no item is UNKNOWN. */
-void ready_say_unknown(struct ready_ctx *ctx, const char *before);
+void ready_report_unknown(struct ready_ctx *ctx, const char *before);
 
 /* Numbers as text, valid as long as the struct: for the parts above. */
 struct ready_number {
@@ -168,12 +168,12 @@ uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, c
 
 /* How many meta group peers are not known by name, and so may be in any region. 0 if a configured
  * region has no known server: they are assumed to be there. */
-int64_t ready_unheard_peers(const struct ready_ctx *ctx);
+int64_t ready_unknown_peers(const struct ready_ctx *ctx);
 
 /* True if the survey has all streams of the region. Reports nothing. */
 bool ready_has_region(const struct ready_ctx *ctx, const char *region);
 /* True if any server of the region listed its streams. Reports nothing. */
-bool ready_tells_anything(const struct ready_ctx *ctx, const char *region);
+bool ready_has_listing(const struct ready_ctx *ctx, const char *region);
 /* The same for the primary or the standby. */
 bool ready_knows_streams(const struct ready_ctx *ctx);
 /* A configured region of which not all streams are known; NULL: all are. */

@@ -61,7 +61,7 @@ static bool has_region_without_servers(const struct ready_ctx *ctx)
     return false;
 }
 
-int64_t ready_unheard_peers(const struct ready_ctx *ctx)
+int64_t ready_unknown_peers(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
     int64_t known = 0;
@@ -86,10 +86,10 @@ bool ready_has_region(const struct ready_ctx *ctx, const char *region)
     const char *silent;
     return ctx->facts_age_ns >= 0 && row != NULL && row->servers > 0 &&
            row->listed >= row->servers && ready_silent_servers(ctx, region, &silent) == 0 &&
-           ready_unheard_peers(ctx) == 0 && ctx->facts->silent_streams == 0;
+           ready_unknown_peers(ctx) == 0 && ctx->facts->silent_streams == 0;
 }
 
-bool ready_tells_anything(const struct ready_ctx *ctx, const char *region)
+bool ready_has_listing(const struct ready_ctx *ctx, const char *region)
 {
     const struct ready_region *row = find_region(ctx, region);
     return ctx->facts_age_ns >= 0 && row != NULL && row->servers > 0 && row->listed > 0;
@@ -97,7 +97,7 @@ bool ready_tells_anything(const struct ready_ctx *ctx, const char *region)
 
 bool ready_knows_streams(const struct ready_ctx *ctx)
 {
-    return ready_tells_anything(ctx, ctx->primary) || ready_tells_anything(ctx, ctx->standby);
+    return ready_has_listing(ctx, ctx->primary) || ready_has_listing(ctx, ctx->standby);
 }
 
 /* Did its servers answer, none of them with JetStream? Then there are no streams to know. */
@@ -133,7 +133,7 @@ static void report_incomplete(struct ready_ctx *ctx, const struct ready_region *
     struct ready_number servers;
     const char *silent;
     uint32_t count = ready_silent_servers(ctx, row->name, &silent);
-    int64_t unknown_peers = ready_unheard_peers(ctx);
+    int64_t unknown_peers = ready_unknown_peers(ctx);
     ready_raise(ctx, READY_UNKNOWN);
     if (ctx->facts->silent_streams > 0) {
         EVIDENCE(ctx, ready_print(&listed, ctx->facts->silent_streams),
@@ -161,10 +161,10 @@ bool ready_need_region(struct ready_ctx *ctx, const char *region)
     if (region == NULL) {
         EVIDENCE(ctx, "the configuration names no primary or no standby");
         REMEDY(ctx, "give each region its role in the configuration");
-    } else if (!ready_tells_anything(ctx, region)) {
+    } else if (!ready_has_listing(ctx, region)) {
         EVIDENCE(ctx, "no server of ", region, " listed its streams");
     } else {
-        ready_rests_on(ctx, ctx->facts_age_ns);
+        ready_note_age(ctx, ctx->facts_age_ns);
         if (!ready_has_region(ctx, region)) {
             report_incomplete(ctx, row);
         }

@@ -16,7 +16,7 @@ bool subject_is_parking(const char *subject, size_t length)
     return length >= prefix && memcmp(subject, PARKING, prefix) == 0;
 }
 
-/* Plain ASCII without a backslash, which cleaning puts in; an ellipsis is no ASCII. */
+/* Printable ASCII without a backslash, which excludes cleaned and truncated texts. */
 static bool is_plain(const char *token, size_t length)
 {
     for (size_t i = 0; i < length; i++) {

@@ -46,7 +46,7 @@ struct entry_incident {
     char text[512];
 };
 
-/* False when it is no well-formed object; out then has what came before the error. */
+/* False unless the object is well-formed; out then has what came before the error. */
 bool entry_read_incident(struct json_span object, struct entry_incident *out);
 
 uint32_t entry_u32(const unsigned char bytes[4]);
@@ -54,7 +54,7 @@ uint32_t entry_u32(const unsigned char bytes[4]);
 /* Append the whole skippable frame. */
 void entry_write(const struct entry *entry, struct strbuf *out);
 
-/* Read the text between head and tail; false when it is no entry. */
+/* Parse the text between head and tail; false if it is not an entry. */
 bool entry_read(const char *text, size_t length, struct entry *out);
 
 #endif

@@ -11,9 +11,9 @@
 
 enum span_kind {
     SPAN_FRAME, /* a zstd frame, whole */
-    SPAN_OPEN,  /* a zstd frame that the file's end cuts; end is that of its last whole block */
+    SPAN_OPEN,  /* a truncated zstd frame; end is that of its last whole block */
     SPAN_SKIP,  /* a skippable frame, whole */
-    SPAN_TORN,  /* the begin of a skippable frame, or of a frame's header */
+    SPAN_TORN,  /* a truncated skippable frame or frame header */
     SPAN_BAD,   /* neither */
 };
 

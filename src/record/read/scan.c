@@ -241,7 +241,7 @@ static void compare(struct recording *recording, const struct recording_frame *b
     }
 }
 
-/* Wall time against monotonic time, from the begin of a frame to its end, or to the next's. */
+/* Report a jump of the wall clock between the start of a frame and the given times. */
 static void compare_clocks(struct recording *recording, const struct recording_frame *frame,
                            int64_t mono_ns, int64_t at_ns)
 {

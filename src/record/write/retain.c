@@ -144,8 +144,7 @@ static void compare_newest(struct newest *newest, int folder, const struct diren
     }
 }
 
-/* True if the file's name sorts earlier than `before`; if that is no recorder's name, if it
- * differs. */
+/* Compares by name. If `before` is not a recorder's name, every other file counts as earlier. */
 static bool is_before(const struct dirent *row, const struct dirent *before)
 {
     return is_recording(before) == 0
