@@ -1,7 +1,7 @@
 /*
- * command_out.h - commands in farshore's advice, so that they work when they are pasted.
+ * command_out.h - prints suggested commands so that they work when pasted.
  *
- * config_path is what --config gave this process; NULL none.
+ * config_path is this process's --config argument, or NULL.
  */
 #ifndef FARSHORE_REPORT_COMMAND_OUT_H
 #define FARSHORE_REPORT_COMMAND_OUT_H
@@ -11,7 +11,7 @@
 /* Append " --config PATH", if there is one. */
 void command_put_config(const char *config_path, struct strbuf *out);
 
-/* Append the text, with that at the end of each `farshore …` in it. */
+/* Append the text, adding " --config PATH" to each `farshore …` command in it. */
 void command_put_advice(const char *config_path, const char *text, struct strbuf *out);
 
 #endif

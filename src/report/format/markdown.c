@@ -1,9 +1,9 @@
 /*
- * markdown.c - text from outside in GitHub-flavoured Markdown.
+ * markdown.c - escapes untrusted text for GitHub-flavoured Markdown.
  *
- * How:   punctuation that means something gets a backslash; what GitHub finds in the text after
- *        that (names behind @, numbers behind #) is cut by an empty comment, which shows nothing.
- * See:   GitHub Flavored Markdown 0.29, sections 2.4, 4.10, 6.3 and 6.9; tests/unit/report/format/test_markdown.c
+ * How:   special punctuation gets a backslash. An empty HTML comment breaks up @name and #number.
+ * See:   GitHub Flavored Markdown 0.29, sections 2.4, 4.10, 6.3 and 6.9;
+ *        tests/unit/report/format/test_markdown.c
  */
 #include "markdown.h"
 
@@ -17,7 +17,7 @@ static bool is_word(char c)
            (byte >= 'a' && byte <= 'z') || byte >= 0x80;
 }
 
-/* An underscore inside a word begins nothing: names stay readable. */
+/* An underscore inside a word is not markup, so it needs no escape. */
 static bool is_inside(const char *text, size_t at)
 {
     return at > 0 && is_word(text[at - 1]) && is_word(text[at + 1]);
@@ -52,7 +52,7 @@ void markdown_code(struct strbuf *out, const char *text)
     if (text == NULL || text[0] == '\0') {
         return;
     }
-    /* A | ends a table's cell in code too, and its escape shows elsewhere: neither in HTML's code. */
+    /* In backticks, | ends a table cell and its escape is visible outside tables. Use <code>. */
     bool is_plain = strpbrk(text, "`|") == NULL;
     strbuf_put(out, is_plain ? "`" : "<code>");
     if (is_plain) {

@@ -1,9 +1,8 @@
 /*
- * markdown.h - text from outside in GitHub-flavoured Markdown: shown as it is, never interpreted.
+ * markdown.h - escapes untrusted text for GitHub-flavoured Markdown.
  *
- * Names and notes come from servers and keyboards. What they hold must neither break a table, nor
- * make links, pictures, HTML or formulas, nor call somebody by an @name when the page is pasted into
- * an issue.
+ * Names and notes come from servers and users. They must not break a table, create links, images,
+ * HTML or formulas, or @-mention a user when the page is pasted into an issue.
  */
 #ifndef FARSHORE_REPORT_MARKDOWN_H
 #define FARSHORE_REPORT_MARKDOWN_H

@@ -1,11 +1,11 @@
 /*
- * plain_out.c - lines for a reader that may stop reading, without ever waiting for it.
+ * plain_out.c - non-blocking line output for a reader that may stop reading.
  *
- * Why:   a stopped terminal, a pager or a log that hangs must not hold up who observes.
- * How:   what poll() calls writable takes a line of PIPE_BUF bytes without waiting, but for a
- *        terminal, which may have room for less: it is opened once more, as O_NONBLOCK would
- *        reach the shell that shares ours.
- * Rules: a write ends with a line, so that none is torn where two write to one pipe.
+ * Why:   a stopped terminal, a pager or a hung log must not block monitoring.
+ * How:   a writable pipe accepts PIPE_BUF bytes without blocking, but a terminal may not. A
+ *        terminal is reopened with O_NONBLOCK, because setting that flag on stdout would affect the
+ *        shell too.
+ * Rules: writes end at a line boundary, so two writers on one pipe do not interleave lines.
  */
 #include "plain_out.h"
 
@@ -32,7 +32,7 @@ bool plain_out_is_free(const struct plain_out *out)
     return out->sent == out->text.length;
 }
 
-/* As many whole lines as fit; of a longer one its begin. */
+/* The length of the whole lines that fit in PIPE_BUF, or of the start of a longer line. */
 static size_t next_bytes(const char *text, size_t length)
 {
     size_t most = length < PIPE_BUF ? length : PIPE_BUF;
@@ -63,7 +63,7 @@ static enum fs_status send_within(struct plain_out *out, int wait_ms)
 static enum fs_status send_all(struct plain_out *out, int wait_ms)
 {
     enum fs_status status = send_within(out, wait_ms);
-    if (status == ST_IO && !ferror(stdout)) { /* main() looks there whether all was written */
+    if (status == ST_IO && !ferror(stdout)) { /* sets the error flag that main() checks */
         (void)fputc('\n', stdout);
         (void)fflush(stdout);
     }

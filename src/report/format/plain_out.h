@@ -1,8 +1,7 @@
 /*
- * plain_out.h - lines for a reader that may stop reading, without ever waiting for it.
+ * plain_out.h - non-blocking line output for a reader that may stop reading.
  *
- * Thread: the loop's. Memory: the lines that nobody took yet; whoever adds more asks
- * plain_out_is_free() first.
+ * Thread: the event loop. The buffer is unbounded: check plain_out_is_free() before adding lines.
  */
 #ifndef FARSHORE_REPORT_PLAIN_OUT_H
 #define FARSHORE_REPORT_PLAIN_OUT_H
@@ -14,25 +13,24 @@
 #include "farshore/base/strbuf.h"
 
 struct plain_out {
-    int fd;             /* standard output, or a description of our own of its terminal */
-    struct strbuf text; /* whole lines; put new ones here */
-    size_t sent;        /* bytes of them that were taken */
+    int fd;             /* stdout, or its terminal reopened with O_NONBLOCK */
+    struct strbuf text; /* whole lines; append new ones here */
+    size_t sent;        /* bytes of text already written */
 };
 
 void plain_out_begin(struct plain_out *out);
 
 /*
- * Hand over what waits, as far as it is taken at once.
- *
- * Returns ST_OK nothing waits any more; ST_AGAIN the reader does not read; ST_IO the output is gone
- * or broken: then what waited is dropped, and stdout has the error, too.
+ * Write as much as possible without blocking. Returns ST_OK if all is written, ST_AGAIN if the
+ * reader is stalled, or ST_IO if the output is broken: pending text is then dropped and
+ * ferror(stdout) is set.
  */
 enum fs_status plain_out_send(struct plain_out *out);
 
-/* Does nothing wait? */
+/* True if no text is pending. */
 bool plain_out_is_free(const struct plain_out *out);
 
-/* One that reads slowly gets the rest while it takes some of it each second; is_patient: whenever it does. */
+/* Flush and close. Gives up after one second without progress, unless is_patient. */
 void plain_out_end(struct plain_out *out, bool is_patient);
 
 #endif

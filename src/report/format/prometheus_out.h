@@ -12,7 +12,6 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/view.h"
 
-/* A sample's value; is_known false leaves the sample out. */
 #define PROM_LABELS 5
 
 struct prom_sample {
@@ -31,11 +30,11 @@ struct prom_sample prom_value(struct value value, bool is_ns);
 struct prom_sample prom_age(int64_t age_ns); /* below 0: unknown */
 struct prom_sample prom_tri(enum tri value);
 
-/* A name that ends in _total is a counter. words: the codes are explained in HELP, so that a graph can be read. */
+/* A name that ends in _total is a counter. `words`, if given, lists the enum codes in HELP. */
 void prom_head(struct strbuf *out, const char *metric, const char *help,
                const struct name_table *words);
 
-/* labels NULL: none. */
+/* labels may be NULL. An unknown sample prints nothing. */
 void prom_sample(struct strbuf *out, const char *metric, const struct prom_labels *labels,
                  struct prom_sample sample);
 

@@ -25,7 +25,7 @@ void table_begin(struct table *table, const char *const *heads);
 /* The next cell, row by row; NULL is "-". */
 void table_cell(struct table *table, const char *text);
 
-/* Print and give the memory back. */
+/* Print the table and free it. */
 void table_end(struct table *table, struct strbuf *out);
 
 #endif

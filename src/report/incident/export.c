@@ -1,8 +1,8 @@
 /*
- * export.c - plays a span of a recording through a format, and hands on what that writes.
+ * export.c - plays a time range of a recording through a format and writes the output.
  *
- * Rules: memory does not grow with the recording: text leaves as soon as there is some of it. What
- *        the file lost is counted here, once for all formats.
+ * Rules: output is flushed in chunks, so memory does not grow with the recording. Missing events
+ *        are counted here for all formats.
  * See:   export.h; docs/FORMATS.md "Exports"
  */
 #include "export.h"
@@ -17,7 +17,7 @@
 
 #define OUT_BYTES 65536
 #define PROGRESS_EVENTS 200000
-#define LOOK_NS (60 * NS_PER_S) /* between two looks whether the way is calm */
+#define SKIP_CHECK_NS (60 * NS_PER_S) /* between attempts to skip a quiet period */
 
 const struct export_format export_formats[] = {
     {.name = "markdown",
@@ -37,8 +37,8 @@ const struct export_format export_formats[] = {
 };
 const size_t export_format_count = ARRAY_COUNT(export_formats);
 
-/* Give what was written to the output, when there is enough of it or all must go. */
-static enum fs_status hand_on(struct export_job *job, size_t least, struct err *err)
+/* Write the buffered text if it has at least `least` bytes. 0 also flushes the stream. */
+static enum fs_status flush_text(struct export_job *job, size_t least, struct err *err)
 {
     if (job->text.has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory while writing the export");
@@ -55,7 +55,7 @@ static enum fs_status hand_on(struct export_job *job, size_t least, struct err *
     return ST_OK;
 }
 
-static void tell_progress(const struct export_job *job, uint64_t events)
+static void print_progress(const struct export_job *job, uint64_t events)
 {
     if (!job->has_progress || events % PROGRESS_EVENTS != 0) {
         return;
@@ -67,7 +67,7 @@ static void tell_progress(const struct export_job *job, uint64_t events)
     (void)fflush(stderr);
 }
 
-/* ---- formats that tell what happened ---- */
+/* ---- summary formats ---- */
 
 static enum fs_status begin_review(struct export_job *job, const struct model *model,
                                    struct err *err)
@@ -87,10 +87,8 @@ static void end_review(struct export_job *job, const struct model *model)
     job->format->print(&source, job->state, &job->text);
 }
 
-/*
- * Calm hours are not read: the index names every verdict, fault and mark, and the model counts its
- * verdicts, so that one that the index keeps back is noticed, and the way gone step by step.
- */
+/* The index lists verdicts, faults and marks, so quiet periods need not be read. If the model's
+ * verdict count shows that the index omitted one, skip_calm() goes back and reads every event. */
 static int64_t next_incident(const struct export_job *job, int64_t after_ns)
 {
     const struct recording *recording = player_recording(job->player);
@@ -109,8 +107,8 @@ static int64_t next_incident(const struct export_job *job, int64_t after_ns)
     return job->to_ns;
 }
 
-/* Of the recording, of what reviewers marked, or the end. */
-static int64_t next_news(const struct export_job *job, int64_t after_ns)
+/* The time of the next incident or reviewer's mark, or the end of the time range. */
+static int64_t next_notable_time(const struct export_job *job, int64_t after_ns)
 {
     int64_t news_ns = next_incident(job, after_ns);
     if (job->marks != NULL && job->next_mark < marks_count(job->marks)) {
@@ -120,7 +118,7 @@ static int64_t next_news(const struct export_job *job, int64_t after_ns)
     return news_ns < job->to_ns ? news_ns : job->to_ns;
 }
 
-/* Events between two places that no frame holds. */
+/* Count the events between two sequence numbers that no readable frame holds. */
 static uint64_t missing_between(const struct recording *recording, uint64_t from, uint64_t to)
 {
     uint64_t held = 0;
@@ -140,8 +138,8 @@ static enum fs_status skip_calm(struct export_job *job, struct err *err)
         job->report->verdict == RECORDING_BROKEN) {
         return ST_OK;
     }
-    int64_t to_ns = next_news(job, from.mono_ns) - REVIEW_LEAD_NS;
-    job->look_ns = from.mono_ns + LOOK_NS;
+    int64_t to_ns = next_notable_time(job, from.mono_ns) - REVIEW_LEAD_NS;
+    job->look_ns = from.mono_ns + SKIP_CHECK_NS;
     if (to_ns < job->look_ns) {
         return ST_OK;
     }
@@ -168,7 +166,7 @@ static enum fs_status skip_calm(struct export_job *job, struct err *err)
 
 /* ---- the span ---- */
 
-static enum fs_status begin(struct export_job *job, struct err *err)
+static enum fs_status begin_format(struct export_job *job, struct err *err)
 {
     const struct model *model = player_model(job->player);
     return job->format->print != NULL ? begin_review(job, model, err)
@@ -185,7 +183,7 @@ static enum fs_status take(struct export_job *job, const struct event *event, st
     return job->format->take(job, model, event, err);
 }
 
-/* Marks that reviewers left beside the recording; a film shows them as its operator's. */
+/* Apply the marks from the marks file. A cast shows them like the operator's own. */
 static enum fs_status take_marks(struct export_job *job, uint64_t seq, struct err *err)
 {
     enum fs_status status = ST_OK;
@@ -207,7 +205,7 @@ static enum fs_status take_marks(struct export_job *job, uint64_t seq, struct er
     return status;
 }
 
-/* Events after one place and before another are gone. */
+/* Record that the events between two positions are missing. */
 static void take_gap(struct export_job *job, struct player_place from, struct player_place to)
 {
     job->lost += to.seq - from.seq - 1;
@@ -221,13 +219,13 @@ static void take_gap(struct export_job *job, struct player_place from, struct pl
     }
 }
 
-/* What lies behind the last event that can be read. */
+/* Record the gap after the last readable event, if there is one. */
 static void take_end(struct export_job *job)
 {
     struct player_place here = player_place(job->player);
     struct player_place last = player_last(job->player);
     if (last.seq > here.seq && last.mono_ns >= here.mono_ns) {
-        last.seq++; /* that one is gone, too */
+        last.seq++; /* the last event is missing too */
         take_gap(job, here, last);
     }
 }
@@ -248,10 +246,10 @@ static enum fs_status play(struct export_job *job, struct err *err)
         if (status == ST_OK) {
             status = take(job, event, err);
             status = status == ST_OK ? take_marks(job, event->seq, err) : status;
-            tell_progress(job, events);
+            print_progress(job, events);
         }
         if (status == ST_OK) {
-            status = hand_on(job, OUT_BYTES, err);
+            status = flush_text(job, OUT_BYTES, err);
         }
         if (status == ST_OK) {
             status = skip_calm(job, err);
@@ -275,7 +273,7 @@ enum fs_status export_run(struct export_job *job, struct err *err)
            marks_get(job->marks, job->next_mark)->seq < player_place(job->player).seq) {
         job->next_mark++; /* before the span */
     }
-    status = status == ST_OK ? begin(job, err) : status;
+    status = status == ST_OK ? begin_format(job, err) : status;
     status = status == ST_OK ? play(job, err) : status;
     if (job->has_progress) {
         (void)fprintf(stderr, "\r%20s\r", "");
@@ -290,7 +288,7 @@ enum fs_status export_run(struct export_job *job, struct err *err)
         free(job->state);
     }
     job->state = NULL;
-    status = status == ST_OK ? hand_on(job, 0, err) : status;
+    status = status == ST_OK ? flush_text(job, 0, err) : status;
     strbuf_destroy(&job->text);
     return status;
 }

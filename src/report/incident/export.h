@@ -1,9 +1,8 @@
 /*
- * export.h - a recording as something else: one table of formats, one file each.
+ * export.h - converts a recording to other formats, with one source file per format.
  *
- * What happened is collected once (review.h) and a printer only says it; formats that show every
- * moment take the events one by one. All go through export_run(), so that a span, damage and a full
- * disk mean the same to each.
+ * Summary formats print a review (review.h); streaming formats receive each event. All run through
+ * export_run(), which handles the time range, damaged input and write errors.
  */
 #ifndef FARSHORE_REPORT_EXPORT_H
 #define FARSHORE_REPORT_EXPORT_H
@@ -19,23 +18,23 @@
 #include "farshore/record/verify.h"
 #include "review.h"
 
-/* The recording itself, beside what happened in it. */
+/* Facts about the recording file. */
 struct export_source {
-    const char *file;                      /* its name without the folder */
-    uint64_t lost;                         /* events of the span that no part of the file holds */
+    const char *file;                      /* base name */
+    uint64_t lost;                         /* events of the time range missing from the file */
     const struct recording_report *report; /* of the whole file */
 };
 
 struct export_job;
 
-/* One way to tell a recording; all run on the main thread. */
+/* An output format. All callbacks run on the main thread. */
 struct export_format {
     const char *name;
     const char *help;
-    /* Of what happened: called once, after the last event. NULL: the three below. */
+    /* Summary formats: called once, after the last event. If NULL, the next three are used. */
     void (*print)(const struct export_source *source, const struct review *review,
                   struct strbuf *out);
-    /* At the first moment of the span, whose state the model has. */
+    /* Called with the model at the start of the time range. */
     enum fs_status (*begin)(struct export_job *job, const struct model *model, struct err *err);
     /* After each later event was applied. */
     enum fs_status (*take)(struct export_job *job, const struct model *model,
@@ -51,33 +50,29 @@ struct export_job {
     struct player *player;
     const char *file;                      /* the recording's name without the folder */
     const struct recording_report *report; /* of the whole file */
-    const struct marks *marks;             /* that stand beside it; NULL none */
-    size_t next_mark;                      /* 0 */
+    const struct marks *marks;             /* from the marks file; may be NULL */
+    size_t next_mark;                      /* initially 0 */
     int64_t from_ns, to_ns;                /* monotonic times of the recording */
     int64_t every_ns;                      /* between two samples of a series */
-    int64_t idle_ns;                       /* a film's longest stretch without news; 0: as it was */
-    int cols, rows;                        /* of a film; 0: the operator's own */
+    int64_t idle_ns;                       /* cast: longest idle period; 0 for no limit */
+    int cols, rows;                        /* cast: 0 for the recorded size */
     int cast_version;                      /* 2 or 3 */
-    const char *theme;                     /* of a film; NULL: the operator's own */
-    bool is_mono;                          /* of a film */
-    bool has_progress;                     /* tell on standard error how far it is */
+    const char *theme;                     /* cast: NULL for the recorded theme */
+    bool is_mono;                          /* cast: no colour */
+    bool has_progress;                     /* print progress on standard error */
     FILE *out;
-    struct strbuf text; /* what the format wrote and `out` has not taken yet */
-    int64_t look_ns;    /* when to look for calm again; export_run()'s own */
+    struct strbuf text; /* output not yet written to `out` */
+    int64_t look_ns;    /* internal: when to next try skipping ahead */
     void *state;        /* the format's own, from begin to end */
     uint64_t lost;      /* set by export_run() */
-    uint64_t skipped;   /* events of calm hours that it did not read; the same */
+    uint64_t skipped;   /* quiet events not read; set by export_run() */
 };
 
-/*
- * Play the span through the format.
- *
- * Returns  ST_OK, also when parts of it are damaged: job->lost says how many events; ST_IO when the
- *          output took not all; what the player says.
- */
+/* Export the time range. Returns ST_OK even if parts are damaged (job->lost counts the missing
+ * events), ST_IO on a write error, or the player's error. */
 enum fs_status export_run(struct export_job *job, struct err *err);
 
-/* GitHub-flavoured Markdown: a post-mortem with what only a human can write left open. */
+/* A post-mortem draft in GitHub-flavoured Markdown, with placeholders for the authors. */
 void export_markdown(const struct export_source *source, const struct review *review,
                      struct strbuf *out);
 

@@ -1,11 +1,10 @@
 /*
- * export_cast.c - a film of the console, frame by frame as its operator saw it.
+ * export_cast.c - an asciicast of the console, frame by frame as its operator saw it.
  *
- * How:   each EVT_SHOWN is a frame that left for the terminal: the model of that moment and the saved
- *        state of the screen give it again, and film.h turns it into the bytes of a terminal. A
- *        recording without a screen (an observer's) gets frames each second and at each change.
- * Rules: a film's clock stands still when nothing was news for job->idle_ns; ages on the screen show
- *        that time passed. Markers are what a replay stops at too.
+ * How:   each EVT_SHOWN is redrawn from the model and the saved screen state, and film.h encodes
+ *        it. A headless (observer) recording gets a frame each second and at each change.
+ * Rules: the cast's clock pauses after job->idle_ns without activity; ages on the screen still show
+ *        the elapsed time. Markers are the incidents at which a replay stops.
  * See:   docs/FORMATS.md "Exports"; farshore/ui/saved.h
  */
 #include "export_cast.h"
@@ -24,9 +23,9 @@
 #include "replay/assets.h"
 #include "replay/recorded_screen.h"
 
-#define OWN_COLS 120 /* of a recording that had no screen */
-#define OWN_ROWS 36
-#define LAST_FRAME_NS (2 * NS_PER_S) /* it stays so long */
+#define DEFAULT_COLS 120 /* for a headless recording */
+#define DEFAULT_ROWS 36
+#define LAST_FRAME_NS (2 * NS_PER_S) /* how long the last frame is shown */
 
 /* ---- lines ---- */
 
@@ -58,7 +57,7 @@ void cast_line(struct cast *cast, int64_t time_ns, char code, const char *data, 
     strbuf_put(out, "]\n");
 }
 
-/* ---- the film ---- */
+/* ---- frames ---- */
 
 struct cast_export {
     struct cast cast;
@@ -67,12 +66,12 @@ struct cast_export {
     struct strbuf frame;
     char *screen; /* the saved state that was loaded; NULL none yet */
     char theme[ASSET_NAME_BYTES], keymap[ASSET_NAME_BYTES];
-    int cols, rows; /* of the frame before */
+    int cols, rows; /* of the previous frame */
     bool has_head;
-    int64_t time_ns;  /* of the film */
-    int64_t clock_ns; /* of the recording, up to which time_ns goes */
-    int64_t news_ns;  /* when something was news */
-    int64_t drawn_ns; /* the frame before; of a recording without a screen */
+    int64_t time_ns;     /* position in the cast */
+    int64_t clock_ns;    /* recording time that time_ns corresponds to */
+    int64_t activity_ns; /* time of the last activity */
+    int64_t drawn_ns;    /* time of the previous frame */
     uint64_t changes;
 };
 
@@ -98,7 +97,7 @@ static void set_keymap(struct cast_export *export, const char *name)
     ui_set_keymap(export->ui, &keymap);
 }
 
-/* Of a recording without a screen: the console as it opens, under the recorder's own word. */
+/* For a headless recording: show the initial screen, titled with the recorded mode. */
 static void open_screen(struct cast_export *export, const struct model *model)
 {
     char mode[32] = "";
@@ -111,7 +110,7 @@ static void open_screen(struct cast_export *export, const struct model *model)
     ui_set_top(export->ui, &(struct ui_top){.mode = mode});
 }
 
-/* The screen as the operator had it then; one that cannot be read shows what was taken of it. */
+/* Restore the operator's screen. If the saved state is invalid, the part that loaded is shown. */
 static void load_screen(struct export_job *job, struct cast_export *export, const char *screen)
 {
     if (export->screen != NULL && strcmp(screen, export->screen) == 0) {
@@ -128,9 +127,9 @@ static void load_screen(struct export_job *job, struct cast_export *export, cons
     }
 }
 
-/* Sizes go into the head, and where they change into a line of their own. */
-static void tell_size(struct export_job *job, struct cast_export *export, const struct model *model,
-                      int cols, int rows)
+/* Write the header for the first frame, and a resize event when the size changes. */
+static void put_size(struct export_job *job, struct cast_export *export, const struct model *model,
+                     int cols, int rows)
 {
     char text[160];
     struct session_view session;
@@ -151,7 +150,7 @@ static void tell_size(struct export_job *job, struct cast_export *export, const 
     export->rows = rows;
 }
 
-static void shoot(struct export_job *job, struct cast_export *export, const struct model *model)
+static void put_frame(struct export_job *job, struct cast_export *export, const struct model *model)
 {
     struct recorder_view recorder;
     int cols = job->cols;
@@ -165,11 +164,11 @@ static void shoot(struct export_job *job, struct cast_export *export, const stru
     if (job->cols == 0 && recorder.screen != NULL) {
         ui_size(export->ui, &cols, &rows);
     } else if (job->cols == 0) {
-        cols = OWN_COLS;
-        rows = OWN_ROWS;
+        cols = DEFAULT_COLS;
+        rows = DEFAULT_ROWS;
     }
     ui_resize(export->ui, cols, rows);
-    tell_size(job, export, model, cols, rows);
+    put_size(job, export, model, cols, rows);
     (void)ui_draw(export->ui, model);
     strbuf_reset(&export->frame);
     if (film_put(export->film, export->ui, &export->frame) > 0) {
@@ -181,7 +180,6 @@ static void shoot(struct export_job *job, struct cast_export *export, const stru
 
 /* ---- time ---- */
 
-/* What a reviewer jumps to. */
 static void put_marker(struct export_job *job, struct cast_export *export,
                        const struct event *event)
 {
@@ -192,21 +190,21 @@ static void put_marker(struct export_job *job, struct cast_export *export,
     }
 }
 
-/* The film's clock follows the recording's, but not through stretches without news. */
-static void pass_time(const struct export_job *job, struct cast_export *export, int64_t now_ns,
-                      bool is_news)
+/* Advance the cast's clock with the recording's, except during idle periods. */
+static void advance_clock(const struct export_job *job, struct cast_export *export, int64_t now_ns,
+                          bool is_activity)
 {
-    int64_t until_ns = export->news_ns + job->idle_ns;
+    int64_t until_ns = export->activity_ns + job->idle_ns;
     int64_t to_ns = job->idle_ns > 0 && now_ns > until_ns ? until_ns : now_ns;
     if (to_ns > export->clock_ns) {
         export->time_ns += to_ns - export->clock_ns;
     }
     export->clock_ns = now_ns;
-    export->news_ns = is_news ? now_ns : export->news_ns;
+    export->activity_ns = is_activity ? now_ns : export->activity_ns;
 }
 
-static bool is_news(struct cast_export *export, const struct model *model,
-                    const struct event *event)
+static bool is_activity(struct cast_export *export, const struct model *model,
+                        const struct event *event)
 {
     uint64_t changes = model_changes(model);
     bool has_changed = changes != export->changes;
@@ -234,9 +232,9 @@ enum fs_status export_cast_begin(struct export_job *job, const struct model *mod
     status = status == ST_OK ? film_create(&theme, job->is_mono, &export->film, err) : status;
     if (status == ST_OK) {
         set_theme(job, export, job->theme != NULL ? job->theme : "default");
-        export->clock_ns = export->news_ns = model_mono_ns(model);
+        export->clock_ns = export->activity_ns = model_mono_ns(model);
         export->changes = model_changes(model);
-        shoot(job, export, model);
+        put_frame(job, export, model);
     }
     return status;
 }
@@ -247,18 +245,18 @@ enum fs_status export_cast_take(struct export_job *job, const struct model *mode
     struct cast_export *export = job->state;
     struct recorder_view recorder;
     int64_t now_ns = model_mono_ns(model);
-    bool has_news = is_news(export, model, event);
+    bool has_activity = is_activity(export, model, event);
     (void)err;
-    pass_time(job, export, now_ns, has_news);
+    advance_clock(job, export, now_ns, has_activity);
     put_marker(job, export, event);
-    bool is_held = job->idle_ns > 0 && now_ns - export->news_ns > job->idle_ns;
+    bool is_held = job->idle_ns > 0 && now_ns - export->activity_ns > job->idle_ns;
     if (is_held || (event->type != EVT_SHOWN && event->type != EVT_TICK)) {
         return ST_OK;
     }
     view_recorder(model, &recorder);
-    bool is_due = now_ns - export->drawn_ns >= NS_PER_S || export->news_ns > export->drawn_ns;
+    bool is_due = now_ns - export->drawn_ns >= NS_PER_S || export->activity_ns > export->drawn_ns;
     if (event->type == EVT_SHOWN || (recorder.screen == NULL && is_due)) {
-        shoot(job, export, model);
+        put_frame(job, export, model);
     }
     return ST_OK;
 }

@@ -11,15 +11,15 @@
 #include "farshore/base/strbuf.h"
 
 struct cast {
-    int version;     /* 2: times since the begin; 3: since the line before */
+    int version;     /* 2: absolute times; 3: relative to the previous line */
     int64_t last_ms; /* of the line written last */
 };
 
-/* The first line. at_ns: UTC, when the film begins. */
+/* Write the header line. at_ns is the UTC start time. */
 void cast_head(struct cast *cast, int cols, int rows, int64_t at_ns, const char *title,
                struct strbuf *out);
 
-/* One event at a time of the film: code 'o' output, 'm' marker, 'r' resize. data is UTF-8. */
+/* Write one event. code is 'o' (output), 'm' (marker) or 'r' (resize); data is UTF-8. */
 void cast_line(struct cast *cast, int64_t time_ns, char code, const char *data, struct strbuf *out);
 
 #endif

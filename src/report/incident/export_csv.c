@@ -29,7 +29,7 @@ struct csv {
     struct strbuf subject; /* as a cell */
 };
 
-/* ASCII's, and the full-width ones that spreadsheets in East Asia take for them. */
+/* East Asian spreadsheets also treat the full-width forms of these characters as a formula. */
 static bool is_formula(const char *text)
 {
     static const char *const begins[] = {
@@ -100,7 +100,7 @@ static void put_count(struct csv *csv, const char *field, int64_t count, bool is
               (struct value){.number = count, .trust = is_known ? TRUST_OK : TRUST_UNKNOWN});
 }
 
-/* "mirror APP/EVENTS": begins with a word of ours. */
+/* Set the subject cell, such as "mirror APP/EVENTS". The first part is always a literal. */
 static void name_subject(struct csv *csv, const char *const *parts)
 {
     struct strbuf text;
@@ -210,7 +210,7 @@ static void put_dns(struct csv *csv, const struct model *model)
     }
 }
 
-/* A count of a list's objects has the list's trust. It is unknown below 0, and without the CRD. */
+/* A count inherits its list's trust. It is unknown if negative or if the CRD is not installed. */
 static void put_listed(struct csv *csv, const char *field, const struct kube_list_view *list,
                        int64_t count)
 {
@@ -312,8 +312,8 @@ void csv_sample(const struct model *model, struct strbuf *out)
 
 /* ---- a series ---- */
 
-/* The next moment of the grid that begins where the span does; what was slept has no samples. */
-static void sample(struct export_job *job, const struct model *model)
+/* Write a sample and schedule the next one. Intervals without events (a suspend) are skipped. */
+static void put_sample(struct export_job *job, const struct model *model)
 {
     int64_t *next_ns = job->state;
     int64_t now_ns = model_mono_ns(model);
@@ -330,7 +330,7 @@ enum fs_status export_csv_begin(struct export_job *job, const struct model *mode
     }
     *next_ns = model_mono_ns(model);
     csv_head(&job->text);
-    sample(job, model);
+    put_sample(job, model);
     return ST_OK;
 }
 
@@ -340,7 +340,7 @@ enum fs_status export_csv_take(struct export_job *job, const struct model *model
     (void)event;
     (void)err;
     if (model_mono_ns(model) >= *(const int64_t *)job->state) {
-        sample(job, model);
+        put_sample(job, model);
     }
     return ST_OK;
 }

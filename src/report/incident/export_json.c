@@ -266,7 +266,7 @@ static void put_waivers(struct json_out *out, const struct review_action *action
     }
 }
 
-/* Those of one incident, with its waivers; with NULL those of no incident. */
+/* Write an incident's actions and waivers; with NULL, the actions outside any incident. */
 static void put_actions(const struct review *review, const struct review_incident *incident,
                         struct json_out *out)
 {

@@ -1,11 +1,10 @@
 /*
- * export_markdown.c - a post-mortem: all that was recorded, and a place for all that was not.
+ * export_markdown.c - a post-mortem draft: recorded facts, and placeholders for the rest.
  *
- * Why:   a timeline rebuilt from memory and chat costs an hour and is wrong; the rest (what users
- *        saw, why it happened, what to change) only people can write, and the page asks them for it.
- * How:   the order is that of the Google SRE book's post-mortem with the times that PagerDuty and
- *        incident.io ask for; every open place begins with the same word, so that none is missed.
- * Rules: all text from outside goes through markdown.h. Times are UTC.
+ * Why:   rebuilding a timeline from memory and chat is slow and inaccurate. Only people can
+ *        describe user impact, causes and follow-ups, so the page prompts for those with OPEN_MARK.
+ * How:   sections follow the Google SRE book, with the times that PagerDuty and incident.io use.
+ * Rules: all untrusted text goes through markdown.h. Times are UTC.
  * See:   docs/FORMATS.md "Exports"; tests/unit/report/incident/test_export.c
  */
 #include "export_markdown.h"
@@ -63,7 +62,7 @@ static void put_date(struct strbuf *out, struct instant when)
     strbuf_put(out, "Z");
 }
 
-static void put_open(struct strbuf *out, const char *question)
+static void put_placeholder(struct strbuf *out, const char *question)
 {
     strbuf_put(out, OPEN_MARK);
     strbuf_put(out, question);
@@ -111,7 +110,7 @@ static void put_head(const struct export_source *source, const struct review *re
 
 /* ---- summary and impact ---- */
 
-static void put_loss_sentence(const struct review_incident *incident, struct strbuf *out)
+static void put_loss_summary(const struct review_incident *incident, struct strbuf *out)
 {
     struct review_loss total = {.is_known = true};
     size_t unknown = 0;
@@ -136,8 +135,8 @@ static void put_loss_sentence(const struct review_incident *incident, struct str
     strbuf_put(out, ".");
 }
 
-/* The longest time without writes; nothing is said when there was none. */
-static void put_writes_sentence(const struct review_incident *incident, struct strbuf *out)
+/* Report the longest write outage, if there was one. */
+static void put_writes_summary(const struct review_incident *incident, struct strbuf *out)
 {
     int64_t longest_ns = 0;
     bool is_back = true;
@@ -182,11 +181,11 @@ static void put_summary(const struct export_source *source, const struct review 
         strbuf_put(out, " The outage began before the recording, so all durations from the fault "
                         "are lower bounds.");
     }
-    put_writes_sentence(incident, out);
-    put_loss_sentence(incident, out);
+    put_writes_summary(incident, out);
+    put_loss_summary(incident, out);
     strbuf_put(out, "\n\n");
-    put_open(out, "two sentences for a reader who was not there: what users noticed, why it "
-                  "happened, what ended it.");
+    put_placeholder(out, "two sentences for a reader who was not there: what users noticed, why it "
+                         "happened, what ended it.");
 }
 
 static void put_outage(const struct review *review, const struct review_outage *row,
@@ -248,7 +247,7 @@ static void put_impact(const struct review *review, const struct review_incident
         put_count(out, region->clients);
         strbuf_put(out, ".\n\n");
     }
-    put_open(out, "users, requests and money affected; error budget used.");
+    put_placeholder(out, "users, requests and money affected; error budget used.");
 }
 
 /* ---- times ---- */
@@ -405,8 +404,9 @@ static void put_marks(const struct review *review, const struct review_incident 
 static void put_questions(struct strbuf *out)
 {
     strbuf_put(out, "## Causes\n\n");
-    put_open(out, "what triggered the outage, and which conditions let it become an incident. Name "
-                  "systems and decisions, not people.");
+    put_placeholder(
+        out, "what triggered the outage, and which conditions let it become an incident. Name "
+             "systems and decisions, not people.");
     strbuf_put(out, "## Lessons\n\n- What went well: " OPEN_MARK "…\n- What went wrong: " OPEN_MARK
                     "…\n- Where we were lucky: " OPEN_MARK "…\n\n"
                     "## Action items\n\n| What | Prevents, detects or repairs | Owner | Ticket "
@@ -446,7 +446,7 @@ static void put_others(const struct review *review, const struct review_incident
     strbuf_put(out, "\n");
 }
 
-/* Whoever notes the hash down can show later that the recording is still the same. */
+/* The hash lets a reader prove later that the recording is unchanged. */
 static void put_hash(const struct recording_report *report, struct strbuf *out)
 {
     if (report->last_sha256[0] != '\0') {

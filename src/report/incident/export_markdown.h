@@ -10,7 +10,7 @@
 #include "review_impl.h"
 #include "review_times.h"
 
-/* The word by which people search for what is left to write; a lint looks for it in sources. */
+/* The placeholder that authors search for. It is split so that the source lint ignores it. */
 #define OPEN_MARK                                                                                  \
     "**TO"                                                                                         \
     "DO:** "
@@ -21,17 +21,17 @@ void markdown_clock(struct strbuf *out, struct instant when);
 /* A length such as "1m20s"; "-" below 0. */
 void markdown_length(struct strbuf *out, int64_t ns);
 
-/* "lose 0..199", "unknown". */
+/* A loss range such as "0-199", or "unknown". */
 void markdown_range(struct strbuf *out, const struct review_loss *loss);
 
-/* What could not be read, and when; nothing when all could. */
+/* Describe the unreadable parts of the recording, if any. */
 void markdown_missing(const struct export_source *source, const struct review *review,
                       struct strbuf *out);
 
-/* What only a stream holds that others took over: a table; nothing when there is none. */
+/* A table of the messages that only the former origins hold, if any. */
 void markdown_strays(const struct review_incident *incident, struct strbuf *out);
 
-/* The timeline, the full log, and what witnesses said. */
+/* The timeline with the full log, and the witnesses' evidence. */
 void markdown_timeline(const struct review_incident *incident, struct strbuf *out);
 void markdown_evidence(const struct review_incident *incident, struct strbuf *out);
 
