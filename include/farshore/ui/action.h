@@ -1,5 +1,5 @@
 /*
- * action.h - what keys and `:` words can mean, whatever binds them.
+ * action.h - the actions that keys and `:` commands can be bound to.
  */
 #ifndef FARSHORE_UI_ACTION_H
 #define FARSHORE_UI_ACTION_H
@@ -9,11 +9,11 @@
 
 enum action_class {
     ACTION_VIEW,  /* changes what is shown */
-    ACTION_MOVE,  /* moves in it */
+    ACTION_MOVE,  /* moves the selection */
     ACTION_TEXT,  /* edits a prompt's line */
     ACTION_MARK,  /* writes into the recording */
-    ACTION_TIME,  /* shows another time than now */
-    ACTION_DANGER /* opens the form of something that changes the world */
+    ACTION_TIME,  /* moves in time */
+    ACTION_DANGER /* opens the form of an operation on the deployment */
 };
 
 #define ACTION_OF_PAGE(NAME, descriptor) ACTION_##NAME,

@@ -11,7 +11,7 @@ struct builtin {
     const char *text; /* of the file */
 };
 
-/* The n-th one; 0 is "default". NULL after the last. */
+/* The n-th built-in file; 0 is "default". NULL after the last. */
 const struct builtin *builtin_theme(size_t n);
 const struct builtin *builtin_keymap(size_t n);
 

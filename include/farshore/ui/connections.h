@@ -1,5 +1,5 @@
 /*
- * connections.h - what the program does for the page of connections. Thread: loop thread only.
+ * connections.h - the app's interface to the connections page. Thread: loop thread only.
  */
 #ifndef FARSHORE_UI_CONNECTIONS_H
 #define FARSHORE_UI_CONNECTIONS_H

@@ -1,10 +1,8 @@
 /*
- * film.h - what a ui composed, as the bytes of a terminal that is not there.
+ * film.h - encodes a ui's frames as terminal output in memory, for an asciicast.
  *
- * The same ncurses that paints a real terminal writes into memory, for an xterm with 256 colours, so
- * that a film of a console (asciicast) shows what its operator saw. Sends nothing anywhere.
- *
- * Thread  one thread at a time; not beside a term, whose ncurses it would share.
+ * It uses the same ncurses code as a real terminal, for an xterm with 256 colours.
+ * Thread: one at a time, and not while a term exists, because they would share ncurses.
  */
 #ifndef FARSHORE_UI_FILM_H
 #define FARSHORE_UI_FILM_H
@@ -21,33 +19,21 @@
 struct film;
 struct ui;
 
-/*
- * Sets the process's LC_CTYPE to one of UTF-8, whatever the environment says: a film is UTF-8.
- *
- * theme    copied.
- * is_mono  no colour at all.
- * Returns  ST_OK; ST_UNSUPPORTED when terminfo does not know FILM_TERMINAL; ST_NO_MEMORY; ST_IO.
- */
+/* Copies the theme and sets the process's LC_CTYPE to UTF-8. is_mono disables colour. Returns
+ * ST_OK; ST_UNSUPPORTED if terminfo lacks FILM_TERMINAL; ST_NO_MEMORY; ST_IO. */
 enum fs_status film_create(const struct theme *theme, bool is_mono, struct film **out,
                            struct err *err);
 void film_destroy(struct film *film);
 
-/* Look otherwise from the next frame on, which is painted from scratch. */
+/* Change the theme. The next frame is a full repaint. */
 void film_set_theme(struct film *film, const struct theme *theme);
 
-/*
- * Append what stands before the first frame (no cursor), and what leaves a player's terminal in
- * order behind the last one, which stays to be looked at.
- */
+/* Append the setup sequence (hide the cursor), and the reset that leaves the last frame visible. */
 void film_begin(const struct film *film, struct strbuf *out);
 void film_end(const struct film *film, struct strbuf *out);
 
-/*
- * Append the bytes that turn the frame before into what ui_draw() composed last.
- *
- * The first frame, and one of another size than the one before, is painted from scratch.
- * Returns  how many bytes there are; 0 when nothing changed.
- */
+/* Append the bytes that update the previous frame to the last ui_draw(). The first frame, and one
+ * of a new size, is a full repaint. Returns the byte count; 0 if nothing changed. */
 size_t film_put(struct film *film, const struct ui *ui, struct strbuf *out);
 
 #endif

@@ -21,7 +21,7 @@ enum keymap_table {
     KEYS_PAGE,
     KEYS_POPUP,
     KEYS_PROMPT,
-    KEYS_REPLAY, /* over another time than now: on top of the table of what is open */
+    KEYS_REPLAY, /* in replay: overrides the table of what is open */
     KEYMAP_TABLES
 };
 
@@ -43,18 +43,15 @@ struct keymap {
 /* The built-in keys: the text of keymaps/default.keys, and the key of each page. */
 void keymap_init(struct keymap *keymap);
 
-/*
- * Read a keymap's lines over what it already binds; as theme_parse().
- *
- * Returns   ST_OK, or ST_INVALID when there was any problem (the good lines hold).
- */
+/* Add a file's bindings to the keymap, like theme_parse(). Returns ST_INVALID if any line is bad;
+ * the valid lines still apply. */
 enum fs_status keymap_parse(struct keymap *keymap, const char *name, const char *text, size_t count,
                             struct problems *problems);
 
 /* What a key means in a table, generic included; ACTION_NONE unbound. */
 enum action keymap_lookup(const struct keymap *keymap, enum keymap_table table, const char *key);
 
-/* What a key means in a table alone; false when the table says nothing of it. */
+/* Look a key up in one table only; false if the table does not mention it. */
 bool keymap_binds(const struct keymap *keymap, enum keymap_table table, const char *key,
                   enum action *out);
 
@@ -62,7 +59,7 @@ bool keymap_binds(const struct keymap *keymap, enum keymap_table table, const ch
 const char *keymap_key_for(const struct keymap *keymap, enum keymap_table table,
                            enum action action);
 
-/* Is this how a key is written: one printable character, or a name in angle brackets? */
+/* True for one printable character, or a key name in angle brackets. */
 bool key_is_valid(const char *key);
 
 #endif

@@ -17,7 +17,7 @@ struct problems {
     char text[PROBLEMS_KEPT][PROBLEM_TEXT_BYTES];
 };
 
-/* How many of them have a text. */
+/* The number of problems whose text is stored. */
 size_t problems_kept(const struct problems *problems);
 
 #endif

@@ -1,11 +1,10 @@
 /*
- * replay_view.h - the console over another time than now: a recording's replay, and looking back while
- * live.
+ * replay_view.h - the console in replay: of a recording, or looking back from the live console.
  *
- * The app moves, the screen asks: keys and prompts become a struct ui_replay_request for
- * ui_requests.replay. Before each ui_draw() the app says with ui_set_replay() where it stands, and hands
- * the model of that place to ui_draw(). It says so too before it returns from a request that moved:
- * further keys may wait in the same bytes, and the model that they were typed over may be gone.
+ * Keys and prompts become a struct ui_replay_request for ui_requests.replay, and the app seeks. The
+ * app calls ui_set_replay() before each ui_draw(), which gets the model at that position. It also
+ * calls it before returning from a request that seeks, because more keys may be buffered and the
+ * previous model may have been freed.
  */
 #ifndef FARSHORE_UI_REPLAY_VIEW_H
 #define FARSHORE_UI_REPLAY_VIEW_H
@@ -21,12 +20,12 @@ struct ui;
 
 enum ui_replay_kind {
     UI_REPLAY_FILE,     /* of a file: `farshore replay` */
-    UI_REPLAY_LOOK_BACK /* in the live console, while it goes on */
+    UI_REPLAY_LOOK_BACK /* in the live console, which keeps running */
 };
 
-/* The last argument says what else of struct ui_replay_request holds. */
+/* The comments name the members of struct ui_replay_request that each action uses. */
 enum ui_replay_action {
-    UI_REPLAY_BEGIN,       /* live: stand still at now, and look back */
+    UI_REPLAY_BEGIN,       /* live: freeze at the current time */
     UI_REPLAY_END,         /* look-back: return to live */
     UI_REPLAY_PLAY,        /* play, or pause */
     UI_REPLAY_SLOWER,      /* half the speed, 0.25 at least */
@@ -34,34 +33,34 @@ enum ui_replay_action {
     UI_REPLAY_EVENT,       /* ns: -1 the event before, 1 the next one */
     UI_REPLAY_INCIDENT,    /* ns: -1 the incident before, 1 the next one */
     UI_REPLAY_GO,          /* is_offset, ns: clamped to the recording */
-    UI_REPLAY_GO_TO_EVENT, /* seq: chosen in the list of what was found */
-    UI_REPLAY_MARK,        /* text, maybe "": mark the place shown */
-    UI_REPLAY_DIFFER,      /* is_offset, ns: what differs between here and there? */
-    UI_REPLAY_FIND,        /* text: events that hold it */
-    UI_REPLAY_OPERATOR,    /* what the operator saw, or one's own view again */
-    UI_REPLAY_CLOSE        /* the list is closed: drop it, stop searching */
+    UI_REPLAY_GO_TO_EVENT, /* seq: chosen from the search results */
+    UI_REPLAY_MARK,        /* text, may be "": mark this position */
+    UI_REPLAY_DIFFER,      /* is_offset, ns: compare with that position */
+    UI_REPLAY_FIND,        /* text: search the events */
+    UI_REPLAY_OPERATOR,    /* toggle the operator's recorded view */
+    UI_REPLAY_CLOSE        /* discard the list and stop searching */
 };
 
 struct ui_replay_request {
     enum ui_replay_action action;
-    bool is_offset;   /* ns counts from here, monotonic; else it is a time, UTC */
+    bool is_offset;   /* ns is a monotonic offset from here; otherwise UTC */
     int64_t ns;       /* or a direction, see above */
     uint64_t seq;     /* of an event */
-    const char *text; /* clean; lives during the call */
+    const char *text; /* sanitized; valid during the call */
 };
 
 /* One column of the timeline: what happened in its span of time. All zero: nothing was recorded. */
 struct ui_replay_column {
     bool is_recorded;
     bool has_loss;
-    bool has_mark;        /* somebody's mark */
-    bool has_fault;       /* a fault that the lab made */
+    bool has_mark;        /* set by an operator or reviewer */
+    bool has_fault;       /* injected by the lab */
     char action[16];      /* the verb of a run, or the kind of a step that failed; "" none */
     enum verdict verdict; /* the worst of any region */
-    int64_t loss; /* messages: the lag of all mirrors, in doubt at most so many lost; -1 unknown */
+    int64_t loss; /* messages: total mirror lag, or the loss bound when unhealthy; -1 unknown */
 };
 
-/* A line of the page over the body: of a difference, or an event that was found. */
+/* A line of a comparison, or a search result. */
 struct ui_replay_line {
     int64_t at_ns;          /* 0: the line has no time */
     uint64_t seq;           /* ENTER goes there; 0 nowhere */
@@ -76,22 +75,22 @@ struct ui_replay_list {
     size_t count;
 };
 
-/* Everything that is pointed to lives until the next ui_set_replay(). */
+/* All pointers must stay valid until the next ui_set_replay(). */
 struct ui_replay {
     enum ui_replay_kind kind;
-    const struct model *model;     /* of the place; what ui_draw() gets next */
+    const struct model *model;     /* at this position; passed to the next ui_draw() */
     const char *file;              /* its name without a path */
     const char *health;            /* "verified ok", "2 frames damaged"; NULL nothing is known */
-    enum severity health_severity; /* SEV_OK, or what the trouble is worth */
+    enum severity health_severity; /* SEV_OK, or the severity of the damage */
     bool is_playing;
-    bool is_followed;    /* at the end, more is awaited: the file is still being written */
-    int64_t quiet_ns;    /* followed, and nothing came for so long; 0: news come */
-    bool is_abandoned;   /* quiet, and nobody writes the file any more */
-    int speed_pct;       /* 100: as it was; 25 to 6400 */
+    bool is_followed;    /* waiting at the end of a file that is still being written */
+    int64_t quiet_ns;    /* when followed: time without new data; 0 while data arrives */
+    bool is_abandoned;   /* quiet, and the file has no writer */
+    int speed_pct;       /* 100 is real time; 25 to 6400 */
     int64_t position_ns; /* from the first event on, monotonic */
     int64_t length_ns;   /* to the last event; in look-back to now */
     int64_t first_at_ns, last_at_ns; /* UTC */
-    const struct model *live;        /* look-back: what is now, for the warning; else NULL */
+    const struct model *live;        /* look-back: the live model, for the warning; else NULL */
 
     /* The columns of ui_replay_window(), in order; count 0: not known yet. */
     const struct ui_replay_column *columns;
@@ -111,10 +110,10 @@ struct ui_replay_window {
     int64_t from_ns, step_ns;
 };
 
-/* Where the screen stands from the next ui_draw() on; NULL: live. */
+/* Set the replay state for the next ui_draw(); NULL returns to live. */
 void ui_set_replay(struct ui *ui, const struct ui_replay *replay);
 
-/* For a recording so long and a place in it; changes with the size and with the operator's zoom. */
+/* The timeline's columns at a position. They depend on the screen size and the zoom. */
 struct ui_replay_window ui_replay_window(const struct ui *ui, int64_t position_ns,
                                          int64_t length_ns);
 

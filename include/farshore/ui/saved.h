@@ -18,33 +18,25 @@
 
 struct ui;
 
-/* Append one JSON object without line feeds; mostly below 4 KiB. */
+/* Append one JSON object without line feeds, usually under 4 KiB. */
 void ui_save(const struct ui *ui, struct strbuf *out);
 
 /*
- * Take a saved state; what it does not name is as in a new ui. Of the commands that the ui was
- * given it then has the first ones, as many as the console had.
+ * Load a saved state; missing members get their defaults. The ui's commands are limited to as many
+ * as the recorded console had. Theme and keymap are saved by name only: the app loads them and
+ * calls ui_set_theme() and ui_set_keymap().
  *
- * The theme and keymap that it was drawn with are only named: ui_saved_theme() and
- * ui_saved_keymap() say how, for the app to load them and hand them to ui_set_theme() and
- * ui_set_keymap().
- *
- * state    from a file that nobody vouches for; NULL: nothing was saved.
- * Returns  ST_OK; ST_INVALID for what is no saved state or no size that a screen has: the ui then
- *          shows what it took of it; ST_NO_MEMORY.
+ * `state` is untrusted, and may be NULL. Returns ST_OK; ST_NO_MEMORY; or ST_INVALID for a malformed
+ * state or screen size, in which case the ui shows the part that loaded.
  */
 enum fs_status ui_load(struct ui *ui, const char *state, struct err *err);
 
-/* As asset_load_theme() takes them; borrowed until the next ui_load(). */
+/* Names for asset_load_theme() and asset_load_keymap(); valid until the next ui_load(). */
 const char *ui_saved_theme(const struct ui *ui);
 const char *ui_saved_keymap(const struct ui *ui);
 
-/*
- * Why the frames of the loaded state cannot be drawn again as they were, in words; NULL: they can.
- *
- * Ask once theme and keymap are set. What no event tells is no part of a recording: the page of
- * `:check`, a look back in time.
- */
+/* Why the loaded state's frames cannot be reproduced exactly; NULL if they can. Call it after
+ * setting theme and keymap. The `:check` page and look-back have no events, so are not recorded. */
 const char *ui_saved_gap(const struct ui *ui);
 
 #endif

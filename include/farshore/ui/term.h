@@ -1,13 +1,13 @@
 /*
- * term.h - one terminal: a frame leaves in one non-blocking write, and the terminal is always given
- * back.
+ * term.h - a terminal that gets each frame in one non-blocking write, and is always restored.
  *
- * ncurses writes into a memfd, so that it can never block or be seen half-way; what it wrote is
- * sent as a whole, inside a synchronized update when the terminal says that it knows those. While a
- * frame is unsent no other is drawn: a terminal that stops reading costs frames, never the program.
+ * ncurses writes into a memfd, so it never blocks or shows half a frame. The frame is sent whole,
+ * as a synchronized update if the terminal supports that. No frame is drawn while one is unsent, so
+ * a terminal that stops reading only loses frames.
  *
  * Wiring: watch term_fd() for reading always, and for writing while term_wants_write(); then call
- * term_flush(). Thread: loop thread only, but for term_restore_from_signal(). One at a time.
+ *         term_flush(). Thread: loop thread only, except term_restore_from_signal(). One term at a
+ *         time.
  */
 #ifndef FARSHORE_UI_TERM_H
 #define FARSHORE_UI_TERM_H
@@ -26,7 +26,7 @@ struct term_options {
     int fd;           /* a terminal; -1 opens /dev/tty. Never closed, its flags stay untouched */
     const char *name; /* NULL: $TERM */
     bool is_mono;     /* no colour at all; also when $NO_COLOR is set and not empty */
-    bool is_ascii;    /* no UTF-8; also when the locale has none (term_is_ascii() tells) */
+    bool is_ascii;    /* no UTF-8; the locale may force it: see term_is_ascii() */
     bool has_title;   /* set the window's title */
     bool has_mouse;   /* report clicks and the wheel */
     const struct theme *theme; /* copied */
@@ -50,19 +50,19 @@ struct term_stats {
  */
 enum fs_status term_create(const struct term_options *options, struct term **out, struct err *err);
 
-/* Give the terminal back (within 200 ms even when it does not read) and free. NULL is fine. */
+/* Restore the terminal (within 200 ms even if it does not read) and free it. Accepts NULL. */
 void term_destroy(struct term *term);
 
 int term_fd(const struct term *term);
 bool term_is_ascii(const struct term *term);
 
-/* The size by the system now; false when it does not tell. */
+/* Query the current size; false if that fails. */
 bool term_size(const struct term *term, int *cols, int *rows);
 
 /* Take a new size; the next frame is painted from scratch. */
 void term_resize(struct term *term, int cols, int rows);
 
-/* May a frame be drawn, or is one still unsent? */
+/* False while a frame is unsent. */
 bool term_is_ready(const struct term *term);
 
 /*
@@ -74,7 +74,7 @@ bool term_draw(struct term *term, const struct grid *grid, const char *title);
 /* Paint the next frame from scratch (^L). */
 void term_invalidate(struct term *term);
 
-/* Look otherwise from the next frame on, which is painted from scratch. */
+/* Change the theme. The next frame is a full repaint. */
 void term_set_theme(struct term *term, const struct theme *theme);
 
 /* Put text into the terminal's clipboard by OSC 52; ST_FULL when it is too long for terminals. */
@@ -82,7 +82,9 @@ enum fs_status term_yank(struct term *term, const char *text, struct err *err);
 
 bool term_wants_write(const struct term *term);
 
-/* Send what is unsent, as far as the terminal takes it. ST_AGAIN when some is left, ST_IO dead. */
+/*
+ * Send as much pending output as possible. ST_AGAIN if some is left, ST_IO if the terminal is gone.
+ */
 enum fs_status term_flush(struct term *term);
 
 /* Read what was typed, non-blocking: bytes, 0 nothing, -1 the terminal is gone. */
@@ -94,19 +96,16 @@ void term_mode_answered(struct term *term, int mode, int setting);
 /* The terminal answered OSC 11. True when the colours changed: the next frame is painted afresh. */
 bool term_background_answered(struct term *term, enum theme_background background);
 
-/* Ring the bell. */
 void term_ring(struct term *term);
 
-/* Give the terminal back for a while (Ctrl-Z, a subshell), and take it again. */
+/* Restore the terminal temporarily (Ctrl-Z, a subshell), and take it over again. */
 void term_suspend(struct term *term);
 void term_resume(struct term *term);
 
 struct term_stats term_stats(const struct term *term);
 
-/*
- * Give the terminal back from a signal handler; nothing happens when none is taken, or twice.
- * Async-signal-safe: only write, poll, tcsetattr and atomic flags.
- */
+/* Restore the terminal from a signal handler. Does nothing if it is already restored.
+ * Async-signal-safe: only write, poll, tcsetattr and atomic flags. */
 void term_restore_from_signal(void);
 
 #endif

@@ -25,7 +25,7 @@
 
 #include "farshore/ui/problems.h"
 
-/* What a cell means; a theme says how it looks. */
+/* What a cell means. The theme maps each role to a style. */
 enum theme_role {
     ROLE_TEXT,
     ROLE_DIM,
@@ -122,7 +122,7 @@ struct theme_style {
 };
 
 #define THEME_GLYPH_BYTES 13
-#define ASSET_NAME_BYTES 128 /* of a theme or a keymap, as it was asked for */
+#define ASSET_NAME_BYTES 128 /* of a theme or a keymap, as the user gave it */
 
 enum theme_background {
     BACKGROUND_DARK,
@@ -142,13 +142,8 @@ struct theme {
 void theme_init(struct theme *theme);
 
 /*
- * Read a theme's lines over what the theme already says.
- *
- * name      for messages: the file's name.
- * text      count bytes, any content.
- * problems  bad lines are added; may be NULL.
- *
- * Returns   ST_OK, or ST_INVALID when there was any problem (the good lines hold).
+ * Apply a file's lines to the theme. `name` is the file name for messages; `text` is any `count`
+ * bytes. Bad lines are added to `problems` (may be NULL) and return ST_INVALID; valid lines apply.
  */
 enum fs_status theme_parse(struct theme *theme, const char *name, const char *text, size_t count,
                            struct problems *problems);
@@ -159,7 +154,7 @@ void theme_make_mono(struct theme *theme);
 /* The ROLES styles to use on a terminal with that background; an unknown one counts as dark. */
 const struct theme_style *theme_styles(const struct theme *theme, enum theme_background terminal);
 
-/* As theme files write it. */
+/* The name used in theme files. */
 const char *theme_role_name(enum theme_role role);
 
 struct theme_contrast {

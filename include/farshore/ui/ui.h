@@ -49,7 +49,7 @@ struct ui_command {
 struct ui_requests {
     void *context;
     void (*quit)(void *context);
-    /* May the process stand still, for the shell? NULL: always; false: it said why not. */
+    /* May the process suspend to the shell? NULL allows it. On false, the app has shown why. */
     bool (*may_suspend)(void *context);
     /* A `:` line whose first word is one of the commands, or is unknown to ui; on the wallboard
      * only UI_NEXT_THEME. */
@@ -57,18 +57,18 @@ struct ui_requests {
     /* The n-th candidate, from 0, for the word that a command's line ends with (it may be empty);
      * NULL after the last. The text must live until the next call. */
     const char *(*complete)(void *context, const char *line, size_t n);
-    /* Mark the present moment; the note is clean, maybe "". In the past it is UI_REPLAY_MARK. */
+    /* Mark the present moment; the note is sanitized and may be "". Replay uses UI_REPLAY_MARK. */
     void (*mark)(void *context, const char *note);
     /* Every key with what it meant, for EVT_KEY; action NULL when unbound. */
     void (*key)(void *context, const char *key, const char *action);
     /* Move in time (replay_view.h); NULL: this console cannot. */
     void (*replay)(void *context, const struct ui_replay_request *request);
-    /* A danger key, or its word with words behind it: open a form, or say why not. NULL: there are
-     * no actions here. Never called over another time, nor on the wallboard. */
+    /* A danger key, or its command with arguments: open a form, or show why not. NULL disables
+     * actions. Never called in replay or on the wallboard. */
     void (*danger)(void *context, enum action action, const char *words);
     /* The open form was answered; it stays open until ui_close_form(). */
     void (*form)(void *context, enum ui_form_answer answer, const char *text);
-    /* Something changed that only a new drawing shows. */
+    /* The screen needs to be redrawn. */
     void (*redraw)(void *context);
 };
 
@@ -80,34 +80,34 @@ struct ui_options {
     size_t command_count;
     struct ui_requests requests;
     struct term *term;  /* NULL: draws into memory only; not owned */
-    bool is_ascii;      /* also when the terminal is */
-    bool has_one_model; /* only events change it: what was sorted need not be sorted anew */
+    bool is_ascii;      /* also set if the terminal is ASCII-only */
+    bool has_one_model; /* the model changes only by events, so sort orders can be cached */
     bool is_wall; /* the wallboard: no keys but quit, help and theme; no keymap, no commands */
 };
 
 /* What the app knows and the model does not. Texts live until the next ui_set_top(). */
 struct ui_top {
-    const char *mode;    /* "LIVE", "LAB"; the wallboard says its own */
+    const char *mode;    /* "LIVE", "LAB"; ignored on the wallboard */
     bool is_writable;    /* WRITE instead of READ-ONLY */
-    const char *on_call; /* who is; NULL or "" not known */
+    const char *on_call; /* the on-call's name; NULL or "" if unknown */
 };
 
 /* What the page of `:check` shows. Both live until the next ui_set_check(); both may be NULL. */
 struct ui_check {
     const struct ready_report *report;
-    const char *progress; /* "asking the servers…" while a new one is on its way */
+    const char *progress; /* "asking the servers…" while a check is running */
 };
 
 enum fs_status ui_create(const struct ui_options *options, struct ui **out, struct err *err);
 
-/* The terminal stays the caller's. NULL is fine. */
+/* Does not destroy the terminal. Accepts NULL. */
 void ui_destroy(struct ui *ui);
 
 void ui_set_top(struct ui *ui, const struct ui_top *top);
 void ui_set_check(struct ui *ui, const struct ui_check *check);
 void ui_open_check(struct ui *ui); /* show that page */
 
-/* A new size, at least 1x1; reaches the terminal too. */
+/* Set the size, at least 1x1, of the ui and its terminal. */
 void ui_resize(struct ui *ui, int cols, int rows);
 void ui_size(const struct ui *ui, int *cols, int *rows);
 
@@ -127,7 +127,7 @@ void ui_input_bytes(struct ui *ui, const struct model *model, const char *bytes,
 int ui_input_timeout_ms(const struct ui *ui);
 void ui_input_timeout(struct ui *ui, const struct model *model);
 
-/* A message in the last line until the next key; text into the terminal's clipboard, which says so. */
+/* Show a message in the last line until the next key. ui_copy() copies text and reports that. */
 void ui_show_message(struct ui *ui, enum severity severity, const char *text);
 void ui_copy(struct ui *ui, const char *text);
 
@@ -140,14 +140,16 @@ bool ui_ring_on_change(struct ui *ui, const struct model *live);
 /* Run a `:` line as if it had been typed. */
 void ui_run_line(struct ui *ui, const struct model *model, const char *line);
 
-/* Give the terminal to the shell, stop this process; back here after `fg`, painted afresh. */
+/* Restore the terminal and stop the process. Returns after `fg`, with a full repaint. */
 void ui_suspend(struct ui *ui);
 
 /* Take another theme or keymap (`:reload`); copied. */
 void ui_set_theme(struct ui *ui, const struct theme *theme);
 void ui_set_keymap(struct ui *ui, const struct keymap *keymap);
 
-/* The composed screen as lines of text, and its hash: 32 bits, for recordings hold one a frame. */
+/*
+ * The composed screen as text, and its hash (only 32 bits, because recordings store one per frame).
+ */
 void ui_dump(const struct ui *ui, struct strbuf *out);
 uint64_t ui_hash(const struct ui *ui);
 

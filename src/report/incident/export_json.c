@@ -88,7 +88,7 @@ static void put_regions(struct json_out *out, const struct review_incident *inci
         json_text(out, "role", name_of(&names_region_role, row->role));
         json_text(out, "worst", name_of(&names_verdict, row->worst));
         json_time(out, "worst_at", row->worst_at.at_ns);
-        json_time(out, "doubted_at", row->doubted.at_ns);
+        json_time(out, "doubted_at", row->unhealthy.at_ns);
         json_time(out, "down_at", row->down.at_ns);
         json_time(out, "last_life_at", row->life.at_ns);
         json_time(out, "well_at", row->well.at_ns);

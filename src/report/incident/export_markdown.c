@@ -227,11 +227,11 @@ static void put_impact(const struct review *review, const struct review_incident
     strbuf_put(out, "## Impact\n\n| What | From | To | For | |\n|---|---|---|---|---|\n| Region ");
     markdown_code(out, region->name);
     strbuf_put(out, " not OK | ");
-    markdown_clock(out, region->doubted);
+    markdown_clock(out, region->unhealthy);
     strbuf_put(out, " | ");
     markdown_clock(out, region->well);
     strbuf_put(out, " | ");
-    markdown_length(out, instant_after(end, region->doubted));
+    markdown_length(out, instant_after(end, region->unhealthy));
     strbuf_put(out, is_set(region->well) ? " | |\n" : " | still not OK at the end |\n");
     for (size_t i = 0; i < incident->outage_tally.count; i++) {
         put_outage(review, &incident->outages[i], out);

@@ -63,7 +63,7 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
     strbuf_put(out, "\n");
 }
 
-static const char *sign_of(enum severity severity)
+static const char *severity_label(enum severity severity)
 {
     static const char *const signs[] = {[SEV_OK] = "OK",
                                         [SEV_INFO] = "info",
@@ -93,7 +93,7 @@ void markdown_lines(const struct review_line *lines, size_t count, bool only_mai
         strbuf_put(out, " | ");
         put_offset(out, lines[i].when, from);
         strbuf_put(out, " | ");
-        strbuf_put(out, sign_of(lines[i].severity));
+        strbuf_put(out, severity_label(lines[i].severity));
         strbuf_put(out, " | ");
         markdown_text(out, lines[i].text);
         strbuf_put(out, " |\n");
@@ -126,7 +126,7 @@ void markdown_timeline(const struct review_incident *incident, struct strbuf *ou
 
 /* ---- witnesses: "W1 A connection rg1 SILENT (lost); W2 …" ---- */
 
-struct said {
+struct fields {
     const char *id, *class, *name, *says, *detail;
     int id_length, class_length, name_length, says_length, detail_length;
 };
@@ -137,8 +137,8 @@ static int word_length(const char *text, const char *end)
     return (int)((blank != NULL ? blank : end) - text);
 }
 
-/* The word of a witness ends its name; a detail in brackets may follow. */
-static bool find_word(const char *text, const char *end, struct said *out)
+/* Find the witness's state, which follows its name. A detail in brackets may come after it. */
+static bool find_state(const char *text, const char *end, struct fields *out)
 {
     for (size_t i = 0; i < names_witness_says.count; i++) {
         const char *word = names_witness_says.words[i];
@@ -160,7 +160,7 @@ static bool find_word(const char *text, const char *end, struct said *out)
     return false;
 }
 
-static bool read_said(const char *text, const char *end, struct said *out)
+static bool parse_witness(const char *text, const char *end, struct fields *out)
 {
     out->id = text;
     out->id_length = word_length(text, end);
@@ -171,10 +171,10 @@ static bool read_said(const char *text, const char *end, struct said *out)
     out->class = text;
     out->class_length = word_length(text, end);
     text += out->class_length + 1;
-    return text < end && find_word(text, end, out);
+    return text < end && find_state(text, end, out);
 }
 
-/* Details hold "; " too: the next witness begins with its number. */
+/* Details may contain "; " too, so look for the next witness's id. */
 static const char *next_witness(const char *text)
 {
     for (const char *at = strstr(text, "; "); at != NULL; at = strstr(at + 2, "; ")) {
@@ -202,14 +202,14 @@ static void put_witnesses(const char *inputs, struct strbuf *out)
     strbuf_put(out, "| | Class | Signal | Reported | Detail |\n|---|---|---|---|---|\n");
     while (inputs != NULL && *inputs != '\0') {
         const char *end = next_witness(inputs);
-        struct said said;
+        struct fields fields;
         strbuf_put(out, "|");
-        if (read_said(inputs, end, &said)) {
-            put_part(out, said.id, said.id_length);
-            put_part(out, said.class, said.class_length);
-            put_part(out, said.name, said.name_length);
-            put_part(out, said.says, said.says_length);
-            put_part(out, said.detail, said.detail_length);
+        if (parse_witness(inputs, end, &fields)) {
+            put_part(out, fields.id, fields.id_length);
+            put_part(out, fields.class, fields.class_length);
+            put_part(out, fields.name, fields.name_length);
+            put_part(out, fields.says, fields.says_length);
+            put_part(out, fields.detail, fields.detail_length);
         } else {
             strbuf_put(out, " | | | |");
             put_part(out, inputs, (int)(end - inputs));

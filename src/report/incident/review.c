@@ -1,11 +1,10 @@
 /*
- * review.c - collects what happened from events, and from the model that they make.
+ * review.c - collects incidents from events and the model.
  *
- * Why:   a post-mortem, a JSON object and a film's markers must tell the same incident.
- * How:   verdicts come from EVT_VERDICT: what was said then, not what today's rules would say. The
- *        timeline is the model's own log, line by line as it grows.
- * Rules: called for each event of up to a day: nothing here may walk the model's tables but when a
- *        verdict changes.
+ * Why:   all export formats must describe the same incident.
+ * How:   verdicts come from EVT_VERDICT, so they are the recorded ones, not those of the current
+ *        rules. The timeline is copied from the model's log as it grows.
+ * Rules: this runs for every event of up to a day, so avoid walking the model's tables per event.
  * See:   review.h; tests/unit/report/incident/test_review.c
  */
 #include "review.h"
@@ -19,13 +18,13 @@
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
 
-#define LINES 300 /* of each rank */
+#define LINES 300 /* main and minor lines, each */
 #define CHANGES 120
 #define MARKS 500
 #define CALM_LINES 64
-#define STRAYS_NS (5 * NS_PER_S) /* between two looks at them */
+#define STRAYS_NS (5 * NS_PER_S) /* between checks for split-brain writes */
 
-/* ---- small things ---- */
+/* ---- helpers ---- */
 
 void *tally_add(void *rows, struct tally *tally, size_t row_bytes, size_t most)
 {
@@ -60,7 +59,7 @@ struct instant instant_of(const struct model *model)
     return (struct instant){model_mono_ns(model), model_at_ns(model)};
 }
 
-unsigned doubt_of(enum verdict verdict)
+unsigned verdict_rank(enum verdict verdict)
 {
     static const unsigned ranks[] = {
         [VERDICT_OK] = 0,          [VERDICT_UNKNOWN] = 0,   [VERDICT_DEGRADED] = 1,
@@ -80,10 +79,7 @@ static void free_lines(struct review_line *lines, size_t count)
 
 /* ---- lines ---- */
 
-/*
- * Single servers, gateways, mirrors, Kubernetes objects and ways of a write probe: the full log has them, a timeline
- * would drown in them.
- */
+/* Lines about single objects or write probe routes would flood the timeline: full log only. */
 static bool is_minor(const char *text)
 {
     static const char *const words[] = {"server ", "gateway ",    "leaf ",      "route ",
@@ -96,7 +92,7 @@ static bool is_minor(const char *text)
     return strncmp(text, "writes to ", 10) == 0 && strstr(text, " through ") != NULL;
 }
 
-/* Takes the line's text over. Each rank has its own room, so that a flood hides no verdict. */
+/* Takes ownership of the text. Minor lines have their own limit, so they cannot hide a verdict. */
 static void add_line(struct review_incident *incident, struct review_line line)
 {
     struct tally *tally = line.is_main ? &incident->main_tally : &incident->minor_tally;
@@ -113,7 +109,7 @@ static void add_line(struct review_incident *incident, struct review_line line)
     *row = line;
 }
 
-/* Outside of incidents only the newest lines are kept: one that begins wants its lead. */
+/* Between incidents, keep the newest lines as the lead-in for the next one. */
 static void keep_calm_line(struct review *review, struct review_line line)
 {
     if (review->calm_tally.count == CALM_LINES) {
@@ -162,7 +158,7 @@ static void take_log(struct review *review, const struct model *model)
     }
 }
 
-/* Keys that open a form say when the operator began to act; the others only what was looked at. */
+/* Log only danger keys, which show when the operator began to act. */
 static void take_key(struct review *review, const struct evt_key *key, struct instant now)
 {
     char text[160];
@@ -253,7 +249,7 @@ static void note_change(struct review_incident *incident, const struct evt_verdi
 static bool is_calm(const struct watch *watch)
 {
     for (size_t i = 0; i < REVIEW_REGIONS; i++) {
-        if (watch->is_doubted[i]) {
+        if (watch->is_unhealthy[i]) {
             return false;
         }
     }
@@ -268,13 +264,13 @@ static void take_region(struct review *review, const struct model *model, size_t
         return;
     }
     watch->was_alive[index] = watch->was_alive[index] || review_is_life(verdict);
-    if (doubt_of(verdict) > 0) {
+    if (verdict_rank(verdict) > 0) {
         if (watch->open == NULL && is_calm(watch)) {
             open_incident(review, model, since);
         }
-        watch->is_doubted[index] = true;
+        watch->is_unhealthy[index] = true;
     } else if (verdict == VERDICT_OK) {
-        watch->is_doubted[index] = false;
+        watch->is_unhealthy[index] = false;
     }
     if (watch->open != NULL) {
         review_take_region(watch, model, index, verdict, since, is_reported);
@@ -326,16 +322,16 @@ static void take_session(struct review *review, const struct model *model)
     review->stream_rto_ns = session.stream_rto_ns;
 }
 
-static bool changes_doubt(const struct review *review, size_t index, enum verdict verdict)
+static bool changes_health(const struct review *review, size_t index, enum verdict verdict)
 {
-    return review->watch->is_doubted[index] ? verdict == VERDICT_OK : doubt_of(verdict) > 0;
+    return review->watch->is_unhealthy[index] ? verdict == VERDICT_OK : verdict_rank(verdict) > 0;
 }
 
-bool review_is_news(const struct review *review, const struct model *model, const char *region,
+bool review_changes_health(const struct review *review, const struct model *model, const char *region,
                     enum verdict verdict)
 {
     size_t index = find_region(model, region);
-    return index < REVIEW_REGIONS && changes_doubt(review, index, verdict);
+    return index < REVIEW_REGIONS && changes_health(review, index, verdict);
 }
 
 void review_take_present(struct review *review, const struct model *model)
@@ -344,7 +340,7 @@ void review_take_present(struct review *review, const struct model *model)
     for (size_t i = 0; i < view_regions(model) && i < REVIEW_REGIONS; i++) {
         struct region_view region;
         view_region(model, i, &region);
-        if (changes_doubt(review, i, region.verdict) ||
+        if (changes_health(review, i, region.verdict) ||
             review_is_worse(review->watch->open, region.name, region.verdict)) {
             struct instant since = {time_apart(now.mono_ns, region.for_ns), region.since_at_ns};
             take_region(review, model, i, region.verdict, since, false);
@@ -401,7 +397,7 @@ void review_take(struct review *review, const struct model *model, const struct 
     }
     if (watch->open != NULL && view_mirrors(model) < watch->mirrors &&
         event->type == EVT_STREAM_CONFIG && !is_set(watch->open->promoted)) {
-        watch->open->promoted = now; /* a stream that is a mirror no more */
+        watch->open->promoted = now; /* a mirror was promoted */
     }
     watch->mirrors = view_mirrors(model);
     if (watch->open != NULL && instant_after(now, watch->strays) >= STRAYS_NS) {
@@ -487,12 +483,12 @@ const struct review_incident *review_worst(const struct review *review)
     int64_t longest_ns = -1;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
-        unsigned doubt = doubt_of(row->regions[row->main].worst);
+        unsigned rank = verdict_rank(row->regions[row->main].worst);
         struct instant end = is_set(row->end) ? row->end : review->end;
         int64_t length_ns = instant_after(end, row->begin);
-        if (doubt > most || (doubt == most && length_ns > longest_ns)) {
+        if (rank > most || (rank == most && length_ns > longest_ns)) {
             worst = row;
-            most = doubt;
+            most = rank;
             longest_ns = length_ns;
         }
     }

@@ -1,7 +1,5 @@
 /*
- * review_action.h - runs that changed servers, as a review collects them.
- *
- * Included by review.h, which has the rules.
+ * review_action.h - the runs and steps that a review collects. Included by review.h.
  */
 #ifndef FARSHORE_REPORT_REVIEW_ACTION_H
 #define FARSHORE_REPORT_REVIEW_ACTION_H
@@ -13,19 +11,19 @@
 struct review;
 struct review_incident;
 
-/* A point in time; at_ns 0: it never came. mono_ns is the model's: time that was slept counts. */
+/* A point in time; unset if at_ns is 0. mono_ns is the model's clock and includes suspends. */
 struct instant {
     int64_t mono_ns, at_ns;
 };
 
-/* How many rows an array holds, and how many found no place. */
+/* An array's size, and the number of rows that did not fit. */
 struct tally {
     size_t count, capacity;
     uint64_t more;
 };
 
 struct review_step {
-    struct instant when; /* of its state; never of one that was not begun */
+    struct instant when; /* of the last state change; unset if not started */
     char *id, *title, *text;
     enum act_step_state state;
     int64_t index, code, took_ns;
@@ -34,17 +32,17 @@ struct review_step {
 struct review_action {
     char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *text;
     enum act_state state;
-    struct instant begin, end; /* the last one's where it was interrupted */
+    struct instant begin, end; /* after an interruption, the latest end */
     struct review_step *steps;
     struct tally step_tally;
     bool is_unordered; /* a step is not in the row of its index */
 };
 
-/* A run or a step of one. */
+/* Collect a run or step event. */
 void review_take_action(struct review *review, const struct event *event, struct instant now);
 void review_free_actions(struct review *review);
 
-/* Did it begin in this incident, or shortly before? NULL: in none. */
+/* True if the run began in this incident or shortly before it. NULL matches runs in no incident. */
 bool review_is_of(const struct review *review, const struct review_action *action,
                   const struct review_incident *incident);
 

@@ -1,10 +1,9 @@
 /*
- * review_gap.c - verdicts, faults and marks of a stretch whose events are gone.
+ * review_gap.c - verdicts, faults and marks of a period whose events are missing.
  *
- * Why:   one flipped bit may cost a frame, and with it a region's whole outage; the frame's index entry
- *        stands behind it and names each verdict.
- * How:   what the entries name is taken like events, without what only a model knows: no loss, no
- *        witnesses, no last sign of life.
+ * Why:   one flipped bit can destroy a frame that holds a whole outage, but the frame's index entry
+ *        still lists each verdict.
+ * How:   index entries are treated like events, without loss, witnesses or the last sign of life.
  * See:   review_gap.h; tests/unit/report/incident/export_fixture.py
  */
 #include "review_gap.h"
@@ -24,7 +23,7 @@ static enum severity severity_of(enum verdict verdict)
     return verdict == VERDICT_OK ? SEV_OK : verdict == VERDICT_DOWN ? SEV_CRIT : SEV_WARN;
 }
 
-/* The log of a model behind the gap has the line already. */
+/* Skipped if the model is past the gap, because its log already has the line. */
 static void put_line(struct review *review, const struct model *model, struct instant when,
                      enum severity severity, const char *what, const char *text)
 {
@@ -63,7 +62,7 @@ struct frame_end {
     struct instant when;
 };
 
-/* "rg1":"OK" at a frame's end: news where the last thing known was another. */
+/* Apply a verdict ("rg1":"OK") from a frame's summary if it changes the region's health. */
 static void read_verdict(struct json_reader *in, void *target)
 {
     const struct frame_end *end = target;
@@ -71,7 +70,7 @@ static void read_verdict(struct json_reader *in, void *target)
     char region[REPLAY_REGION_BYTES];
     struct evt_verdict verdict = {.region = region, .before_for_ns = -1, .inputs = INDEX_WORDS};
     if (replay_read_verdict(in, region, &verdict.after) &&
-        review_is_news(end->review, end->model, region, verdict.after)) {
+        review_changes_health(end->review, end->model, region, verdict.after)) {
         review_take_verdict(end->review, end->model, &verdict, end->when, true);
         (void)snprintf(text, sizeof(text), "%.100s was %s by then", region,
                        name_of(&names_verdict, verdict.after));

@@ -1,7 +1,7 @@
 /*
- * review_gap.h - what happened while nothing could be read: the index of a recording still tells.
+ * review_gap.h - recovers what it can of unreadable events from the recording's index.
  *
- * Source docs/FORMATS.md "Recording", `incidents`
+ * Source: docs/FORMATS.md "Recording", `incidents`
  */
 #ifndef FARSHORE_REPORT_REVIEW_GAP_H
 #define FARSHORE_REPORT_REVIEW_GAP_H
@@ -9,11 +9,8 @@
 #include "farshore/record/player.h"
 #include "review.h"
 
-/*
- * The events after `from` and before `to` are lost, or cannot be read.
- *
- * model  as it is behind them; where nothing comes behind them, as it was before.
- */
+/* Record that the events between `from` and `to` (exclusive) are missing or unreadable. `model` is
+ * the state after the gap, or before it if the gap ends the recording. */
 void review_take_gap(struct review *review, const struct model *model,
                      const struct recording *recording, struct player_place from,
                      struct player_place to);

@@ -11,14 +11,14 @@
 #define WATCH_FAULTS 8
 #define WATCH_NAMES 64 /* of DNS */
 
-/* Something that takes writes or answers a probe. */
+/* A subject that accepts writes, or a probed endpoint. */
 struct service {
     bool is_write, is_out;
-    char *name, *region, *by;  /* by: the stream that took the last write */
+    char *name, *region, *by;  /* by: the stream that accepted the last write */
     char *account_key;         /* of a subject; NULL unknown */
     bool is_older;             /* out since before the recording */
-    struct instant good, from; /* last seen well; since when it is out */
-    struct instant bad;        /* first seen failing, while it was never seen well */
+    struct instant good, from; /* last success; start of the outage */
+    struct instant bad;        /* first failure, if it never succeeded */
 };
 
 struct fault_note {
@@ -28,24 +28,26 @@ struct fault_note {
 
 struct watch {
     struct instant begin;         /* of the span */
-    struct review_incident *open; /* NULL: all is well */
-    struct instant strays;        /* when they were looked at last */
-    struct instant calm;          /* since when all regions are well again */
-    bool is_doubted[REVIEW_REGIONS];
-    bool was_alive[REVIEW_REGIONS]; /* a verdict said so */
-    uint64_t lines;                 /* model_lines() that were taken */
+    struct review_incident *open; /* NULL if no incident is open */
+    struct instant strays;        /* last check for split-brain writes */
+    struct instant calm;          /* since when all regions are healthy again */
+    bool is_unhealthy[REVIEW_REGIONS];
+    bool was_alive[REVIEW_REGIONS]; /* according to a verdict */
+    uint64_t lines;                 /* model_lines() already copied */
     size_t mirrors;                 /* view_mirrors() before the event */
     struct service services[WATCH_SERVICES];
     size_t service_count;
-    uint8_t leads[WATCH_NAMES]; /* where each name of DNS led last: region n as n + 1; 0 unknown */
+    uint8_t leads[WATCH_NAMES]; /* each DNS name's last target: region index + 1; 0 unknown */
     struct fault_note faults[WATCH_FAULTS]; /* a ring */
     uint64_t fault_count;
 };
 
-/* A new zeroed row of an array, or NULL when it is full or memory is out: then it is counted. */
+/*
+ * Append a zeroed row. If the array is full or out of memory, count it in `more` and return NULL.
+ */
 void *tally_add(void *rows, struct tally *tally, size_t row_bytes, size_t most);
 
-/* A copy on the heap; NULL stays NULL, and is what is left when memory is out. */
+/* strdup() that accepts NULL. Returns NULL when out of memory. */
 char *copy_text(const char *text);
 
 static inline bool is_set(struct instant instant)
@@ -53,7 +55,7 @@ static inline bool is_set(struct instant instant)
     return instant.at_ns != 0;
 }
 
-/* A recording may claim any time: differences stop at the ends instead of overflowing. */
+/* A recording may contain any time, so the difference saturates instead of overflowing. */
 static inline int64_t time_apart(int64_t later_ns, int64_t earlier_ns)
 {
     int64_t apart_ns = 0;
@@ -73,21 +75,20 @@ static inline struct instant instant_before(struct instant instant, int64_t ns)
 
 struct instant instant_of(const struct model *model);
 
-/* How bad a verdict is, for choosing the worst; 0 well or unknown. */
-unsigned doubt_of(enum verdict verdict);
+/* Ranks verdicts: higher is worse; 0 is OK or unknown. */
+unsigned verdict_rank(enum verdict verdict);
 
-/* What review_take() does with events; review_gap.c has some from the index alone (is_told). */
+/* Event handlers. review_gap.c also calls them for index entries, with is_reported set. */
 void review_take_verdict(struct review *review, const struct model *model,
                          const struct evt_verdict *verdict, struct instant now, bool is_reported);
 void review_take_mark(struct review *review, const char *text, struct instant now);
-void review_take_line(struct review *review, struct review_line line); /* its text is taken over */
+void review_take_line(struct review *review, struct review_line line); /* takes over the text */
 
-/* Does it change whether the region is in doubt? */
-bool review_is_news(const struct review *review, const struct model *model, const char *region,
+/* True if the verdict changes the region from healthy to unhealthy, or back. */
+bool review_changes_health(const struct review *review, const struct model *model, const char *region,
                     enum verdict verdict);
 
-/* Verdicts of the model that no event told of. */
-/* Is it in more doubt than the incident has seen it? No event may have told how it came to that. */
+/* True if the verdict is worse than any that the incident has recorded for the region. */
 bool review_is_worse(const struct review_incident *incident, const char *region,
                      enum verdict verdict);
 
@@ -95,44 +96,41 @@ void review_take_present(struct review *review, const struct model *model);
 
 /* ---- review_loss.c ---- */
 
-/* What a promotion would lose now of streams whose origin lies in a region. */
+/* Record what a promotion would now lose of the streams whose origin is in the region. */
 void review_take_losses(struct review_incident *incident, const struct model *model,
                         const char *region, enum verdict verdict);
-/* What streams that others took over have alone. */
+/* Record the messages that only the former origins hold. */
 void review_take_strays(struct review_incident *incident, const struct model *model);
-/* What became of them. */
+/* Record the mirrors' state at the end of the incident. */
 void review_end_losses(struct review_incident *incident, const struct model *model);
 void review_free_losses(struct review_incident *incident);
 
 /* ---- review_outage.c ---- */
 
-/* Write probes, probes and configurations: who serves, and who does no more. */
+/* Track outages, injected faults and fences from an event. */
 void watch_services(struct watch *watch, const struct event *event, struct instant now);
-/* Take what is still out into the incident that is open. */
+/* Add the ongoing outages to the open incident. */
 void watch_end_services(struct watch *watch, struct instant now);
-/* Time was left out in which nothing was out: it is no outage. */
+/* Reset after a skipped quiet period, so that it does not count as an outage. */
 void watch_skip(struct watch *watch);
 void watch_destroy(struct watch *watch);
 void review_free_outages(struct review_incident *incident);
 
 /* ---- review_dns.c ---- */
 
-/* Does a name lead elsewhere now? */
+/* Detect a DNS flip. */
 void watch_names(struct watch *watch, const struct model *model, const struct event *event,
                  struct instant now);
 
 /* ---- review_region.c ---- */
 
-/*
- * A verdict's change, or what a region's verdict is when the span begins.
- *
- * is_told  the index says so: the model is of another moment.
- */
+/* Record a verdict change, or a region's verdict at the start of the time range. With is_reported,
+ * the verdict comes from the index and the model is of a different time. */
 void review_take_region(struct watch *watch, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported);
-/* Is it concluded from a sign of life? */
+/* True if the verdict implies a sign of life. */
 bool review_is_life(enum verdict verdict);
-/* Choose the region that fared worst, and with it the fault. */
+/* Choose the worst affected region, which determines the fault time. */
 void review_choose_main(const struct watch *watch, struct review_incident *incident);
 
 #endif

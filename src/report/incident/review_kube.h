@@ -9,11 +9,13 @@
 
 struct review_kube;
 
-/* A copy on the heap. NULL without Kubernetes, or when memory is out. */
+/* A heap-allocated snapshot. NULL without Kubernetes, or when out of memory. */
 struct review_kube *review_kube_take(const struct model *model);
 void review_kube_free(struct review_kube *moment);
 
-/* A sentence on the standby, and a table of both clusters. occasion: "the end of the incident". */
+/*
+ * Print the standby's readiness and a table of both clusters. occasion: "the end of the incident".
+ */
 void review_kube_markdown(const struct review_kube *moment, const char *occasion,
                           struct strbuf *out);
 

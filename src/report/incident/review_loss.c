@@ -1,9 +1,9 @@
 /*
- * review_loss.c - what a promotion would have lost, stream by stream, and what became of it.
+ * review_loss.c - what a promotion would have lost per stream, and each mirror's final state.
  *
- * Why:   the range is known best when the verdict is at its worst: later the origin's last samples
- *        are old, and after its return nobody can tell any more what was at risk.
- * Rules: only streams with something to lose, and of those the worst, when there are many.
+ * Why:   the loss is sampled at the worst verdict. Later the origin's samples are stale, and after
+ *        its return the messages that were at risk can no longer be determined.
+ * Rules: only the LOSSES worst streams are listed.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +69,7 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
                         const char *region, enum verdict verdict)
 {
     bool is_begun = false;
-    if (doubt_of(verdict) <= doubt_of(incident->losses_verdict) && is_set(incident->losses_at)) {
+    if (verdict_rank(verdict) <= verdict_rank(incident->losses_verdict) && is_set(incident->losses_at)) {
         return;
     }
     for (size_t i = 0; i < view_mirrors(model); i++) {
@@ -106,7 +106,7 @@ static struct review_loss *find_loss(struct review_incident *incident,
     return NULL;
 }
 
-/* ---- streams that others took over ---- */
+/* ---- former origins ---- */
 
 static struct review_stray *stray_row(struct review_incident *incident, const struct model *model,
                                       const struct moved_stream_view *stream)

@@ -1,11 +1,11 @@
 /*
- * review_outage.c - what users need and did not have: subjects that take writes, probes.
+ * review_outage.c - outages that users see: rejected writes and failing probes.
  *
- * Why:   a region may be down for an hour while its users missed nothing, or the other way round:
- *        objectives are held against what was served.
- * How:   write probes say each second which stream takes the writes of a subject, over any region's
- *        connection; something is out once nobody has said good of it for OUT_NS.
- * Rules: a probe that says nothing of its region is no failure. A name is kept for the whole span.
+ * Why:   a region can be down without user impact, and the reverse, so objectives are measured
+ *        against the service.
+ * How:   write probes report each second which stream accepts a subject's writes, through any
+ *        region. A service is out once it has had no success for OUT_NS.
+ * Rules: an inconclusive probe is not a failure. Services are tracked for the whole time range.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 
 #define OUT_NS (3 * NS_PER_S)
 #define OUTAGES 64
-#define FIRST_LOOK_NS (10 * NS_PER_S) /* each probe has been asked once since the begin */
+#define FIRST_PROBE_NS (10 * NS_PER_S) /* every probe has run once by then */
 
 static struct service *find_service(struct watch *watch, bool is_write, const char *name,
                                     const char *region, const char *account_key)
@@ -63,7 +63,7 @@ static struct review_outage *outage_row(struct review_incident *incident,
     return row;
 }
 
-/* It was out, and is back by `by`, or never came back. */
+/* Record an outage. If is_back, it has ended and `by` is the stream that now accepts the writes. */
 static void note_outage(struct watch *watch, const struct service *service, struct instant now,
                         const char *by, bool is_back)
 {
@@ -77,8 +77,8 @@ static void note_outage(struct watch *watch, const struct service *service, stru
     row->after = is_back ? copy_text(by) : NULL;
 }
 
-static void take_good(struct watch *watch, struct service *service, struct instant now,
-                      const char *by)
+static void take_success(struct watch *watch, struct service *service, struct instant now,
+                         const char *by)
 {
     if (service->is_out) {
         note_outage(watch, service, now, by, true);
@@ -94,7 +94,7 @@ static void take_good(struct watch *watch, struct service *service, struct insta
     service->good = now;
 }
 
-static void take_bad(const struct watch *watch, struct service *service, struct instant now)
+static void take_failure(const struct watch *watch, struct service *service, struct instant now)
 {
     bool was_good = is_set(service->good);
     if (!was_good && !is_set(service->bad)) {
@@ -103,7 +103,7 @@ static void take_bad(const struct watch *watch, struct service *service, struct 
     struct instant since = was_good ? service->good : service->bad;
     if (!service->is_out && instant_after(now, since) >= OUT_NS) {
         service->is_out = true;
-        service->is_older = !was_good && instant_after(since, watch->begin) <= FIRST_LOOK_NS;
+        service->is_older = !was_good && instant_after(since, watch->begin) <= FIRST_PROBE_NS;
         service->from = since;
     }
 }
@@ -117,12 +117,12 @@ static void take_write(struct watch *watch, const struct evt_write *write, struc
     switch (write->result) {
     case WRITE_TAKEN:
     case WRITE_STORED:
-        take_good(watch, service, now, write->stream);
+        take_success(watch, service, now, write->stream);
         break;
     case WRITE_NO_RESPONDERS:
     case WRITE_TIMEOUT:
     case WRITE_ERROR:
-        take_bad(watch, service, now);
+        take_failure(watch, service, now);
         break;
     case WRITE_DENIED:
         break;
@@ -139,7 +139,7 @@ static void take_probe(struct watch *watch, const struct evt_probe *probe, struc
     switch (probe->result) {
     case PROBE_OK:
     case PROBE_SLOW:
-        take_good(watch, service, now, NULL);
+        take_success(watch, service, now, NULL);
         break;
     case PROBE_UNEXPECTED:
     case PROBE_HTTP5XX:
@@ -147,7 +147,7 @@ static void take_probe(struct watch *watch, const struct evt_probe *probe, struc
     case PROBE_RESET:
     case PROBE_TIMEOUT:
     case PROBE_TLS:
-        take_bad(watch, service, now);
+        take_failure(watch, service, now);
         break;
     case PROBE_UNRESOLVED:
     case PROBE_ERROR:

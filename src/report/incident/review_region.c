@@ -1,9 +1,9 @@
 /*
- * review_region.c - each region's way through an incident, and the fault that it began with.
+ * review_region.c - each region's history during an incident, and the time of the fault.
  *
- * Why:   offsets count from the fault, which nobody in a real outage writes down.
- * How:   the lab says when it broke something; else it is the last sign of life that any witness saw
- *        before the region's worst verdict; else the first doubt.
+ * Why:   offsets count from the fault, whose time is not recorded in a real outage.
+ * How:   use the lab's fault event; otherwise the last sign of life before the region's worst
+ *        verdict; otherwise the first unhealthy verdict.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "review_impl.h"
 
 #define FAULT_EARLY_NS (2 * NS_PER_S) /* a fault may precede the last sign of life a little */
-#define FAULT_AGE_NS (60 * NS_PER_S)  /* and a doubt without silence so much */
+#define FAULT_AGE_NS (60 * NS_PER_S)  /* or the verdict by this much, without silence */
 
 static struct review_region *region_row(struct review_incident *incident, const char *name)
 {
@@ -85,7 +85,7 @@ bool review_is_life(enum verdict verdict)
     return false;
 }
 
-/* Silence that is as old as the recording has no last sign of life, unless another farshore saw it. */
+/* A region silent since the recording began has no last sign of life, unless it was handed over. */
 static void note_life(const struct watch *watch, size_t index, struct review_region *row,
                       struct instant life)
 {
@@ -109,18 +109,18 @@ void review_take_region(struct watch *watch, const struct model *model, size_t i
     }
     row->role = region.role;
     row->well = verdict == VERDICT_OK ? since : (struct instant){0};
-    if (doubt_of(verdict) == 0) {
+    if (verdict_rank(verdict) == 0) {
         return;
     }
-    if (!is_set(row->doubted)) {
-        row->doubted = since;
+    if (!is_set(row->unhealthy)) {
+        row->unhealthy = since;
         bool is_known = !is_reported && region.clients.trust != TRUST_UNKNOWN;
         row->clients = is_known ? region.clients.number : -1;
     }
     if (verdict == VERDICT_DOWN && !is_set(row->down)) {
         row->down = since;
     }
-    if (doubt_of(verdict) > doubt_of(row->worst)) {
+    if (verdict_rank(verdict) > verdict_rank(row->worst)) {
         struct instant now = is_reported ? since : instant_of(model);
         row->worst = verdict;
         row->worst_at = since;
@@ -139,7 +139,7 @@ bool review_is_worse(const struct review_incident *incident, const char *region,
 {
     for (size_t i = 0; incident != NULL && i < incident->region_count; i++) {
         if (strcmp(incident->regions[i].name, region) == 0) {
-            return doubt_of(verdict) > doubt_of(incident->regions[i].worst);
+            return verdict_rank(verdict) > verdict_rank(incident->regions[i].worst);
         }
     }
     return false;
@@ -147,10 +147,10 @@ bool review_is_worse(const struct review_incident *incident, const char *region,
 
 static bool is_worse(const struct review_region *a, const struct review_region *b)
 {
-    unsigned doubt_a = doubt_of(a->worst);
-    unsigned doubt_b = doubt_of(b->worst);
-    if (doubt_a != doubt_b) {
-        return doubt_a > doubt_b;
+    unsigned rank_a = verdict_rank(a->worst);
+    unsigned rank_b = verdict_rank(b->worst);
+    if (rank_a != rank_b) {
+        return rank_a > rank_b;
     }
     return a->role == ROLE_PRIMARY && b->role != ROLE_PRIMARY;
 }
@@ -176,7 +176,7 @@ void review_choose_main(const struct watch *watch, struct review_incident *incid
         incident->fault = watch->begin;
         incident->basis = FAULT_BEFORE;
     } else {
-        incident->fault = main->doubted;
-        incident->basis = FAULT_DOUBT;
+        incident->fault = main->unhealthy;
+        incident->basis = FAULT_UNHEALTHY;
     }
 }

@@ -1,7 +1,7 @@
 /*
- * review_times.c - fault, detected, declared, fenced, promoted, DNS, served again, well.
+ * review_times.c - fault, detected, declared, fenced, promoted, DNS, served again, healthy.
  *
- * Rules: nothing is guessed. A step that no event tells of has no time, and says why.
+ * Rules: nothing is guessed. A step without an event has no time, and `how` gives the reason.
  * See:   docs/FORMATS.md "Exports"
  */
 #include "review_times.h"
@@ -39,7 +39,7 @@ static const struct review_region *main_region(const struct review_incident *inc
     return &incident->regions[incident->main];
 }
 
-/* Is a part of it missing: before the recording began, or among its events? */
+/* True if part of the incident precedes the recording or falls in a gap. */
 static bool is_partial(const struct review *review, const struct review_incident *incident)
 {
     struct instant end = is_set(incident->end) ? incident->end : review->end;
@@ -48,7 +48,7 @@ static bool is_partial(const struct review *review, const struct review_incident
             instant_after(review->missing_to, incident->fault) >= 0);
 }
 
-static void tell_fault(const struct review_incident *incident, struct review_time *out)
+static void set_fault_time(const struct review_incident *incident, struct review_time *out)
 {
     out->when = incident->fault;
     switch (incident->basis) {
@@ -63,20 +63,20 @@ static void tell_fault(const struct review_incident *incident, struct review_tim
         (void)snprintf(out->how, sizeof(out->how),
                        "or earlier: the outage began before the recording");
         break;
-    case FAULT_DOUBT:
+    case FAULT_UNHEALTHY:
         (void)snprintf(out->how, sizeof(out->how),
                        "the first unhealthy verdict; the region kept responding");
         break;
     }
 }
 
-/* The first verdict in doubt after the fault; what was before it is another story. */
-static void tell_detected(const struct review_incident *incident, struct review_time *out)
+/* The first unhealthy verdict at or after the fault. */
+static void set_detected_time(const struct review_incident *incident, struct review_time *out)
 {
     const struct review_region *region = main_region(incident);
     for (size_t i = 0; i < incident->change_tally.count; i++) {
         const struct review_change *change = &incident->changes[i];
-        if (change->when.mono_ns >= incident->fault.mono_ns && doubt_of(change->after) > 0 &&
+        if (change->when.mono_ns >= incident->fault.mono_ns && verdict_rank(change->after) > 0 &&
             text_equal(change->region, region->name)) {
             out->when = change->when;
             (void)snprintf(out->how, sizeof(out->how), "verdict %s",
@@ -84,12 +84,12 @@ static void tell_detected(const struct review_incident *incident, struct review_
             return;
         }
     }
-    out->when = region->doubted;
+    out->when = region->unhealthy;
     (void)snprintf(out->how, sizeof(out->how), "the region was already unhealthy");
 }
 
-static void tell_declared(const struct review *review, const struct review_incident *incident,
-                          struct review_time *out)
+static void set_declared_time(const struct review *review, const struct review_incident *incident,
+                              struct review_time *out)
 {
     const struct review_region *region = main_region(incident);
     out->when = region->down;
@@ -102,60 +102,60 @@ static void tell_declared(const struct review *review, const struct review_incid
     }
 }
 
-static void tell_step(struct instant when, const char *seen, const char *missing,
-                      struct review_time *out)
+static void set_time(struct instant when, const char *seen, const char *missing,
+                     struct review_time *out)
 {
     out->when = when;
     (void)snprintf(out->how, sizeof(out->how), "%s", is_set(when) ? seen : missing);
 }
 
-/* A run's own word, where it was there before the servers showed it: the first step done of such an id. */
-static void tell_first_step(const struct review *review, const struct review_incident *incident,
-                            const char *id, const char *seen, struct review_time *out)
+/*
+ * Use the first completed step whose id has this prefix, if it is earlier than the observed time.
+ */
+static void set_first_step_time(const struct review *review, const struct review_incident *incident,
+                                const char *id, const char *seen, struct review_time *out)
 {
     for (size_t a = 0; a < review->action_tally.count; a++) {
         const struct review_action *action = &review->actions[a];
         bool is_of = review_is_of(review, action, incident);
         for (size_t s = 0; is_of && s < action->step_tally.count; s++) {
             const struct review_step *step = &action->steps[s];
-            bool is_it = step->id != NULL && strncmp(step->id, id, strlen(id)) == 0;
-            if (is_it && step->state == ACT_STEP_DONE && is_set(step->when) &&
+            bool is_match = step->id != NULL && strncmp(step->id, id, strlen(id)) == 0;
+            if (is_match && step->state == ACT_STEP_DONE && is_set(step->when) &&
                 (!is_set(out->when) || instant_after(out->when, step->when) > 0)) {
-                tell_step(step->when, seen, "", out);
+                set_time(step->when, seen, "", out);
             }
         }
     }
 }
 
-/*
- * The first fence counts: a dead region's configuration shows it only after the return, and a keeper may
- * fence once more then.
- */
-static void tell_fenced(const struct review *review, const struct review_incident *incident,
-                        struct review_time *out)
+/* The first fence counts: a dead region's configuration shows it only after the return, when the
+ * fence watchdog may fence again. */
+static void set_fenced_time(const struct review *review, const struct review_incident *incident,
+                            struct review_time *out)
 {
-    tell_step(incident->fenced, "an origin reported fenced subjects", "no fence was recorded", out);
-    tell_first_step(review, incident, "fence.", "a run completed its first fence", out);
+    set_time(incident->fenced, "an origin reported fenced subjects", "no fence was recorded", out);
+    set_first_step_time(review, incident, "fence.", "a run completed its first fence", out);
 }
 
-/* The first one, too: after a failback the mirrors of the other side became streams again. */
-static void tell_promoted(const struct review *review, const struct review_incident *incident,
-                          struct review_time *out)
+/* The first promotion counts, because a failback promotes mirrors too. */
+static void set_promoted_time(const struct review *review, const struct review_incident *incident,
+                              struct review_time *out)
 {
-    tell_step(incident->promoted, "a mirror was promoted and accepts writes",
-              "no promotion was recorded", out);
-    tell_first_step(review, incident, "promote.", "a run completed its first promotion", out);
+    set_time(incident->promoted, "a mirror was promoted and accepts writes",
+             "no promotion was recorded", out);
+    set_first_step_time(review, incident, "promote.", "a run completed its first promotion", out);
 }
 
-static void tell_flipped(const struct review *review, const struct review_incident *incident,
-                         struct review_time *out)
+static void set_flipped_time(const struct review *review, const struct review_incident *incident,
+                             struct review_time *out)
 {
-    tell_step(incident->flipped, "an authoritative server pointed a name to another region",
-              "no DNS change was recorded", out);
-    tell_first_step(review, incident, "flip.", "a run completed its first DNS flip", out);
+    set_time(incident->flipped, "an authoritative server pointed a name to another region",
+             "no DNS change was recorded", out);
+    set_first_step_time(review, incident, "flip.", "a run completed its first DNS flip", out);
 }
 
-/* Is an outage one of users' writes, or else of the probes of the region? */
+/* Selects write outages or, without is_write, the probe outages of the main region. */
 static bool is_counted(const struct review_incident *incident, const struct review_outage *row,
                        bool is_write)
 {
@@ -163,14 +163,10 @@ static bool is_counted(const struct review_incident *incident, const struct revi
            (is_write || text_equal(row->region, main_region(incident)->name));
 }
 
-/*
- * When the last of what was out was served again. The objective holds only what was measured: what
- * began before the recording lasted longer than it shows.
- *
- * has_any  there were write probes, or probes, in the recording.
- */
-static void tell_served(const struct review *review, const struct review_incident *incident,
-                        bool is_write, bool has_any, struct review_time *out)
+/* Set when the last outage ended. An outage that began before the recording cannot count as meeting
+ * the objective. has_any: the recording has probes of this kind. */
+static void set_recovery_time(const struct review *review, const struct review_incident *incident,
+                              bool is_write, bool has_any, struct review_time *out)
 {
     bool is_unsure = is_partial(review, incident);
     size_t count = 0;
@@ -224,7 +220,7 @@ size_t review_times(const struct review *review, const struct review_incident *i
         DNS,
         VERIFIED,
         API,
-        WELL,
+        HEALTHY,
         COUNT
     };
     static const char *const names[COUNT][2] = {
@@ -243,19 +239,19 @@ size_t review_times(const struct review *review, const struct review_incident *i
         out[i].id = names[i][0];
         out[i].words = names[i][1];
     }
-    tell_fault(incident, &out[FAULT]);
-    tell_detected(incident, &out[DETECTED]);
-    tell_declared(review, incident, &out[DECLARED]);
-    tell_fenced(review, incident, &out[FENCED]);
-    tell_promoted(review, incident, &out[PROMOTED]);
-    tell_flipped(review, incident, &out[DNS]);
+    set_fault_time(incident, &out[FAULT]);
+    set_detected_time(incident, &out[DETECTED]);
+    set_declared_time(review, incident, &out[DECLARED]);
+    set_fenced_time(review, incident, &out[FENCED]);
+    set_promoted_time(review, incident, &out[PROMOTED]);
+    set_flipped_time(review, incident, &out[DNS]);
     out[VERIFIED].objective = "stream_rto";
     out[VERIFIED].objective_ns = review->stream_rto_ns;
-    tell_served(review, incident, true, review->has_writes, &out[VERIFIED]);
+    set_recovery_time(review, incident, true, review->has_writes, &out[VERIFIED]);
     out[API].objective = "api_rto";
     out[API].objective_ns = review->api_rto_ns;
-    tell_served(review, incident, false, review->has_probes, &out[API]);
-    tell_step(incident->end, "every verdict OK", "not before the recording's end", &out[WELL]);
+    set_recovery_time(review, incident, false, review->has_probes, &out[API]);
+    set_time(incident->end, "every verdict OK", "not before the recording's end", &out[HEALTHY]);
     return COUNT;
 }
 

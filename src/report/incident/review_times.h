@@ -1,5 +1,5 @@
 /*
- * review_times.h - the moments that a post-mortem asks for, held against the objectives.
+ * review_times.h - the key times of a post-mortem, compared with the objectives.
  */
 #ifndef FARSHORE_REPORT_REVIEW_TIMES_H
 #define FARSHORE_REPORT_REVIEW_TIMES_H
@@ -7,8 +7,8 @@
 #include "review.h"
 
 enum objective_result {
-    OBJECTIVE_NONE, /* there is none, or nothing could measure it */
-    OBJECTIVE_OPEN, /* the recording ends, or begins, where it cannot be told */
+    OBJECTIVE_NONE, /* no objective, or not measured */
+    OBJECTIVE_OPEN, /* the recording does not cover enough to decide */
     OBJECTIVE_MET,
     OBJECTIVE_MISSED
 };
@@ -18,8 +18,8 @@ extern const struct name_table names_objective_result;
 struct review_time {
     const char *id;        /* in JSON: "declared" */
     const char *words;     /* for people: "declared DOWN" */
-    struct instant when;   /* not set: it did not happen, or nobody recorded it */
-    char how[160];         /* what says so, or why there is no time; text from outside is in it */
+    struct instant when;   /* unset if it did not happen or was not recorded */
+    char how[160];         /* the source, or why there is no time; untrusted text */
     const char *objective; /* the configuration's key: "stream_rto"; NULL none */
     int64_t objective_ns;
     enum objective_result result;

@@ -13,7 +13,7 @@ struct lines_ctx {
     struct strbuf text;
 };
 
-/* Pass the collected text on. An empty one makes no line. */
+/* Emit the collected text as a line, unless it is empty. */
 static void end_line(struct lines_ctx *ctx, enum severity severity, const char *label)
 {
     if (ctx->text.length > 0) {

@@ -85,7 +85,7 @@ static void put_inventory(struct json_out *out, const struct plan *plan)
 }
 
 /* Only where records are configured. */
-static void put_leads(struct json_out *out, const struct plan *plan)
+static void put_dns_records(struct json_out *out, const struct plan *plan)
 {
     if (plan->lead_count == 0) {
         return;
@@ -208,7 +208,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
              loss->high);
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     put_inventory(&out, plan);
-    put_leads(&out, plan);
+    put_dns_records(&out, plan);
     plan_kube_json(plan, &out);
     put_guards(&out, report);
     put_steps(&out, plan);

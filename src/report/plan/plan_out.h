@@ -1,7 +1,7 @@
 /*
- * plan_out.h - a plan as people and programs see it.
+ * plan_out.h - a plan as text and JSON.
  *
- * Source: docs/OPERATIONS.md "Plans" is the contract of names, units and codes; a golden test holds it.
+ * Source: docs/OPERATIONS.md "Plans" defines the names, units and codes; a golden test checks them.
  */
 #ifndef FARSHORE_REPORT_PLAN_OUT_H
 #define FARSHORE_REPORT_PLAN_OUT_H
@@ -10,23 +10,23 @@
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 
-#define PLAN_SHORT_LIST 12 /* so many streams are listed without --verbose */
+#define PLAN_SHORT_LIST 12 /* streams listed without --verbose */
 #define PLAN_NUDGED_TEXT "not replicating: will be made to reconnect"
 
-/* The sentence that confirms it: with each WARN that may be waived, and what is waived already. */
+/* Append the confirmation phrase, including each waivable WARN and each existing waiver. */
 void plan_confirm(const struct plan *plan, const struct guard_report *report, struct strbuf *out);
 
 /* One object on one line, without a line feed. */
 void plan_json(const struct plan *plan, const struct guard_report *report, struct strbuf *buf);
 
-/* "rg1 -> rg2"; of what comes home "of rg1, whose streams are in rg2". */
+/* Append "rg1 -> rg2", or "of rg1, whose streams are in rg2" for a verb that demotes. */
 void plan_way(const struct plan *plan, struct strbuf *out);
 
 /* Summary, streams, remedies and how to run it; ends with a line feed. is_verbose: every guard and request. */
 void plan_text(const struct plan *plan, const struct guard_report *report, bool is_verbose,
                struct strbuf *out);
 
-/* What the plan's copies would bring home, where it was asked: a part of both. */
+/* The messages that the plan would copy back, if they were counted. */
 void plan_tails_json(const struct plan *plan, struct json_out *out);
 void plan_tails_text(const struct plan *plan, struct strbuf *out);
 
@@ -39,7 +39,7 @@ void plan_kube_json(const struct plan *plan, struct json_out *out);
 
 /* Append what becomes of the stream's name and clients, in one line; nothing if all stays as it is. */
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out);
-/* One sentence that goes with those lines; NULL none. */
+/* Advice to print with those lines; NULL if there is none. */
 const char *plan_naming_advice(const struct plan *plan);
 void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out);
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out);

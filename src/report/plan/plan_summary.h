@@ -17,7 +17,7 @@ enum summary_kind {
     SUMMARY_STEPS,
 };
 
-/* Its texts live until the callback returns. */
+/* The strings are valid until the callback returns. */
 struct summary_row {
     enum summary_kind kind;
     enum severity severity;
@@ -33,10 +33,10 @@ typedef void summary_row_fn(void *context, const struct summary_row *row);
 void plan_summarize(const struct plan *plan, const struct guard_report *report, summary_row_fn *add,
                     void *context);
 
-/* Does the verb's plan depend on keep_names in a way that the operator chooses? */
+/* True if the operator can choose keep_names for this verb. */
 bool plan_offers_names(enum plan_verb verb);
 
-/* Is the finding listed for people? The confirmation phrase has a place of its own. */
+/* True if the finding gets a row. The confirmation phrase is shown separately. */
 bool plan_lists_finding(const struct guard_finding *finding);
 
 enum severity plan_finding_severity(const struct guard_finding *finding);

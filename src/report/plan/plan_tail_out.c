@@ -1,5 +1,5 @@
 /*
- * plan_tail_out.c - what only fenced streams have, by subject, for people and programs.
+ * plan_tail_out.c - the messages that only fenced streams hold, by subject, as text and JSON.
  *
  * See:   docs/OPERATIONS.md "Plans"; tests/unit/report/plan/test_plan_out.c
  */
@@ -7,7 +7,7 @@
 #include "plan_out.h"
 #include "report/format/table.h"
 
-#define ROWS_MOST 20 /* subjects of one stream, for people */
+#define ROWS_MOST 20 /* subjects listed per stream in text */
 
 void plan_tails_json(const struct plan *plan, struct json_out *out)
 {
@@ -58,7 +58,7 @@ static void put_row(struct table *table, const char *subject, uint64_t messages,
     put_count(table, there);
 }
 
-/* The largest by name, and all others as one. */
+/* List the largest subjects, and sum up the rest in one row. */
 static void print_subjects(const struct plan_tail *tail, struct strbuf *out)
 {
     static const char *const heads[] = {"SUBJECT", ">MESSAGES", ">ALREADY COPIED", NULL};

@@ -240,7 +240,7 @@ static void print_remedy(void *context, const struct summary_row *row)
     remedies->last = row->finding;
 }
 
-static void print_leads(const struct plan *plan, struct strbuf *out)
+static void print_dns_records(const struct plan *plan, struct strbuf *out)
 {
     static const char *const heads[] = {"RECORD", "TYPE", ">TTL", "NOW", "AFTER", "PROBLEM", NULL};
     struct table table;
@@ -273,7 +273,7 @@ static void print_leads(const struct plan *plan, struct strbuf *out)
     }
 }
 
-/* Each of its lines as far in as a subject. */
+/* Print each line of the request, indented like a subject. */
 static void print_request(const char *text, struct strbuf *out)
 {
     while (text[0] != '\0') {
@@ -311,7 +311,7 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
                           step->body != NULL ? step->body : "");
         }
         bool has_own = step->request == NULL && !step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
-                       !step_kind_has(step->kind, STEP_FENCES); /* else for its keeper */
+                       !step_kind_has(step->kind, STEP_FENCES); /* those are for the watchdog */
         for (size_t v = 0; has_own && v < step->value_count; v++) {
             if (strlen(step->values[v].json) < 40 && is_worth_showing(step, v)) {
                 strbuf_printf(out, "     {%s} is %s\n", step->values[v].name, step->values[v].json);
@@ -320,7 +320,7 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
     }
 }
 
-/* Would it run with every waiver that it can be given? */
+/* True if the plan would run with every possible waiver. */
 static bool can_run(const struct guard_report *report)
 {
     for (uint32_t i = 0; i < report->count; i++) {
@@ -331,8 +331,8 @@ static bool can_run(const struct guard_report *report)
     return !report->has_failed && report->count > 0;
 }
 
-static void print_line(const struct plan *plan, const struct guard_report *report,
-                       struct strbuf *out)
+static void print_run_command(const struct plan *plan, const struct guard_report *report,
+                              struct strbuf *out)
 {
     char until[DURATION_TEXT_BYTES];
     if (guard_waivable_up_to(report, GUARD_STOP, NULL, 0) > OPTIONS_LIST) {
@@ -349,12 +349,12 @@ static void print_line(const struct plan *plan, const struct guard_report *repor
 
 void plan_way(const struct plan *plan, struct strbuf *out)
 {
-    bool is_homing = verb_has(plan->verb, VERB_DEMOTES);
+    bool is_demotion = verb_has(plan->verb, VERB_DEMOTES);
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         strbuf_printf(out, "in %s", plan->to != NULL ? plan->to : "?");
         return;
     }
-    strbuf_printf(out, is_homing ? "of %s, whose streams are in %s" : "%s -> %s",
+    strbuf_printf(out, is_demotion ? "of %s, whose streams are in %s" : "%s -> %s",
                   plan->from != NULL ? plan->from : "?", plan->to != NULL ? plan->to : "?");
 }
 
@@ -387,7 +387,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     }
     plan_kube_text(plan, is_verbose, out);
     if (plan->lead_count > 0) {
-        print_leads(plan, out);
+        print_dns_records(plan, out);
     }
     plan_naming_text(plan, is_verbose, out);
     plan_tails_text(plan, out);
@@ -397,6 +397,6 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     }
     plan_summarize(plan, report, print_remedy, &(struct remedies){.out = out});
     if (can_run(report)) {
-        print_line(plan, report, out);
+        print_run_command(plan, report, out);
     }
 }

@@ -1,8 +1,7 @@
 /*
  * return_out.c - what `plan return` and `run return` print.
  *
- * Rules: a line of a run looks as those of `farshore run`, so that one reader takes both. Unknown is null
- *        and never 0.
+ * Rules: lines have the format of `farshore run`, so one parser reads both. Unknown is null, not 0.
  * See:   docs/OPERATIONS.md "Return"
  */
 #include "return_out.h"
@@ -22,7 +21,7 @@ static bool put_line(struct strbuf *line)
 {
     bool is_whole = !line->has_failed;
     if (is_whole) {
-        (void)fwrite(line->text, 1, line->length, stdout); /* main says when it did not get there */
+        (void)fwrite(line->text, 1, line->length, stdout); /* main() reports write errors */
         (void)fflush(stdout);
     }
     strbuf_destroy(line);

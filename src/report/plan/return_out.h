@@ -10,7 +10,7 @@
 
 struct model;
 
-/* One server's turn, in the form of a run's steps. */
+/* Print the result for one server, formatted like a step of a run. */
 void return_print_step(bool is_json, const char *step, bool is_done, int64_t took_ns,
                        const char *text);
 

@@ -1,7 +1,7 @@
 /*
  * check_prometheus.c - a readiness report in Prometheus' text exposition format.
  *
- * Rules: what is unknown has no age sample; results are numbers whose meaning stands in HELP.
+ * Rules: an unknown age has no sample. Results are numbers, explained in HELP.
  * See:   docs/FORMATS.md "Check"
  */
 #include "check.h"

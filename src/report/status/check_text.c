@@ -1,9 +1,7 @@
 /*
- * check_text.c - a readiness report for people.
+ * check_text.c - a readiness report as text: would a failover work, and what to do if not.
  *
- * Why:   one look tells whether a failover would work, and what to do where it would not.
- * How:   one line a check, aligned; under a check that is not GO, its bad items and the remedy.
- * Rules: never more than a few items a check; how many are left out is said.
+ * One line per check, then the remedy and up to ITEMS_SHOWN failing items of each that is not GO.
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
@@ -87,7 +85,7 @@ static void print_items(const struct ready_check *check, struct strbuf *out)
     }
 }
 
-/* Worst first, as they outrank each other. */
+/* Worst result first. */
 static void print_details(const struct ready_report *report, struct strbuf *out)
 {
     for (int result = READY_STOP; result >= READY_GO; result--) {

@@ -1,7 +1,6 @@
 /*
- * plain_lines.c - what a model says that is new, as lines with their times.
+ * plain_lines.c - the model's changes as timestamped lines, for `--plain` both live and in replay.
  *
- * Why:   live and in replay `--plain` says the same.
  * See:   plain.c, replay_plain.c
  */
 #include "plain_lines.h"
@@ -21,16 +20,17 @@ void plain_line_print(struct strbuf *out, int64_t at_ns, enum severity severity,
     strbuf_printf(out, "%s %-2s %s\n", when, glyphs[severity], text);
 }
 
-static void print_news(struct plain_lines *lines, const struct model *model, struct strbuf *out)
+static void print_new_lines(struct plain_lines *lines, const struct model *model,
+                            struct strbuf *out)
 {
     uint64_t all = model_lines(model);
-    uint64_t news = all - lines->printed;
-    if (news > view_changes(model)) {
+    uint64_t unprinted = all - lines->printed;
+    if (unprinted > view_changes(model)) {
         strbuf_printf(out, "(%llu lines were dropped)\n",
-                      (unsigned long long)(news - view_changes(model)));
-        news = view_changes(model);
+                      (unsigned long long)(unprinted - view_changes(model)));
+        unprinted = view_changes(model);
     }
-    for (uint64_t i = news; i > 0; i--) {
+    for (uint64_t i = unprinted; i > 0; i--) {
         struct change_view change;
         view_change(model, (size_t)i - 1, &change);
         plain_line_print(out, change.at_ns, change.severity, change.text);
@@ -38,7 +38,6 @@ static void print_news(struct plain_lines *lines, const struct model *model, str
     lines->printed = all;
 }
 
-/* What is concluded from the news. */
 static void print_verdicts(struct plain_lines *lines, const struct model *model, struct strbuf *out)
 {
     enum severity severity;
@@ -54,7 +53,7 @@ static void print_verdicts(struct plain_lines *lines, const struct model *model,
 
 void plain_lines_print(struct plain_lines *lines, const struct model *model, struct strbuf *out)
 {
-    print_news(lines, model, out);
+    print_new_lines(lines, model, out);
     print_verdicts(lines, model, out);
 }
 

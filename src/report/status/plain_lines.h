@@ -1,5 +1,5 @@
 /*
- * plain_lines.h - what a model says that is new, as lines with their times.
+ * plain_lines.h - the model's changes as timestamped lines, for `--plain`.
  */
 #ifndef FARSHORE_REPORT_PLAIN_LINES_H
 #define FARSHORE_REPORT_PLAIN_LINES_H
@@ -12,7 +12,7 @@
 #include "farshore/core/names.h"
 #include "plain_verdict.h"
 
-/* What was said last. Zeroed at the start: then all that the log holds is new. */
+/* What has been printed. When zeroed, the whole log counts as new. */
 struct plain_lines {
     uint64_t printed; /* of model_lines() */
     struct plain_verdict said;
@@ -21,10 +21,10 @@ struct plain_lines {
 
 void plain_line_print(struct strbuf *out, int64_t at_ns, enum severity severity, const char *text);
 
-/* Add the log's new lines, then what is concluded from them. */
+/* Append the new log lines, then any new verdicts and advice. */
 void plain_lines_print(struct plain_lines *lines, const struct model *model, struct strbuf *out);
 
-/* What is so, whether it is new or not: regions, links, mirrors by state, DNS, Kubernetes. */
+/* Append the current state: regions, links, mirrors by state, DNS and Kubernetes. */
 void plain_state_print(const struct model *model, struct strbuf *out);
 
 #endif

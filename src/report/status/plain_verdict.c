@@ -1,10 +1,8 @@
 /*
- * plain_verdict.c - what `--plain` says beside the log's lines.
+ * plain_verdict.c - the lines that `--plain` adds to the log: confidence, dissent and advice.
  *
- * Why:   the log tells what changed; whoever listens also needs how sure it is, who disagrees, and
- *        what to do.
- * How:   compares with what was said last: a verdict's number, the step's kind, region and severity
- *        (never its text, in which seconds run down), our own link.
+ * Changes are detected by the transition count, the own-link verdict, and the step's kind, region
+ * and severity. The step's text is not compared, because it contains a countdown.
  */
 #include "plain_verdict.h"
 
@@ -15,8 +13,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
 
-/* Who agrees and who does not, and what would change it, of the region as it is now. */
-static void say_region(const struct model *model, const char *name, char *text)
+/* Append which signals agree and disagree now, and what would change the verdict. */
+static void append_evidence(const struct model *model, const char *name, char *text)
 {
     struct region_view region;
     struct verdict_view verdict;
@@ -42,13 +40,13 @@ static void say_region(const struct model *model, const char *name, char *text)
     }
 }
 
-static bool next_transition(struct plain_verdict *said, const struct model *model,
+static bool next_transition(struct plain_verdict *printed, const struct model *model,
                             enum severity *severity, char *text)
 {
     struct transition_view row;
-    while (said->transitions < view_transitions(model)) {
-        if (!view_transition(model, said->transitions++, &row)) {
-            continue; /* not kept any more; the log counts what came too fast */
+    while (printed->transitions < view_transitions(model)) {
+        if (!view_transition(model, printed->transitions++, &row)) {
+            continue; /* no longer stored; the log counts dropped lines */
         }
         (void)snprintf(text, PLAIN_LINE_BYTES, "verdict %s %s -> %s: confidence %s", row.region,
                        name_of(&names_verdict, row.before), name_of(&names_verdict, row.after),
@@ -56,25 +54,25 @@ static bool next_transition(struct plain_verdict *said, const struct model *mode
         *severity = severity_of_verdict(row.after);
         struct transition_view later;
         bool is_last = true;
-        for (uint64_t i = said->transitions; i < view_transitions(model); i++) {
+        for (uint64_t i = printed->transitions; i < view_transitions(model); i++) {
             is_last = is_last &&
                       !(view_transition(model, i, &later) && text_equal(later.region, row.region));
         }
         if (is_last) {
-            say_region(model, row.region, text);
+            append_evidence(model, row.region, text);
         }
         return true;
     }
     return false;
 }
 
-static bool next_own_link(struct plain_verdict *said, const struct model *model,
+static bool next_own_link(struct plain_verdict *printed, const struct model *model,
                           enum severity *severity, char *text)
 {
     struct session_view session;
     struct witness_view controls[CONTROLS_MOST];
     view_session(model, &session);
-    if (said->has_begun && session.own_link == said->own_link) {
+    if (printed->has_begun && session.own_link == printed->own_link) {
         return false;
     }
     size_t count = view_controls(model, controls);
@@ -84,69 +82,69 @@ static bool next_own_link(struct plain_verdict *said, const struct model *model,
     }
     (void)snprintf(text, PLAIN_LINE_BYTES,
                    "my connection %s%s%s: %zu of %zu controls, %u of %u connections",
-                   said->has_begun ? name_of(&names_verdict, said->own_link) : "",
-                   said->has_begun ? " -> " : "", name_of(&names_verdict, session.own_link), up,
+                   printed->has_begun ? name_of(&names_verdict, printed->own_link) : "",
+                   printed->has_begun ? " -> " : "", name_of(&names_verdict, session.own_link), up,
                    count, session.connections_up, session.connections_all);
     *severity =
         session.own_link == VERDICT_BLIND ? SEV_CRIT : severity_of_verdict(session.own_link);
-    said->own_link = session.own_link;
+    printed->own_link = session.own_link;
     return true;
 }
 
-static bool next_step(struct plain_verdict *said, const struct model *model,
+static bool next_step(struct plain_verdict *printed, const struct model *model,
                       enum severity *severity, char *text)
 {
     struct step_view step;
     view_step(model, &step);
-    bool is_same = said->has_step && step.kind == said->step &&
-                   step.severity == said->step_severity &&
-                   text_equal(step.region != NULL ? step.region : "", said->step_region);
+    bool is_same = printed->has_step && step.kind == printed->step &&
+                   step.severity == printed->step_severity &&
+                   text_equal(step.region != NULL ? step.region : "", printed->step_region);
     if (is_same || step.text[0] == '\0') {
         return false;
     }
     (void)snprintf(text, PLAIN_LINE_BYTES, "next: %s%s%s", step.text,
                    step.cost[0] != '\0' ? "; " : "", step.cost);
     *severity = step.severity;
-    said->has_step = true;
-    said->step = step.kind;
-    said->step_severity = step.severity;
-    text_copy(said->step_region, sizeof(said->step_region), step.region);
+    printed->has_step = true;
+    printed->step = step.kind;
+    printed->step_severity = step.severity;
+    text_copy(printed->step_region, sizeof(printed->step_region), step.region);
     return true;
 }
 
 /* Evaluated once a second at most, because it walks every object. */
-static bool next_readiness(struct plain_verdict *said, const struct model *model,
+static bool next_readiness(struct plain_verdict *printed, const struct model *model,
                            enum severity *severity, char *text)
 {
     struct kube_overview overview;
-    if (model_mono_ns(model) < said->kube_due_mono_ns || !view_kube_is_polled(model) ||
+    if (model_mono_ns(model) < printed->kube_due_mono_ns || !view_kube_is_polled(model) ||
         !kube_overview_read(model, &overview)) {
         return false;
     }
-    said->kube_due_mono_ns = model_mono_ns(model) + NS_PER_S;
+    printed->kube_due_mono_ns = model_mono_ns(model) + NS_PER_S;
     if (overview.name[KUBE_STANDBY] == NULL ||
-        (said->has_readiness && said->readiness == overview.readiness &&
-         said->standby == overview.pair.standby)) {
+        (printed->has_readiness && printed->readiness == overview.readiness &&
+         printed->standby == overview.pair.standby)) {
         return false;
     }
     (void)snprintf(text, PLAIN_LINE_BYTES, "kubernetes standby %.64s %s: %s",
                    overview.name[KUBE_STANDBY], name_of(&names_kube_readiness, overview.readiness),
                    overview.reasons);
     *severity = overview.severity;
-    said->has_readiness = true;
-    said->readiness = overview.readiness;
-    said->standby = overview.pair.standby;
+    printed->has_readiness = true;
+    printed->readiness = overview.readiness;
+    printed->standby = overview.pair.standby;
     return true;
 }
 
-bool plain_verdict_next(struct plain_verdict *said, const struct model *model,
+bool plain_verdict_next(struct plain_verdict *printed, const struct model *model,
                         enum severity *severity, char *text)
 {
-    bool has_line = next_transition(said, model, severity, text);
+    bool has_line = next_transition(printed, model, severity, text);
     if (!has_line) {
-        has_line = next_own_link(said, model, severity, text);
-        said->has_begun = true;
+        has_line = next_own_link(printed, model, severity, text);
+        printed->has_begun = true;
     }
-    return has_line || next_step(said, model, severity, text) ||
-           next_readiness(said, model, severity, text);
+    return has_line || next_step(printed, model, severity, text) ||
+           next_readiness(printed, model, severity, text);
 }

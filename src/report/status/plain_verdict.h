@@ -1,5 +1,5 @@
 /*
- * plain_verdict.h - what `--plain` says beside the log's lines: verdicts, the next step, own link.
+ * plain_verdict.h - the `--plain` lines for verdicts, the next step and farshore's own connection.
  */
 #ifndef FARSHORE_REPORT_PLAIN_VERDICT_H
 #define FARSHORE_REPORT_PLAIN_VERDICT_H
@@ -14,7 +14,7 @@
 
 #define PLAIN_LINE_BYTES 512
 
-/* What was said last. Zeroed at the start: the first call says what is so then. */
+/* What was last printed. When zeroed, the first calls report the current state. */
 struct plain_verdict {
     bool has_begun;
     uint64_t transitions;
@@ -29,11 +29,9 @@ struct plain_verdict {
     int64_t kube_due_mono_ns;
 };
 
-/*
- * A line that has become due, written into text (PLAIN_LINE_BYTES); false when there is none more.
- * To be called until it says so, after each event or before the loop sleeps.
- */
-bool plain_verdict_next(struct plain_verdict *said, const struct model *model,
+/* Write the next pending line to text (PLAIN_LINE_BYTES). Call after each event, or before the loop
+ * sleeps, until it returns false. */
+bool plain_verdict_next(struct plain_verdict *printed, const struct model *model,
                         enum severity *severity, char *text);
 
 #endif

@@ -30,8 +30,8 @@ enum rank {
 struct judgement {
     enum status_exit code;
     enum rank rank;
-    bool is_blind;       /* what looks like an event may be our own link */
-    int64_t lag_warn_ns; /* a mirror further behind than this is a warning */
+    bool is_blind;       /* an apparent event may be our own link failing */
+    int64_t lag_warn_ns; /* a larger mirror lag is a warning */
     char why[VIEW_REASON_BYTES * 2];
 };
 
@@ -91,7 +91,7 @@ STATUS_SECTIONS
 void status_raise(struct judgement *out, enum status_exit code, const char *what,
                   const char *state);
 
-/* A warning about something that has happened: it is not hidden by what is unknown. */
+/* Raise a warning about an observed event. It outranks UNKNOWN. */
 void status_raise_event(struct judgement *out, const char *what, const char *state);
 
 /* Does a server of the region answer? True for NULL. */
@@ -101,7 +101,7 @@ bool status_region_answers(const struct model *model, const char *name);
 
 struct metric {
     const char *name, *help;
-    const struct name_table *words; /* that explain its codes; NULL: a plain number */
+    const struct name_table *words; /* names of its codes; NULL for a plain number */
 };
 
 struct metric_row {

@@ -2,8 +2,8 @@
  * status.c - walk the sections for JSON, text, metrics and the exit code.
  *
  * Why:   scripts act on the exit code; it must never be 0 while something is wrong or not known.
- * How:   each section may raise it; critical outranks unknown, unknown outranks warning. But what has
- *        happened, a region that fell silent or a mirror that stands still, is not hidden by what is unknown.
+ * How:   each section may raise it. Critical outranks unknown, which outranks warning, except that
+ *        an observed event (a silent region, a stalled mirror) outranks unknown.
  * See:   section.h; docs/FORMATS.md "Status"
  */
 #include "status.h"
@@ -98,7 +98,7 @@ bool status_region_answers(const struct model *model, const char *name)
     return name == NULL;
 }
 
-static struct judgement judge_all(const struct model *model, int64_t lag_warn_ns)
+static struct judgement evaluate_sections(const struct model *model, int64_t lag_warn_ns)
 {
     struct session_view session;
     const struct status_section *section = NULL;
@@ -116,7 +116,7 @@ static struct judgement judge_all(const struct model *model, int64_t lag_warn_ns
 enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, char *why,
                               size_t why_bytes)
 {
-    struct judgement result = judge_all(model, lag_warn_ns);
+    struct judgement result = evaluate_sections(model, lag_warn_ns);
     (void)snprintf(why, why_bytes, "%s", result.why);
     return result.code;
 }
@@ -126,7 +126,7 @@ enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, ch
 void status_json(const struct model *model, int64_t lag_warn_ns, const char *config_path,
                  struct json_out *out)
 {
-    const struct judgement result = judge_all(model, lag_warn_ns);
+    const struct judgement result = evaluate_sections(model, lag_warn_ns);
     const struct status_section *section = NULL;
     struct session_view session;
     view_session(model, &session);
@@ -140,7 +140,7 @@ void status_json(const struct model *model, int64_t lag_warn_ns, const char *con
 void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
                  struct strbuf *out)
 {
-    const struct judgement result = judge_all(model, lag_warn_ns);
+    const struct judgement result = evaluate_sections(model, lag_warn_ns);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_TEXT, &at)) != NULL;) {
         section->text(&(struct status_input){model, &result, config_path}, out);
@@ -149,7 +149,7 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
 
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)
 {
-    const struct judgement result = judge_all(model, lag_warn_ns);
+    const struct judgement result = evaluate_sections(model, lag_warn_ns);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_METRICS, &at)) != NULL;) {
         section->metrics(&(struct status_input){model, &result, NULL}, out);

@@ -33,12 +33,8 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
 /* The text exposition format; ends with a line feed. */
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);
 
-/*
- * The exit code, FORMATS.md "Status"'s table.
- *
- * lag_warn_ns  a mirror further behind than this is a warning.
- * why          one line that names the first reason; at least VIEW_REASON_BYTES.
- */
+/* The exit code; see the table in FORMATS.md "Status". A mirror lag above lag_warn_ns is a warning.
+ * `why` (at least VIEW_REASON_BYTES) receives the first reason as one line. */
 enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, char *why,
                               size_t why_bytes);
 

@@ -1,6 +1,6 @@
 /*
- * status_account.c - what `status` says in place of servers, links and the meta group, where there is
- * no system account.
+ * status_account.c - replaces servers, links and the meta group in `status` without a system
+ * account.
  */
 #include "farshore/core/view_account_api.h"
 #include "section.h"
@@ -32,7 +32,7 @@ static void text_account(const struct status_input *in, struct strbuf *out)
     }
 }
 
-static void judge_account(const struct model *model, struct judgement *out)
+static void evaluate_account(const struct model *model, struct judgement *out)
 {
     struct meta_view meta;
     if (view_has_system_account(model)) {
@@ -51,5 +51,5 @@ static void judge_account(const struct model *model, struct judgement *out)
 const struct status_section section_account = {
     .json = json_account,
     .text = text_account,
-    .judge = judge_account,
+    .judge = evaluate_account,
 };

@@ -66,7 +66,7 @@ static void metrics_alarms(const struct status_input *in, struct strbuf *out)
     }
 }
 
-static void judge_alarms(const struct model *model, struct judgement *out)
+static void evaluate_alarms(const struct model *model, struct judgement *out)
 {
     struct alarms_view alarms;
     char text[ALARM_TEXT_BYTES];
@@ -86,5 +86,5 @@ const struct status_section section_alarms = {
     .json = json_alarms,
     .text = text_alarms,
     .metrics = metrics_alarms,
-    .judge = judge_alarms,
+    .judge = evaluate_alarms,
 };

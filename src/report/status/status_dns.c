@@ -173,8 +173,7 @@ static void metrics_dns(const struct status_input *in, struct strbuf *out)
     status_metrics(model, target, view_dns_count(model), read_target, out);
 }
 
-/* Where users are sent. What is wrong of a name stands in words; the worst one speaks. */
-static void judge_dns(const struct model *model, struct judgement *out)
+static void evaluate_dns(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
     for (uint32_t i = 0; i < view_dns_count(model); i++) {
@@ -192,5 +191,5 @@ const struct status_section section_dns = {
     .json = json_dns,
     .text = text_dns,
     .metrics = metrics_dns,
-    .judge = judge_dns,
+    .judge = evaluate_dns,
 };

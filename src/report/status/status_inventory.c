@@ -50,7 +50,7 @@ static void json_inventory(const struct status_input *in, struct json_out *out)
     json_close(out, ']');
 }
 
-/* Only the streams about which there is more to say than the table of mirrors does. */
+/* Lists only the streams that need more explanation than the table of mirrors gives. */
 static void text_inventory(const struct status_input *in, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM", "IN A FAILOVER", "WHY", NULL};
@@ -98,7 +98,7 @@ static void metrics_inventory(const struct status_input *in, struct strbuf *out)
 }
 
 /* section_loss reports the streams without a mirror, once that is overdue. */
-static void judge_inventory(const struct model *model, struct judgement *out)
+static void evaluate_inventory(const struct model *model, struct judgement *out)
 {
     const struct fate_options options = fate_as_configured(model);
     struct stream_fate fate;
@@ -115,5 +115,5 @@ const struct status_section section_inventory = {
     .json = json_inventory,
     .text = text_inventory,
     .metrics = metrics_inventory,
-    .judge = judge_inventory,
+    .judge = evaluate_inventory,
 };

@@ -29,7 +29,7 @@ static bool has_numbers(const struct kube_list_view *list)
     return list->trust != TRUST_UNKNOWN && list->state != KUBE_LIST_NOT_INSTALLED;
 }
 
-/* A health check that is overdue says nothing about the present. */
+/* An overdue health check counts as unknown. */
 static enum kube_api_state api_state(const struct kube_view *view)
 {
     return view->api.trust == TRUST_OK ? view->api.state : KUBE_API_UNKNOWN;
@@ -293,7 +293,7 @@ static void metrics_kube(const struct status_input *in, struct strbuf *out)
 
 /* ---- the exit code ---- */
 
-static void judge_kube(const struct model *model, struct judgement *out)
+static void evaluate_kube(const struct model *model, struct judgement *out)
 {
     struct kube_view view;
     char what[VIEW_REASON_BYTES];
@@ -307,5 +307,5 @@ const struct status_section section_kube = {
     .json = json_kube,
     .text = text_kube,
     .metrics = metrics_kube,
-    .judge = judge_kube,
+    .judge = evaluate_kube,
 };

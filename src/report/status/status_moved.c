@@ -105,8 +105,8 @@ static void metrics_moved(const struct status_input *in, struct strbuf *out)
     }
 }
 
-/* A region whose streams are elsewhere, or nowhere. It may have been there all the while. */
-static void judge_moved(const struct model *model, struct judgement *out)
+/* Reports a region whose streams were failed over or fenced, even if it was never down. */
+static void evaluate_moved(const struct model *model, struct judgement *out)
 {
     static const char *const words[] = {
         [MOVED_NOTHING] = "",
@@ -130,5 +130,5 @@ static void judge_moved(const struct model *model, struct judgement *out)
 const struct status_section section_moved = {
     .json = json_moved,
     .metrics = metrics_moved,
-    .judge = judge_moved,
+    .judge = evaluate_moved,
 };

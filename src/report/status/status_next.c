@@ -7,7 +7,7 @@
 #include "report/format/command_out.h"
 #include "section.h"
 
-/* False: no command begins the step. */
+/* Returns false if the step has no command. */
 static bool put_command(const struct status_input *in, const struct step_view *step,
                         struct strbuf *out)
 {

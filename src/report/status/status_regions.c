@@ -1,5 +1,5 @@
 /*
- * status_regions.c - regions, the witnesses behind their verdicts, and our own link, in `status`.
+ * status_regions.c - regions, their health signals (witnesses) and our own link, in `status`.
  */
 #include <stdio.h>
 #include <string.h>
@@ -49,7 +49,7 @@ static void put_controls(struct json_out *out, const struct model *model)
     json_close(out, ']');
 }
 
-/* The ids of those that contradict the verdict. */
+/* The ids of the witnesses that contradict the verdict. */
 static void put_dissent(struct json_out *out, const struct model *model, size_t region)
 {
     struct witness_view rows[WITNESSES_MOST];
@@ -193,7 +193,7 @@ static struct metric_row read_verdict(const struct model *model, size_t i)
     };
 }
 
-/* The name is the identity: an id is only the place in a list. */
+/* The label is the witness's name, because its id is only a position in a list. */
 static void put_witness_metrics(const struct model *model, struct strbuf *out)
 {
     struct witness_view rows[WITNESSES_MOST];
@@ -411,7 +411,7 @@ static enum status_exit exit_of_verdict(enum verdict verdict)
     return STATUS_UNKNOWN;
 }
 
-static void judge_regions(const struct model *model, struct judgement *out)
+static void evaluate_regions(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
     size_t answering = 0;
@@ -436,7 +436,7 @@ const struct status_section section_regions = {
     .json = json_regions,
     .text = text_regions,
     .metrics = metrics_regions,
-    .judge = judge_regions,
+    .judge = evaluate_regions,
 };
 
 /* ---- our own link ---- */
@@ -454,8 +454,8 @@ static void json_own_link(const struct status_input *in, struct json_out *out)
     json_close(out, '}');
 }
 
-/* After the regions: one that is down takes our connection to it along. */
-static void judge_own_link(const struct model *model, struct judgement *out)
+/* Runs after the regions, because a region that is down also breaks our connection to it. */
+static void evaluate_own_link(const struct model *model, struct judgement *out)
 {
     struct witness_view controls[CONTROLS_MOST];
     char what[VIEW_REASON_BYTES] = "my connection is DEGRADED";
@@ -483,5 +483,5 @@ static void judge_own_link(const struct model *model, struct judgement *out)
 
 const struct status_section section_own_link = {
     .json = json_own_link,
-    .judge = judge_own_link,
+    .judge = evaluate_own_link,
 };

@@ -93,9 +93,8 @@ static void metrics_servers(const struct status_input *in, struct strbuf *out)
     status_metrics(model, server_metrics, view_servers(model), read_server, out);
 }
 
-/* Mirrors are found in the servers' lists of streams: before all have told theirs, none may be
- * missed. */
-static void judge_servers(const struct model *model, struct judgement *out)
+/* Mirrors may be missing until every server has reported its streams. */
+static void evaluate_servers(const struct model *model, struct judgement *out)
 {
     for (size_t i = 0; i < view_servers(model); i++) {
         struct server_view server;
@@ -111,7 +110,7 @@ const struct status_section section_servers = {
     .json = json_servers,
     .text = text_servers,
     .metrics = metrics_servers,
-    .judge = judge_servers,
+    .judge = evaluate_servers,
 };
 
 /* ---- links ---- */
@@ -196,8 +195,9 @@ static void metrics_links(const struct status_input *in, struct strbuf *out)
     status_metrics(model, link_metrics, view_links(model), read_link, out);
 }
 
-/* Of a silent region the verdict speaks; one that answers and tells no links hides them. */
-static void judge_links(const struct model *model, struct judgement *out)
+/* An unknown link is reported only if its region responds; otherwise the region's verdict covers
+ * it. */
+static void evaluate_links(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
     for (size_t i = 0; i < view_links(model); i++) {
@@ -218,7 +218,7 @@ const struct status_section section_links = {
     .json = json_links,
     .text = text_links,
     .metrics = metrics_links,
-    .judge = judge_links,
+    .judge = evaluate_links,
 };
 
 /* ---- the meta group ---- */
@@ -325,7 +325,7 @@ static void metrics_meta(const struct status_input *in, struct strbuf *out)
     }
 }
 
-/* Does any server that we know have it? Without JetStream there is no quorum to know. */
+/* Without JetStream on any known server there is no quorum to report. */
 static bool has_jetstream(const struct model *model)
 {
     for (size_t i = 0; i < view_servers(model); i++) {
@@ -338,7 +338,7 @@ static bool has_jetstream(const struct model *model)
     return false;
 }
 
-static void judge_meta(const struct model *model, struct judgement *out)
+static void evaluate_meta(const struct model *model, struct judgement *out)
 {
     struct meta_view meta;
     char what[VIEW_REASON_BYTES];
@@ -372,5 +372,5 @@ const struct status_section section_meta = {
     .json = json_meta,
     .text = text_meta,
     .metrics = metrics_meta,
-    .judge = judge_meta,
+    .judge = evaluate_meta,
 };

@@ -139,8 +139,8 @@ static void metrics_sources(const struct status_input *in, struct strbuf *out)
     status_metrics(in->model, source_metrics, view_sources(in->model), read_source, out);
 }
 
-/* Elsewhere no failover depends on a source. */
-static void judge_sources(const struct model *model, struct judgement *out)
+/* Sources matter for a failover only with virtual streams. */
+static void evaluate_sources(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
     size_t count = view_topology(model) == TOPOLOGY_VIRTUAL_STREAMS ? view_sources(model) : 0;
@@ -162,5 +162,5 @@ const struct status_section section_sources = {
     .json = json_sources,
     .text = text_sources,
     .metrics = metrics_sources,
-    .judge = judge_sources,
+    .judge = evaluate_sources,
 };

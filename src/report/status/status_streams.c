@@ -69,7 +69,7 @@ static void json_mirrors(const struct status_input *in, struct json_out *out)
     json_close(out, ']');
 }
 
-/* ">1.7s": behind since before we looked, by at least that. */
+/* ">1.7s" is a lower bound: the mirror was already lagging when monitoring began. */
 static void cell_lag(struct table *table, const struct mirror_view *mirror)
 {
     char text[CELL_BYTES] = "-";
@@ -185,23 +185,25 @@ static void metrics_mirrors(const struct status_input *in, struct strbuf *out)
     status_metrics(model, mirror_metrics, view_mirrors(model), read_mirror, out);
 }
 
-/* No silence of the origin's region explains it: a stream was deleted, or is not told. */
+/*
+ * The data is stale although the origin's region responds: a stream was deleted or is not reported.
+ */
 static bool is_unexplained(const struct model *model, const struct mirror_view *mirror)
 {
     return mirror->state == MIRROR_LAST_KNOWN &&
            status_region_answers(model, mirror->origin_region);
 }
 
-static void judge_mirrors(const struct model *model, struct judgement *out)
+static void evaluate_mirrors(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
-    char room[VIEW_QUALIFIED_BYTES];
+    char name_buffer[VIEW_QUALIFIED_BYTES];
     bool has_accounts = view_has_several_accounts(model);
     for (size_t i = 0; i < view_mirrors(model) && out->rank < RANK_EVENT; i++) {
         struct mirror_view mirror;
         view_mirror(model, i, &mirror);
         const char *name =
-            view_qualified(has_accounts ? mirror.account : NULL, mirror.stream, room);
+            view_qualified(has_accounts ? mirror.account : NULL, mirror.stream, name_buffer);
         if (mirror.state == MIRROR_STALLED || mirror.state == MIRROR_ASLEEP) {
             snprintf(what, sizeof(what), "mirror %.70s", name);
             status_raise_event(out, what, name_of(&names_mirror_state, mirror.state));
@@ -227,7 +229,7 @@ const struct status_section section_mirrors = {
     .json = json_mirrors,
     .text = text_mirrors,
     .metrics = metrics_mirrors,
-    .judge = judge_mirrors,
+    .judge = evaluate_mirrors,
 };
 
 /* ---- the loss of all mirrors together, and streams without a mirror ---- */
@@ -293,7 +295,7 @@ static void metrics_loss(const struct status_input *in, struct strbuf *out)
         (struct prom_sample){coverage.is_known, false, coverage.bare});
 }
 
-static void judge_loss(const struct model *model, struct judgement *out)
+static void evaluate_loss(const struct model *model, struct judgement *out)
 {
     struct coverage_view coverage;
     char what[VIEW_REASON_BYTES];
@@ -313,5 +315,5 @@ static void judge_loss(const struct model *model, struct judgement *out)
 const struct status_section section_loss = {
     .json = json_loss,
     .metrics = metrics_loss,
-    .judge = judge_loss,
+    .judge = evaluate_loss,
 };

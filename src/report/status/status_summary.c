@@ -1,5 +1,5 @@
 /*
- * status_summary.c - the exit code with its reason, and what the model had no room for, in `status`.
+ * status_summary.c - the exit code with its reason, and the model's overflow counts, in `status`.
  */
 #include <stdio.h>
 
@@ -67,8 +67,8 @@ static void metrics_summary(const struct status_input *in, struct strbuf *out)
                 (struct prom_sample){in->result->lag_warn_ns > 0, true, in->result->lag_warn_ns});
 }
 
-/* The cause before its effects: without an answer all the rest is unknown. */
-static void judge_summary(const struct model *model, struct judgement *out)
+/* Runs first: a connection or credentials failure is the cause of all other unknowns. */
+static void evaluate_summary(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES * 2];
     if (out->is_blind) {
@@ -89,7 +89,7 @@ const struct status_section section_summary = {
     .json = json_summary,
     .text = text_summary,
     .metrics = metrics_summary,
-    .judge = judge_summary,
+    .judge = evaluate_summary,
 };
 
 /* ---- overflow ---- */
@@ -140,7 +140,7 @@ static void metrics_overflow(const struct status_input *in, struct strbuf *out)
                 prom_count((int64_t)lost.queue));
 }
 
-static void judge_overflow(const struct model *model, struct judgement *out)
+static void evaluate_overflow(const struct model *model, struct judgement *out)
 {
     struct model_overflow lost = model_overflow(model);
     uint64_t all = lost.regions + lost.servers + lost.streams + lost.mirrors + lost.probes +
@@ -154,5 +154,5 @@ const struct status_section section_overflow = {
     .json = json_overflow,
     .text = text_overflow,
     .metrics = metrics_overflow,
-    .judge = judge_overflow,
+    .judge = evaluate_overflow,
 };

@@ -208,7 +208,7 @@ static void metrics_quorums(const struct status_input *in, struct strbuf *out)
     }
 }
 
-static void judge_quorums(const struct model *model, struct judgement *out)
+static void evaluate_quorums(const struct model *model, struct judgement *out)
 {
     struct stretch_view stretch;
     view_stretch(model, &stretch);
@@ -230,5 +230,5 @@ const struct status_section section_topology = {
 const struct status_section section_quorums = {
     .text = text_quorums,
     .metrics = metrics_quorums,
-    .judge = judge_quorums,
+    .judge = evaluate_quorums,
 };

@@ -117,7 +117,7 @@ static struct metric_row read_transfer(const struct model *model, size_t i)
     struct transfer_view view;
     view_transfer(model, i, &view);
     bool is_known = view.trust == TRUST_OK;
-    int64_t nanos = 0; /* a sample has no decimals, or nine */
+    int64_t nanos = 0; /* printed like seconds, with nine decimals */
     bool has_cost = is_known && view.month_micros >= 0 &&
                     !__builtin_mul_overflow(view.month_micros, NANOS_PER_MICRO, &nanos);
     return (struct metric_row){

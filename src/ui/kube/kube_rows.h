@@ -55,7 +55,7 @@ enum kube_side kube_side_at(const struct kube_clusters *clusters, int column);
 void kube_rows_walk(const struct kube_clusters *clusters,
                     void (*visit)(void *context, const struct kube_row *row), void *context);
 
-/* kube_cells.c: what one cluster has of a row, as clauses. Returns the role to show it in. */
+/* kube_cells.c: one cluster's cell of a row. Returns the role to show it in. */
 enum theme_role kube_cell_text(const struct kube_clusters *clusters, const struct kube_row *row,
                                enum kube_side side, char out[KUBE_CELL_BYTES]);
 

@@ -63,7 +63,7 @@ static bool matches(const struct kube_row *row, const char *filter)
            text_holds(row->kind_name, filter) || text_holds(row->state, filter);
 }
 
-/* The popup's title follows from it: "api - Deployment in shop". */
+/* The identity also forms the popup's title: "api - Deployment in shop". */
 static void identify(const struct kube_row *row, struct ui_identity *out)
 {
     char group[UI_NAME_BYTES];

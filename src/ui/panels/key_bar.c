@@ -125,7 +125,7 @@ static void draw_form_keys(const struct screen *screen, struct line *line)
     line_segments(line, parts, 7, 2);
 }
 
-/* What a key bar's key does in the past; the second action is the other way. */
+/* A key bar entry in replay. `other` is the same action in the opposite direction. */
 struct replay_key {
     enum action action, other;
     int rank;
@@ -190,7 +190,7 @@ static void draw_replay_keys(const struct screen *screen, struct line *line)
     line_segments(line, parts, (int)(ARRAY_COUNT(keys)), 2);
 }
 
-/* What stands before a prompt's text, and while that is empty behind it. */
+/* Each prompt's label, and the hint shown while its text is empty. */
 static const struct {
     const char *before, *hint;
 } prompts[UI_PROMPTS] = {
@@ -202,7 +202,7 @@ static const struct {
     [PROMPT_MARK] = {"mark this moment: ", "a note for the review; ENTER saves it"},
 };
 
-/* Behind the text: what is wrong with it, or what is expected while it is empty. */
+/* After the text: an error message, or the hint if the text is empty. */
 static void draw_prompt_hint(const struct screen *screen, struct line *line)
 {
     const struct ui_state *state = screen->state;

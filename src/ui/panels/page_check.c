@@ -1,12 +1,8 @@
 /*
- * page_check.c - the page of `:check`: would a failover work now?
+ * page_check.c - the `:check` page: the result of `farshore check` inside the console.
  *
- * Why:   whoever stands before a failover wants the same answer as `farshore check` gives, without
- *        leaving the screen.
- * How:   draws the report that the app handed over: worst checks first, each with its evidence, its
- *        bad items and what to do.
- * Rules: the report is of one moment; its age stands in the first line. Without one the page says
- *        that it is on its way.
+ * Shows the app's report with its age, worst checks first, each with evidence, failing items and
+ * remedy. While a check runs, the page shows its progress.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * page_connections.c - the busiest client connections of all servers.
  *
- * Rules: the table comes from the program, not from the model, so a replay has none. A row that the last
+ * Rules: the table comes from the app, not the model, so a replay has none. A row that the last
  *        poll did not list is stale: it has closed, or others have become busier.
  * See:   include/farshore/core/connections.h; tests/unit/ui/panels/test_list_pages.c
  */

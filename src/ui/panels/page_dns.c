@@ -1,10 +1,9 @@
 /*
- * page_dns.c - the page behind `d`: each record, and what everybody who was asked says of it.
+ * page_dns.c - the DNS page (`d`): each record, and every queried server's answer.
  *
- * Why:   a name that leads users to the wrong place has one who says so, and an end; here both are found.
- * How:   each record, the worst first: where it leads in words, how far a change is, what else is wrong, and a
- *        line an answer.
- * Rules: an old answer is marked by a word; what is left of a TTL is as the model counts it down.
+ * Why:   it shows which server still returns a wrong address, and when that answer expires.
+ * How:   worst record first: its target, the progress of a change, warnings, and a line per answer.
+ * Rules: outdated answers are marked OLD. Remaining TTLs are counted down by the model.
  * See:   dns.c; docs/CONCEPTS.md "DNS"
  */
 #include <stdio.h>
@@ -20,26 +19,26 @@
 #define ROLE_COLS 8
 #define REGION_COLS 8
 #define TTL_COLS 5
-#define SAYS_LEAST 8
-#define ALL_COLS 60 /* from which on there is room for roles and regions */
+#define ANSWER_COLS_LEAST 8
+#define ALL_COLS 60 /* minimum width for the role and region columns */
 #define SERIAL_COLS 11
 #define RTT_COLS 7
 #define AGE_COLS 5
 #define MARK_COLS 4 /* " OLD" */
 
-/* Where the columns of the answers stand; 0: there is no room for it. */
+/* The x positions of the answer columns; 0 if a column does not fit. */
 struct answer_columns {
-    int server, says, region, ttl, serial, rtt, age, mark;
+    int server, value, region, ttl, serial, rtt, age, mark;
 };
 
-/* What an answer says: the values, or why there are none. */
-static const char *says_of(const struct dns_answer_view *answer)
+/* The answer's values, or the reason why there are none. */
+static const char *answer_text(const struct dns_answer_view *answer)
 {
     return answer->values[0] != '\0' ? answer->values
                                      : name_of(&names_dns_outcome, answer->outcome);
 }
 
-/* What is said has the room that it needs, up to half of it; who says it has the rest. */
+/* The answer column gets the width it needs, up to half; the server column gets the rest. */
 static struct answer_columns columns_of(const struct screen *screen, const struct area *area,
                                         uint32_t index)
 {
@@ -47,7 +46,7 @@ static struct answer_columns columns_of(const struct screen *screen, const struc
                                  .mark = area->cols - MARK_COLS - 1};
     struct dns_answer_view answer;
     int end = out.age;
-    int says = SAYS_LEAST;
+    int value = ANSWER_COLS_LEAST;
 
     if (area->cols >= LAYOUT_WIDE_COLS) {
         out.rtt = end -= RTT_COLS + 1;
@@ -60,11 +59,11 @@ static struct answer_columns columns_of(const struct screen *screen, const struc
     out.server = area->cols >= ALL_COLS ? LABEL_AT + ROLE_COLS + 1 : LABEL_AT;
     for (uint32_t i = 0; i < view_dns_answers(screen->model, index); i++) {
         view_dns_answer(screen->model, index, i, &answer);
-        int cols = grid_text_cols(says_of(&answer), area->grid->is_ascii);
-        says = cols > says ? cols : says;
+        int cols = grid_text_cols(answer_text(&answer), area->grid->is_ascii);
+        value = cols > value ? cols : value;
     }
     int most = (end - out.server) / 2;
-    out.says = end - (says < most ? says : most) - 1;
+    out.value = end - (value < most ? value : most) - 1;
     return out;
 }
 
@@ -80,7 +79,7 @@ static void draw_heads(const struct area *area, int y, const struct answer_colum
 
     line_to(&line, LABEL_AT);
     line_put(&line, ROLE_HEAD, "SERVER");
-    line.at = at->says;
+    line.at = at->value;
     line_put(&line, ROLE_HEAD, "ANSWER");
     if (at->region > 0) {
         line.at = at->region;
@@ -125,13 +124,13 @@ static void draw_numbers(struct line *line, const struct dns_answer_view *answer
     line_age(line, answer->trust == TRUST_OK ? ROLE_DIM : ROLE_STALE, AGE_COLS, answer->age_ns);
 }
 
-/* Returns the next row: values that have no room in their column follow in rows of their own. */
+/* Returns the next row. Values too long for their column continue in extra rows. */
 static int draw_answer(const struct area *area, int y, const struct dns_answer_view *answer,
                        bool has_values, const struct answer_columns *at)
 {
     struct line line = line_begin(area, y);
     bool is_old =
-        answer->is_old && has_values; /* where a record is gone the old answers are the good ones */
+        answer->is_old && has_values; /* if the record is gone, old answers are the good ones */
     enum theme_role role = answer->trust != TRUST_OK   ? ROLE_STALE
                            : is_old                    ? ROLE_WARN
                            : answer->values[0] != '\0' ? ROLE_TEXT
@@ -140,8 +139,8 @@ static int draw_answer(const struct area *area, int y, const struct dns_answer_v
     if (at->server > LABEL_AT) {
         put_in(&line, ROLE_LABEL, LABEL_AT, at->server, name_of(&names_dns_role, answer->role));
     }
-    put_in(&line, ROLE_TEXT, at->server, at->says, answer->server);
-    put_in(&line, role, at->says, at->region > 0 ? at->region : at->ttl, says_of(answer));
+    put_in(&line, ROLE_TEXT, at->server, at->value, answer->server);
+    put_in(&line, role, at->value, at->region > 0 ? at->region : at->ttl, answer_text(answer));
     if (at->region > 0) {
         put_in(&line, role, at->region, at->ttl, answer->region != NULL ? answer->region : "-");
     }
@@ -150,15 +149,15 @@ static int draw_answer(const struct area *area, int y, const struct dns_answer_v
         line.at = at->mark + 1;
         line_put(&line, ROLE_WARN, "OLD");
     }
-    int room = (at->region > 0 ? at->region : at->ttl) - at->says - 1;
-    return grid_text_cols(says_of(answer), area->grid->is_ascii) <= room
+    int room = (at->region > 0 ? at->region : at->ttl) - at->value - 1;
+    return grid_text_cols(answer_text(answer), area->grid->is_ascii) <= room
                ? y + 1
-               : line_wrapped(area, y + 1, at->server, role, says_of(answer), NULL);
+               : line_wrapped(area, y + 1, at->server, role, answer_text(answer), NULL);
 }
 
-/* Where a record leads, for somebody who sees this page for the first time. */
-static void leads_text(const struct dns_record_view *record, const char *word, char *out,
-                       size_t out_bytes)
+/* Describe where a record points, in words. */
+static void target_text(const struct dns_record_view *record, const char *word, char *out,
+                        size_t out_bytes)
 {
     bool is_wrong = record->severity >= SEV_WARN;
     bool is_of_region = strcmp(word, "NO WRITES") != 0;
@@ -205,7 +204,7 @@ static int put_words(const struct area *area, int y, const char *label, enum the
 }
 
 /* "4 of 4 name servers, 2 of 5 resolvers; old answers expire in 41s". */
-static void spread_text(const struct dns_record_view *record, char *out, size_t out_bytes)
+static void propagation_text(const struct dns_record_view *record, char *out, size_t out_bytes)
 {
     char left[DURATION_TEXT_BYTES] = "";
 
@@ -239,7 +238,7 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
     if (record->provider != NULL) {
         line_printf(&line, ROLE_DIM, "provider %s", record->provider);
     }
-    leads_text(record, dns_state_word(screen->model, record), text, sizeof(text));
+    target_text(record, dns_state_word(screen->model, record), text, sizeof(text));
     return put_words(area, y + 1, "points", role_of_severity(record->severity), text);
 }
 
@@ -252,7 +251,7 @@ static int draw_record(const struct screen *screen, const struct area *area, int
 
     view_dns_record(screen->model, index, &record);
     y = draw_head(screen, area, y, &record);
-    spread_text(&record, text, sizeof(text));
+    propagation_text(&record, text, sizeof(text));
     if (record.remark != NULL) {
         y = put_words(area, y, "note", ROLE_TEXT, record.remark);
     }

@@ -1,9 +1,9 @@
 /*
- * page_evidence.c - everything that the verdicts rest on: the page behind `e`.
+ * page_evidence.c - the evidence page (`e`): everything that the verdicts are based on.
  *
- * How:   a block a region, the worst first: verdict, what would change it, the fence window, loss,
- *        every witness; then our own link, who takes writes, and the quorum.
- * Rules: the blocks are pure functions of what was read; the page only walks the model.
+ * How:   a block per region, worst first: verdict, what would change it, fence window, loss and
+ *        signals. Then our own link, the write probes and the quorum.
+ * Rules: the blocks are pure functions of their input structs; only the page reads the model.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 
 #define WIDE_COLS 72
 
-/* A text in whole words over as many rows as it needs, from a column on. Returns the next row. */
+/* Word-wrap a text, starting at `column`. Returns the next row. */
 static int put_words(const struct area *area, int y, int column, enum theme_role role,
                      const char *text)
 {
@@ -140,7 +140,7 @@ static int draw_loss(const struct evidence *evidence, const struct area *area, i
     return put_field(area, y, "if promoted now", role, text);
 }
 
-static int draw_way(const struct region_view *region, const struct area *area, int y)
+static int draw_connection(const struct region_view *region, const struct area *area, int y)
 {
     char text[2 * UI_NAME_BYTES];
 
@@ -168,7 +168,7 @@ int evidence_region_draw(const struct evidence *evidence, const struct area *are
     }
     y = draw_fence(evidence, area, y);
     y = draw_loss(evidence, area, y);
-    y = draw_way(&evidence->region, area, y);
+    y = draw_connection(&evidence->region, area, y);
     y = evidence->count > 0 ? evidence_heads_draw(area, y) : y;
     for (size_t i = 0; i < evidence->count; i++) {
         y = evidence_signal_draw(&evidence->witnesses[i], area, y);
@@ -283,7 +283,7 @@ static int draw_topology(const struct screen *screen, const struct area *area, i
     return topology_table_draw(screen->model, area, y, INT_MAX);
 }
 
-/* The one step, with what it costs in full: the top line has no room for all of it. */
+/* The advised step with its full cost, which does not fit in the top line. */
 static int draw_step(const struct screen *screen, const struct area *area, int y)
 {
     struct step_view step;

@@ -1,7 +1,5 @@
 /*
- * page_help.c - the help page: keys, signs and commands.
- *
- * Rules: help is generated from the live key tables, so that it cannot lie.
+ * page_help.c - the help page: keys (generated from the active keymap), legend and commands.
  */
 #include <stdio.h>
 #include <string.h>

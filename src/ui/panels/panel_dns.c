@@ -1,10 +1,9 @@
 /*
- * panel_dns.c - what DNS tells the world, a line a record.
+ * panel_dns.c - the DNS panel, with one line per record, worst first.
  *
- * Why:   where users go is a region's other half; a failover is not over before they follow.
- * How:   the worst records first: the name, the region that it points to, then TTL, name servers and resolvers
- *        as room allows. While old answers are cached, the progress of the change takes their place.
- * Rules: all that has no room is on the page behind `d`. In a single row the worst record stands for all.
+ * How:   the name and its target region, then TTL, name servers and resolvers as space allows.
+ *        While old answers are cached, the progress of the change replaces those.
+ * Rules: with a single row, only the worst record is shown. The DNS page has the rest.
  * See:   dns.c, page_dns.c
  */
 #include <stdio.h>
@@ -16,7 +15,7 @@
 #include "ui/widgets/screen.h"
 
 #define GAP 3
-#define ROWS_MOST 8 /* that it asks for; the worst stand first */
+#define ROWS_MOST 8 /* records that the panel requests rows for */
 #define ROWS_MOST_NARROW 4
 
 struct dns_columns {
@@ -51,7 +50,7 @@ static void target_text(const struct screen *screen, const struct dns_record_vie
     }
 }
 
-/* The widest of each column, over all records, so that nothing moves when one of them changes its place. */
+/* Widths are taken over all records, so that columns do not shift when records are reordered. */
 static struct dns_columns columns_of(const struct screen *screen, const struct area *area,
                                      const struct dns_rows *rows)
 {

@@ -1,9 +1,7 @@
 /*
  * panel_events.c - changes of state, newest first.
  *
- * Why:   what happened in which order is half of every incident.
- * How:   a row has the time, the severity and the text. The main page folds a run of like events into one
- *        row; the log page has every event.
+ * The main page folds consecutive similar events into one row; the log page has every event.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +12,7 @@
 #include "ui/widgets/screen.h"
 
 #define WRITES_PREFIX "writes to " /* of a write probe's event; its result follows two blanks */
-#define FOLD_NS (3 * NS_PER_S)     /* events further apart stay apart */
+#define FOLD_NS (3 * NS_PER_S)     /* events further apart are not folded */
 #define WRAP_ROWS_LEAST 6          /* of a panel that wraps long texts */
 
 /* An event of the form "server rg1-n1 STALE -> DOWN". */
@@ -39,7 +37,7 @@ static const char *region_of_server(const struct model *model, const char *name)
     return NULL;
 }
 
-/* False: it has another form, or it is a link's trouble, whose two ends matter. */
+/* False for any other form, and for gateway failures, where both ends matter. */
 static bool read_transition(const struct model *model, const struct change_view *change,
                             struct transition *out)
 {
@@ -70,7 +68,7 @@ static bool read_transition(const struct model *model, const struct change_view 
     return false;
 }
 
-/* The text of the event at index and of those like it that follow. Returns how many they are. */
+/* Fold the event at index and the similar ones after it into one text. Returns their number. */
 static size_t fold(const struct model *model, size_t index, char *out, size_t out_bytes)
 {
     struct change_view first;

@@ -42,7 +42,7 @@ static int pair_cols(const struct screen *screen, const struct area *area, int m
     return width > most ? most : width;
 }
 
-/* Which columns there is room for, beside name, state and round trip. */
+/* Which optional columns fit beside name, state and round trip. */
 struct link_columns {
     int name_cols;
     bool has_history, has_servers, has_traffic;
@@ -132,7 +132,7 @@ static void put_legend(struct line *line)
     }
 }
 
-/* bad: of them those that are not well. */
+/* `bad` is the number of hidden links that are not OK. */
 static void put_more(const struct area *area, int y, size_t more, size_t bad)
 {
     struct line line = line_begin(area, y);

@@ -22,7 +22,7 @@
 #define BOXES_COLS_LEAST 72
 #define HINTS 3
 
-/* The two regions that stand side by side: primary, then standby, then as configured. */
+/* Pick the regions for the two boxes: primary and standby, otherwise in configured order. */
 static void pick_pair(const struct model *model, size_t pair[2])
 {
     struct region_view view;
@@ -145,7 +145,7 @@ static int region_cols(const struct screen *screen)
     return width > 16 ? 16 : width;
 }
 
-/* "K8s NOT READY". It outlasts the count of servers only if something is wrong. */
+/* "K8s NOT READY". When space is short, it outranks the server count only if it is a problem. */
 static void kube_segment(const struct screen *screen, size_t region, struct segment *out)
 {
     struct segment line;
@@ -199,7 +199,7 @@ static int draw_rows(const struct screen *screen, const struct area *area, size_
     return y;
 }
 
-/* The keys of the pages behind this panel. The boxes show only two links, so others are counted. */
+/* The keys of the related pages. The boxes show only two links, so broken ones are counted. */
 static void hint_segments(const struct screen *screen, struct segment out[HINTS])
 {
     struct link_view link;
@@ -211,12 +211,12 @@ static void hint_segments(const struct screen *screen, struct segment out[HINTS]
         bool is_broken = link.state == LINK_DOWN || link.state == LINK_DEGRADED;
         broken += is_broken && !view_link_is_indirect(screen->model, i) ? 1 : 0;
     }
-    bool is_news = broken > 0 && screen->facts->trouble == 0;
-    if (is_news) {
+    bool needs_warning = broken > 0 && screen->facts->trouble == 0;
+    if (needs_warning) {
         (void)snprintf(word, sizeof(word), "links: %zu not OK", broken);
     }
     segment_set(&out[0], ROLE_HEAD, 6, "");
-    segment_set(&out[1], is_news ? ROLE_WARN : ROLE_HEAD, is_news ? 2 : 7, "");
+    segment_set(&out[1], needs_warning ? ROLE_WARN : ROLE_HEAD, needs_warning ? 2 : 7, "");
     key_label(screen, ACTION_EVIDENCE, "evidence", out[0].text, sizeof(out[0].text));
     if (view_links(screen->model) > 0) {
         key_label(screen, ACTION_LINKS, word, out[1].text, sizeof(out[1].text));

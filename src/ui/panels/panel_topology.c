@@ -1,7 +1,7 @@
 /*
- * panel_topology.c - what the loss of a region would mean, where the regions are no super-cluster.
+ * panel_topology.c - what losing a region would mean, for topologies other than a super-cluster.
  *
- * Rules: when rows run out, the table is kept and the sentence goes. The evidence page has all of both.
+ * When rows run out, the summary is dropped before the table. The evidence page has both in full.
  */
 #include <stdio.h>
 
@@ -12,8 +12,8 @@
 
 #define TABLE_ROWS_MOST 10 /* unless it is zoomed */
 
-/* An area without rows is drawn into nothing. */
-static int sentence_rows(const struct screen *screen, int cols)
+/* Measures the summary by drawing it into an area without rows. */
+static int summary_rows(const struct screen *screen, int cols)
 {
     struct area nowhere = area_part(&screen->root, 0, 0, cols, 0);
 
@@ -29,7 +29,7 @@ static int topology_want(const struct screen *screen, int cols)
         (topology == TOPOLOGY_UNKNOWN || view_topology_refusal(screen->model) == NULL)) {
         return 0;
     }
-    return 1 + sentence_rows(screen, cols) + (table < TABLE_ROWS_MOST ? table : TABLE_ROWS_MOST);
+    return 1 + summary_rows(screen, cols) + (table < TABLE_ROWS_MOST ? table : TABLE_ROWS_MOST);
 }
 
 static void topology_draw(const struct screen *screen, const struct area *area)
@@ -43,7 +43,7 @@ static void topology_draw(const struct screen *screen, const struct area *area)
     struct line line = header_begin(screen, area, PANEL_TOPOLOGY, text);
     key_label(screen, ACTION_EVIDENCE, "more", text, sizeof(text));
     header_end(&line, text);
-    if (table == 0 || y + sentence_rows(screen, area->cols) + least <= area->rows) {
+    if (table == 0 || y + summary_rows(screen, area->cols) + least <= area->rows) {
         y = topology_sentence_draw(screen->model, area, y);
     }
     (void)topology_table_draw(screen->model, area, y, area->rows - y);

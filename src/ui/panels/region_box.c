@@ -26,7 +26,7 @@
 #define PROBES_MOST 4
 #define FACTS_MOST (PROBES_MOST + 3) /* with NATS, Kubernetes and the clients */
 #define SERVERS_MOST 8
-#define SERVERS_SCREEN_ROWS 40 /* from which on a box lists its servers */
+#define SERVERS_SCREEN_ROWS 40 /* minimum screen height for listing servers */
 #define SERVERS_BOX_COLS 48
 #define PROBE_PREFIX "probe " /* of a signal's name; docs/FORMATS.md "Status" */
 
@@ -233,7 +233,7 @@ static int server_rows(const struct screen *screen, const char *region, int cols
                                   : SERVERS_MOST;
 }
 
-/* The frame has the verdict's colour when that is not OK; its top says "rg1  primary --- DOWN". */
+/* The frame takes the colour of a verdict that is not OK. Its title is "rg1 primary --- DOWN". */
 static void draw_frame(const struct area *box, const struct region_view *region, bool is_selected)
 {
     enum severity severity = severity_of_verdict(region->verdict);
@@ -266,7 +266,7 @@ static void draw_frame(const struct area *box, const struct region_view *region,
     line_printf(&line, role_of_severity(severity), " %s ", word);
 }
 
-/* Returns the rows that it wants, whatever the area has. */
+/* Returns the rows that the box needs, regardless of the area's height. */
 static int draw_box(const struct screen *screen, const struct area *box, size_t index,
                     bool is_selected)
 {

@@ -143,7 +143,7 @@ static void draw_title(const struct screen *screen, const struct area *area,
     header_end(&line, "");
 }
 
-/* Where the selected server stands there: each region has a title above its servers and a blank row below. */
+/* The selected server's row when zoomed. Each region adds a title row and a blank row. */
 static int zoomed_row(const struct screen *screen)
 {
     struct server_view server;

@@ -1,9 +1,9 @@
 /*
  * title.c - the terminal's title.
  *
- * Why:   the title is all that is seen of a console behind other windows; regions that are well
- *        make neither mirrors nor the quorum well.
- * How:   what line 2 and line 3 of the screen warn of, the worst of it in few words.
+ * Why:   only the title of a hidden window is visible, and healthy regions do not imply healthy
+ *        mirrors or a quorum.
+ * How:   a few words on the worst warning of screen lines 2 and 3.
  * See:   top.c
  */
 #include <stdio.h>

@@ -1,9 +1,8 @@
 /*
- * top.c - the three lines that nothing ever covers.
+ * top.c - the three top lines, which are never covered: is it live, what is wrong, what to do.
  *
- * Why:   whoever looks up must read in two seconds: is it live, what is wrong, what now.
- * How:   line 1 the session and this console's own connection, line 2 the headline (top_verdict.c),
- *        line 3 the next step (top_next.c). What does not fit is dropped by rank, never the verdict.
+ * Line 1 has the session and this console's own connection, line 2 the headline (top_verdict.c),
+ * line 3 the next step (top_next.c). Parts that do not fit are dropped by rank, never the verdict.
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +16,7 @@
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
 
-#define LATE_NS (250 * NS_PER_MS) /* the console's own stall that is worth saying */
+#define LATE_NS (250 * NS_PER_MS) /* shortest console stall that is reported */
 
 void lost_text(const struct model *model, char *out, size_t out_bytes)
 {
@@ -72,7 +71,7 @@ static void print_length(char *out, size_t out_bytes, int64_t ns)
     }
 }
 
-/* "rec ON 00:07:34", "rec ON, 3,553 lost"; failing is worth a place that others leave. */
+/* "rec ON 00:07:34", "rec ON, 3,553 lost". A failing recorder outranks most other parts. */
 static void recording_segment(const struct screen *screen, bool is_short, struct segment *out)
 {
     struct recorder_view recorder;
@@ -103,7 +102,7 @@ static void recording_segment(const struct screen *screen, bool is_short, struct
                 text);
 }
 
-/* Who keeps what a failover needs. That there is none is no fault, and is said calmly. */
+/* The observer's state. Having no observer is not a warning. */
 static void observer_segment(const struct screen *screen, struct segment *out)
 {
     char state[48];
@@ -136,20 +135,20 @@ static void connection_segment(const struct top_facts *facts, struct segment *ou
     }
 }
 
-/* The places of the first line, in order. */
-enum place {
-    PLACE_CLOCK,
-    PLACE_CONTEXT,
-    PLACE_USER,
-    PLACE_ACCESS,
-    PLACE_RECORDING,
-    PLACE_DATA,
-    PLACE_LOST,
-    PLACE_LATE,
-    PLACE_OBSERVER,
-    PLACE_TOPOLOGY,
-    PLACE_CONNECTION,
-    PLACES
+/* The parts of the first line, in order. */
+enum part {
+    PART_CLOCK,
+    PART_CONTEXT,
+    PART_USER,
+    PART_ACCESS,
+    PART_RECORDING,
+    PART_DATA,
+    PART_LOST,
+    PART_LATE,
+    PART_OBSERVER,
+    PART_TOPOLOGY,
+    PART_CONNECTION,
+    PARTS
 };
 
 static void session_segments(const struct screen *screen, bool is_short, struct segment *parts)
@@ -163,48 +162,48 @@ static void session_segments(const struct screen *screen, bool is_short, struct 
     if (model_at_ns(screen->model) > 0) {
         (void)time_print_clock(clock, model_at_ns(screen->model));
     }
-    segment_set(&parts[PLACE_CLOCK], ROLE_TOP, 2, clock);
-    segment_set(&parts[PLACE_CONTEXT], ROLE_TITLE, 6,
+    segment_set(&parts[PART_CLOCK], ROLE_TOP, 2, clock);
+    segment_set(&parts[PART_CONTEXT], ROLE_TITLE, 6,
                 session->context == NULL ? "" : session->context);
     if (session->operator_name != NULL) {
         (void)snprintf(text, sizeof(text), "%s%s%s", session->operator_name,
                        session->host == NULL ? "" : "@",
                        session->host == NULL ? "" : session->host);
     }
-    segment_set(&parts[PLACE_USER], ROLE_TOP, 8, text);
-    segment_set(&parts[PLACE_ACCESS], is_writable ? ROLE_WRITE : ROLE_READ_ONLY, 0,
+    segment_set(&parts[PART_USER], ROLE_TOP, 8, text);
+    segment_set(&parts[PART_ACCESS], is_writable ? ROLE_WRITE : ROLE_READ_ONLY, 0,
                 is_writable ? "WRITE" : "READ-ONLY");
-    recording_segment(screen, is_short, &parts[PLACE_RECORDING]);
+    recording_segment(screen, is_short, &parts[PART_RECORDING]);
     enum theme_role role = data_text(screen, text, sizeof(text), is_short);
-    segment_set(&parts[PLACE_DATA], role, role == ROLE_WARN ? 3 : 7, text);
+    segment_set(&parts[PART_DATA], role, role == ROLE_WARN ? 3 : 7, text);
     lost_text(screen->model, text, sizeof(text));
-    segment_set(&parts[PLACE_LOST], ROLE_WARN, 4, text);
+    segment_set(&parts[PART_LOST], ROLE_WARN, 4, text);
     text[0] = '\0';
     if (session->late_ns >= LATE_NS) {
         (void)duration_print_lag(clock, session->late_ns);
         (void)snprintf(text, sizeof(text), "console stalled %s", clock);
     }
-    segment_set(&parts[PLACE_LATE], ROLE_WARN, 5, text);
-    observer_segment(screen, &parts[PLACE_OBSERVER]);
-    segment_set(&parts[PLACE_TOPOLOGY], ROLE_TOP, 10,
+    segment_set(&parts[PART_LATE], ROLE_WARN, 5, text);
+    observer_segment(screen, &parts[PART_OBSERVER]);
+    segment_set(&parts[PART_TOPOLOGY], ROLE_TOP, 10,
                 topology == TOPOLOGY_UNKNOWN ? "" : topology_name(topology));
-    connection_segment(screen->facts, &parts[PLACE_CONNECTION]);
+    connection_segment(screen->facts, &parts[PART_CONNECTION]);
 }
 
 static void draw_session(const struct screen *screen, int row)
 {
     bool is_ascii = screen->root.grid->is_ascii;
     struct line line = line_begin(&screen->root, row);
-    struct segment parts[PLACES];
+    struct segment parts[PARTS];
 
     line_printf(&line, ROLE_MODE, " %s ", screen->top->mode == NULL ? "LIVE" : screen->top->mode);
     line.at++;
     session_segments(screen, screen->root.cols < LAYOUT_WIDE_COLS, parts);
-    int gap = segments_fit(parts, PLACES, screen->root.cols < LAYOUT_WIDE_COLS ? 2 : 3, 2,
+    int gap = segments_fit(parts, PARTS, screen->root.cols < LAYOUT_WIDE_COLS ? 2 : 3, 2,
                            line_left(&line) - 1, is_ascii);
-    line_segments(&line, parts, PLACE_CONNECTION, gap);
-    line_to(&line, screen->root.cols - 1 - grid_text_cols(parts[PLACE_CONNECTION].text, is_ascii));
-    line_put(&line, parts[PLACE_CONNECTION].role, parts[PLACE_CONNECTION].text);
+    line_segments(&line, parts, PART_CONNECTION, gap);
+    line_to(&line, screen->root.cols - 1 - grid_text_cols(parts[PART_CONNECTION].text, is_ascii));
+    line_put(&line, parts[PART_CONNECTION].role, parts[PART_CONNECTION].text);
 }
 
 void top_draw(const struct screen *screen)

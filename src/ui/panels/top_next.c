@@ -1,8 +1,8 @@
 /*
  * top_next.c - the third top line: what to do now, and the key that does it.
  *
- * How:   a run in progress, or else the advised step behind its key, then its cost. What does not fit
- *        is shortened and dropped by rank.
+ * How:   a run in progress, or else the key, the advised step and its cost. What does not fit is
+ *        shortened and dropped by rank.
  * Rules: a pure function of struct top_facts. A key is named only where pressing it works.
  * See:   tests/unit/ui/widgets/test_evidence.c, tests/unit/ui/screen/test_main_screen.c
  */
@@ -18,13 +18,13 @@
 #define NARROW_COLS 60
 #define FENCE_CLAUSE "fence only"
 
-/* The places of the line, in order. */
-enum place {
-    PLACE_ACTING,
-    PLACE_STEP,
-    PLACE_ARM,
-    PLACE_COST,
-    PLACES
+/* The parts of the line, in order. */
+enum part {
+    PART_ACTING,
+    PART_STEP,
+    PART_ARM,
+    PART_COST,
+    PARTS
 };
 
 /* Drop whole clauses from the end until the text fits. It stays as it is if little would be left. */
@@ -80,18 +80,18 @@ static void step_segments(const struct top_facts *facts, const struct top_keys *
     char text[96];
 
     if (facts->step.text[0] == '\0') {
-        segment_set(&parts[PLACE_STEP], ROLE_DIM, 4, "no advice yet");
+        segment_set(&parts[PART_STEP], ROLE_DIM, 4, "no advice yet");
         return;
     }
-    step_segment(facts, keys, &parts[PLACE_STEP]);
+    step_segment(facts, keys, &parts[PART_STEP]);
     if (keys->step[0] != '\0' && keys->arm[0] != '\0') {
         (void)snprintf(text, sizeof(text), "read-only: %s arms first", keys->arm);
-        segment_set(&parts[PLACE_ARM], ROLE_TEXT, 2, text);
+        segment_set(&parts[PART_ARM], ROLE_TEXT, 2, text);
         (void)snprintf(text, sizeof(text), "%s arms first", keys->arm);
-        segment_set_brief(&parts[PLACE_ARM], 4, text);
+        segment_set_brief(&parts[PART_ARM], 4, text);
     }
     if (!facts->has_loss || strstr(facts->step.cost, "lose ") == NULL) { /* the headline has it */
-        segment_set(&parts[PLACE_COST], ROLE_DIM, 5, facts->step.cost);
+        segment_set(&parts[PART_COST], ROLE_DIM, 5, facts->step.cost);
     }
 }
 
@@ -109,7 +109,7 @@ static void acting_segment(const struct acting_view *acting, const char *key, in
     segment_set_brief(out, acting->is_acting ? 2 : 5, brief);
 }
 
-/* Put a part in at most the rest of the line, with each "[key]" in it in the role of keys. */
+/* Draw a part in the rest of the line, and highlight each "[key]" in it. */
 static void put_part(struct line *line, const struct segment *part, const struct top_keys *keys)
 {
     const char *const labels[] = {keys->step, keys->fence, keys->arm, keys->run};
@@ -135,9 +135,9 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
     static const struct top_keys no_keys;
     const struct top_keys *keys = is_replay ? &no_keys : &facts->keys;
     struct line line = line_begin(area, row);
-    struct segment parts[PLACES];
+    struct segment parts[PARTS];
 
-    for (int i = 0; i < PLACES; i++) {
+    for (int i = 0; i < PARTS; i++) {
         segment_set(&parts[i], ROLE_TEXT, 9, "");
     }
     if (facts->acting.needs_approval) {
@@ -150,18 +150,18 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
         step_segments(facts, keys, parts);
     }
     if (facts->acting.text[0] != '\0') {
-        acting_segment(&facts->acting, keys->run, area->cols, &parts[PLACE_ACTING]);
+        acting_segment(&facts->acting, keys->run, area->cols, &parts[PART_ACTING]);
     }
     /* The reminder to arm is worth more than the step's reason, but not more than the step. */
     bool is_ascii = area->grid->is_ascii;
-    struct segment *step = &parts[PLACE_STEP];
-    int arm_cols = grid_text_cols(parts[PLACE_ARM].brief, is_ascii);
+    struct segment *step = &parts[PART_STEP];
+    int arm_cols = grid_text_cols(parts[PART_ARM].brief, is_ascii);
     if (step->brief[0] == '\0' && arm_cols > 0 && area->cols >= NARROW_COLS) {
         drop_clauses(step->text, line_left(&line) - arm_cols - 2, is_ascii);
     }
-    int gap = segments_fit(parts, PLACES, 4, 2, line_left(&line), is_ascii);
+    int gap = segments_fit(parts, PARTS, 4, 2, line_left(&line), is_ascii);
     drop_clauses(step->text, line_left(&line), is_ascii);
-    for (int i = 0; i < PLACES; i++) {
+    for (int i = 0; i < PARTS; i++) {
         if (parts[i].text[0] != '\0') {
             put_part(&line, &parts[i], keys);
             line.at += gap;

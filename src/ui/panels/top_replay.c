@@ -1,11 +1,10 @@
 /*
- * top_replay.c - the three top lines over another time than now.
+ * top_replay.c - the three top lines in replay and look-back.
  *
- * Why:   whoever forgot at 3 a.m. that this is the past must read it in the first word, see what is
- *        now all the same, and know the one key back.
- * How:   line 1 is a bar from edge to edge; live never has one. While looking back line 2 begins with
- *        THEN and line 3 with NOW: the live console's own verdict line. In a replay nothing is now:
- *        line 3 says that actions are off, and what was advised then.
+ * Why:   a tired operator must not mistake the past for the present, and must see how to return.
+ * How:   line 1 is a full-width bar, unlike live. In look-back, line 2 begins with THEN and line 3
+ *        with NOW, the live headline. In a replay, line 3 shows that actions are off, and the
+ *        recorded advice.
  * See:   top.c
  */
 #include <stdio.h>
@@ -20,7 +19,7 @@
 #define THEN_COLS 5
 #define MARGIN_COLS_LEAST 26
 #define HAS_ROOM_COLS 60
-#define THEN_COLS_LEAST 16 /* of a screen that has room for it */
+#define THEN_COLS_LEAST 16 /* minimum screen width for the THEN label */
 
 /* "00:07:34"; from 100 hours on "4d04h". */
 static void print_length(char *out, int64_t ns)
@@ -50,7 +49,7 @@ static void playing_text(const struct ui_replay *replay, char *out, size_t out_b
     }
 }
 
-/* A file that is followed and does not grow: what stands below is as old as this says. */
+/* Shows how stale the screen is when a followed file stops growing. */
 static void quiet_segment(const struct ui_replay *replay, struct segment *out)
 {
     char age[DURATION_TEXT_BYTES];
@@ -64,15 +63,15 @@ static void quiet_segment(const struct ui_replay *replay, struct segment *out)
     segment_set_brief(out, 0, text);
 }
 
-/* The places of the first line, in order. */
-enum place {
-    PLACE_CLOCK,
-    PLACE_WARNING,
-    PLACE_FILE,
-    PLACE_HEALTH,
-    PLACE_PLAYING,
-    PLACE_POSITION,
-    PLACES
+/* The parts of the first line, in order. */
+enum part {
+    PART_CLOCK,
+    PART_WARNING,
+    PART_FILE,
+    PART_HEALTH,
+    PART_PLAYING,
+    PART_POSITION,
+    PARTS
 };
 
 static void clock_segment(const struct screen *screen, bool is_replay, struct segment *out)
@@ -106,22 +105,23 @@ static void position_segment(const struct ui_replay *replay, bool is_short, stru
 static void replay_segments(const struct screen *screen, bool is_short, struct segment *parts)
 {
     const struct ui_replay *replay = screen->replay;
-    bool is_well = replay->health_severity <= SEV_INFO;
+    bool is_healthy = replay->health_severity <= SEV_INFO;
     char text[SEGMENT_BYTES];
 
     (void)snprintf(text, sizeof(text), "%s%.200s", is_short ? "" : "file ",
                    replay->file == NULL ? "?" : replay->file);
-    segment_set(&parts[PLACE_FILE], ROLE_MODE, 5, text);
-    if (replay->health != NULL) { /* what it means follows its colon; the app says that too */
+    segment_set(&parts[PART_FILE], ROLE_MODE, 5, text);
+    if (replay->health != NULL) { /* the app shows the explanation after the colon */
         (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(replay->health, ":"),
                        replay->health);
-        segment_set(&parts[PLACE_HEALTH], is_well ? ROLE_MODE : ROLE_CRIT, is_well ? 8 : 3, text);
-        segment_set_brief(&parts[PLACE_HEALTH], is_well ? 9 : 5,
-                          !is_well                              ? "INCOMPLETE"
+        segment_set(&parts[PART_HEALTH], is_healthy ? ROLE_MODE : ROLE_CRIT, is_healthy ? 8 : 3,
+                    text);
+        segment_set_brief(&parts[PART_HEALTH], is_healthy ? 9 : 5,
+                          !is_healthy                           ? "INCOMPLETE"
                           : replay->health_severity == SEV_INFO ? "other build"
                                                                 : "");
     }
-    position_segment(replay, is_short, &parts[PLACE_POSITION]);
+    position_segment(replay, is_short, &parts[PART_POSITION]);
 }
 
 static void look_back_segments(const struct screen *screen, bool is_short, struct segment *parts)
@@ -133,13 +133,13 @@ static void look_back_segments(const struct screen *screen, bool is_short, struc
     key_pretty(key == NULL ? ":look-back" : key, pretty, sizeof(pretty));
     (void)snprintf(text, sizeof(text), "NOT LIVE: %s returns%s", pretty,
                    is_short ? "" : " to live; actions are off");
-    segment_set(&parts[PLACE_WARNING], ROLE_MODE, 1, text);
+    segment_set(&parts[PART_WARNING], ROLE_MODE, 1, text);
     if (!is_short) {
         (void)snprintf(text, sizeof(text), "NOT LIVE: %s returns", pretty);
     } else {
         (void)snprintf(text, sizeof(text), "NOT LIVE");
     }
-    segment_set_brief(&parts[PLACE_WARNING], 5, text);
+    segment_set_brief(&parts[PART_WARNING], 5, text);
 }
 
 void top_replay_session(const struct screen *screen, int row)
@@ -148,11 +148,11 @@ void top_replay_session(const struct screen *screen, int row)
     bool is_replay = replay->kind == UI_REPLAY_FILE;
     bool is_short = screen->root.cols < LAYOUT_WIDE_COLS;
     struct line line = line_begin(&screen->root, row);
-    struct segment parts[PLACES];
+    struct segment parts[PARTS];
     char text[96];
 
     area_fill(&screen->root, 0, row, screen->root.cols, 1, ROLE_MODE);
-    for (int i = 0; i < PLACES; i++) {
+    for (int i = 0; i < PARTS; i++) {
         segment_set(&parts[i], ROLE_MODE, 9, "");
     }
     line.at = screen->root.cols >= MARGIN_COLS_LEAST ? 1 : 0;
@@ -165,13 +165,13 @@ void top_replay_session(const struct screen *screen, int row)
         look_back_segments(screen, is_short, parts);
     }
     line.at += is_short ? 1 : 2;
-    clock_segment(screen, is_replay, &parts[PLACE_CLOCK]);
+    clock_segment(screen, is_replay, &parts[PART_CLOCK]);
     playing_text(replay, text, sizeof(text));
-    segment_set(&parts[PLACE_PLAYING], ROLE_MODE, is_replay ? 3 : 6, text);
+    segment_set(&parts[PART_PLAYING], ROLE_MODE, is_replay ? 3 : 6, text);
     if (replay->quiet_ns > 0) {
-        quiet_segment(replay, &parts[PLACE_PLAYING]);
+        quiet_segment(replay, &parts[PART_PLAYING]);
     }
-    line_segments(&line, parts, PLACES, is_short ? 2 : 3);
+    line_segments(&line, parts, PARTS, is_short ? 2 : 3);
 }
 
 struct area top_replay_verdict_area(const struct screen *screen, int row)
@@ -182,7 +182,7 @@ struct area top_replay_verdict_area(const struct screen *screen, int row)
     if (screen->replay != NULL &&
         (screen->replay->kind == UI_REPLAY_LOOK_BACK || screen->replay->quiet_ns > 0) &&
         area.cols >= THEN_COLS_LEAST) {
-        line_put(&line, ROLE_MODE, row == 0 ? "PAST" : "THEN"); /* one row: nothing else says it */
+        line_put(&line, ROLE_MODE, row == 0 ? "PAST" : "THEN"); /* row 0: line 1 is not shown */
         area = area_part(&screen->root, THEN_COLS, 0, area.cols - THEN_COLS, area.rows);
     }
     return area;

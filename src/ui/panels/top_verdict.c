@@ -26,7 +26,7 @@
 #define GAP_LEAST 2
 #define MARGIN_COLS_LEAST 24
 
-/* The highest goes first. */
+/* Higher ranks are dropped first. */
 enum rank {
     RANK_STAYS,
     RANK_HEAD_BRIEF,
@@ -44,7 +44,7 @@ struct headline {
     enum severity severity;
     struct segment parts[PARTS_MOST];
     int count;
-    int clause; /* the part that follows the one before it after a comma; 0 none */
+    int clause; /* index of the part that is joined with a comma; 0 none */
 };
 
 __attribute__((format(printf, 4, 5))) static struct segment *
@@ -77,7 +77,7 @@ static void add_state(struct headline *out, enum severity severity, enum rank ra
                       is_first ? RANK_OTHER : RANK_DETAIL, brief);
 }
 
-/* No verdict shows these: the region responds, and may well be OK. */
+/* Verdicts do not cover these states: the region responds and may be OK. */
 static void add_moved(const struct moved_trouble *moved, struct headline *out)
 {
     const char *word = name_of(&names_moved_state, moved->state);
@@ -111,8 +111,8 @@ static void add_moved(const struct moved_trouble *moved, struct headline *out)
     (void)add(out, SEV_OK, RANK_URGENT, "%s", meaning);
 }
 
-/* Do signals decide, or does the reason say which part of the region is unhealthy? */
-static bool is_doubt(enum verdict verdict)
+/* True for verdicts that come from signals. For the others, the reason names the unhealthy part. */
+static bool is_signal_verdict(enum verdict verdict)
 {
     return verdict >= VERDICT_SUSPECT && verdict <= VERDICT_DOWN;
 }
@@ -121,7 +121,7 @@ static void add_worst_region(const struct top_facts *facts, struct headline *out
 {
     const struct region_view *region = &facts->troubled[0];
     const struct verdict_view *verdict = &facts->verdict;
-    bool has_signals = is_doubt(region->verdict) && verdict->of > 0;
+    bool has_signals = is_signal_verdict(region->verdict) && verdict->of > 0;
     char text[128];
 
     add_state(out, severity_of_verdict(region->verdict), RANK_URGENT, region->name,

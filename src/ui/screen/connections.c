@@ -1,5 +1,5 @@
 /*
- * connections.c - hand the table of connections, which is no part of the model, to its page.
+ * connections.c - passes the connections table, which is not part of the model, to its page.
  */
 #include "farshore/ui/connections.h"
 

@@ -1,8 +1,7 @@
 /*
- * film.c - frames of a ui for a terminal that is not there.
+ * film.c - encodes a ui's frames as terminal output in memory.
  *
- * Why:   an export must show what the console showed; a second renderer would show something else.
- * How:   term_ncurses.c does the work, as for term.c: the difference of two grids becomes bytes.
+ * It shares term_ncurses.c with term.c, so that an export shows exactly what the console showed.
  * See:   farshore/ui/film.h; tests/unit/ui/screen/test_film.c
  */
 #include "farshore/ui/film.h"
@@ -21,8 +20,8 @@ struct film {
     bool needs_full;
 };
 
-/* ncurses writes characters in the locale's own way. */
-static void speak_utf8(void)
+/* ncurses encodes characters according to the locale. */
+static void set_utf8_locale(void)
 {
     (void)setlocale(LC_CTYPE, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
@@ -40,7 +39,7 @@ enum fs_status film_create(const struct theme *theme, bool is_mono, struct film 
     if (film == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory for a film");
     }
-    speak_utf8();
+    set_utf8_locale();
     grid_init(&film->shown, alloc_heap());
     film->ncurses = term_ncurses_create(FILM_TERMINAL, theme, is_mono, 80, 24, &reason);
     if (film->ncurses == NULL) {
@@ -67,14 +66,14 @@ void film_set_theme(struct film *film, const struct theme *theme)
     film->needs_full = true;
 }
 
-/* Not the other screen of a terminal: a player that is stopped half-way would leave it there. */
+/* Avoids the alternate screen, where a player that is stopped half-way would leave the terminal. */
 void film_begin(const struct film *film, struct strbuf *out)
 {
     (void)film;
     strbuf_put(out, "\033[?25l");
 }
 
-/* The last line is the keys': a shell's prompt may have it. */
+/* Clears the key bar, so that a shell prompt can use the last line. */
 void film_end(const struct film *film, struct strbuf *out)
 {
     strbuf_printf(out, "\033[0m\033[%d;1H\033[K\033[?25h", film->shown.rows);
