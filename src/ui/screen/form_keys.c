@@ -1,14 +1,13 @@
 /*
- * form_keys.c - what keys and pastes do to an open form.
+ * form_keys.c - what keys and pastes do to an open form, the last safeguard before an operation.
  *
- * Why:   a form is the last thing between a tired hand and the servers.
- * How:   characters go into the text whatever has the focus; ENTER presses the button in focus. That is
- *        Cancel until TAB was pressed, but where any text will do: there typing moves it. The first TAB
- *        behind a text leads to the other button in both. Choices answer by their own key.
- * Rules: these keys are fixed here, no keymap reaches them. Where a sentence is wanted, no paste is
- *        taken: neither one that the terminal marks nor characters that come faster than fingers. In no
- *        form do ENTER and choices count among such characters. What cannot be read confirms nothing.
- *        ENTER behind a text that is not right says why, and loses nothing.
+ * How:   characters always go into the text field, and ENTER presses the focused button. That is
+ *        Cancel until TAB is pressed, or until a free-text field is typed in. The first TAB after
+ *        typing always selects the action button.
+ * Rules: keymaps cannot rebind these keys. A confirmation phrase rejects pastes, whether bracketed
+ *        or detected by speed. ENTER and choice keys are ignored during such a burst in every form.
+ *        A form too small to read confirms nothing. ENTER on a wrong text shows why and keeps the
+ *        text.
  * See:   farshore/ui/form.h; tests/unit/ui/widgets/test_form.c
  */
 #include "ui/widgets/form_view.h"
@@ -22,10 +21,10 @@
 
 #include "ui_impl.h"
 
-/* Fast typists reach 15 characters a second, and 5 in a quarter of one now and then. */
+/* Fast typists reach 15 characters a second, and occasionally 5 in 250 ms. */
 #define BURST_NS (250 * NS_PER_MS)
 #define BURST_MOST 6
-#define QUICK_NS (20 * NS_PER_MS) /* nobody chooses so soon after another key */
+#define QUICK_NS (20 * NS_PER_MS) /* a key this soon after another is not deliberate */
 
 #define NO_PASTE "pasting is not accepted: type the confirmation phrase"
 
@@ -123,7 +122,7 @@ bool ui_is_typing(const struct ui *ui)
 
 static void answer(struct ui *ui, enum ui_form_answer answer, const char *text)
 {
-    char copy[FORM_TEXT_BYTES]; /* the answer may open another form */
+    char copy[FORM_TEXT_BYTES]; /* the callback may open another form */
 
     text_copy(copy, sizeof(copy), text);
     if (ui->requests.form != NULL) {
@@ -149,7 +148,7 @@ static void insert(struct ui *ui, const char *text)
     view->has_just_typed = true;
 }
 
-/* The character of a key; "" when it is none. */
+/* The character that a key types; "" if it types none. */
 static void text_of(const char *key, char *out, size_t out_bytes)
 {
     size_t count = strlen(key);
@@ -180,7 +179,7 @@ void form_pace_key(struct ui *ui, const char *key)
     pace->count += text[0] != '\0' ? 1 : 0;
     if (pace->count > BURST_MOST || pace->is_burst) {
         pace->is_burst = true;
-        pace->begun_mono_ns = now; /* until it has been quiet */
+        pace->begun_mono_ns = now; /* the burst lasts until the input pauses */
     }
 }
 
@@ -194,7 +193,7 @@ static bool is_choice(const struct ui_form *form, const char *key)
     return false;
 }
 
-/* Does this key belong to a paste that the terminal did not mark? Then no sentence keeps any of it. */
+/* True if the key looks like part of an unbracketed paste. A burst also clears a typed phrase. */
 static bool is_pasted(struct ui *ui, const char *key)
 {
     bool is_answer = strcmp(key, "<Enter>") == 0 || is_choice(&ui->form, key);
@@ -248,7 +247,7 @@ static bool is_legible(struct ui *ui)
     return form_is_legible(&ui->form, &area);
 }
 
-static void press(struct ui *ui)
+static void press_button(struct ui *ui)
 {
     const struct form_view *view = &ui->form_view;
     char locked[FORM_TEXT_BYTES];
@@ -283,14 +282,14 @@ static void scroll(struct ui *ui, int rows)
 }
 
 /* Keys that move in the form; false for others. */
-static bool move(struct ui *ui, const char *key)
+static bool handle_move_key(struct ui *ui, const char *key)
 {
     struct form_view *view = &ui->form_view;
 
     if (strcmp(key, "<Tab>") == 0 || strcmp(key, "<S-Tab>") == 0 || strcmp(key, "<Left>") == 0 ||
         strcmp(key, "<Right>") == 0) {
-        bool is_led = view->has_just_typed && strcmp(key, "<Tab>") == 0;
-        view->has_act_focus = ui->form.act[0] != '\0' && (is_led || !view->has_act_focus);
+        bool is_first_tab = view->has_just_typed && strcmp(key, "<Tab>") == 0;
+        view->has_act_focus = ui->form.act[0] != '\0' && (is_first_tab || !view->has_act_focus);
         view->has_just_typed = false;
     } else if (strcmp(key, "<PgDn>") == 0 || strcmp(key, "<PgUp>") == 0) {
         scroll(ui, key[3] == 'D' ? 8 : -8);
@@ -302,7 +301,7 @@ static bool move(struct ui *ui, const char *key)
     return true;
 }
 
-static void choose(struct ui *ui, const char *key)
+static void send_choice(struct ui *ui, const char *key)
 {
     if (is_legible(ui)) {
         answer(ui, FORM_CHOICE, key);
@@ -311,13 +310,13 @@ static void choose(struct ui *ui, const char *key)
     }
 }
 
-/* The control keys that the form's owner answers; false for others. */
-static bool control(struct ui *ui, const char *key)
+/* Pass a control key to the form's owner; false for other keys. */
+static bool handle_control_key(struct ui *ui, const char *key)
 {
     static const struct {
         const char *key;
         char answer[2];
-        bool shows_others; /* lines, which are read from their top */
+        bool resets_scroll; /* replaces the lines, so scroll to the top */
     } keys[] = {{"<Ctrl-y>", {FORM_KEY_COPY}, false},
                 {"<Ctrl-n>", {FORM_KEY_NAMES}, false},
                 {"<Ctrl-g>", {FORM_KEY_CHECKS}, true},
@@ -325,7 +324,7 @@ static bool control(struct ui *ui, const char *key)
 
     for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         if (strcmp(key, keys[i].key) == 0) {
-            if (keys[i].shows_others) {
+            if (keys[i].resets_scroll) {
                 ui->form_view.scroll = 0;
                 ui->form_view.has_scrolled = false;
             }
@@ -344,10 +343,10 @@ void form_key(struct ui *ui, const char *key)
     text_of(key, text, sizeof(text));
     if (strcmp(key, "<Esc>") == 0 || strcmp(key, "<Ctrl-c>") == 0) {
         answer(ui, FORM_CANCEL, "");
-    } else if (control(ui, key) || is_pasted(ui, key)) {
+    } else if (handle_control_key(ui, key) || is_pasted(ui, key)) {
         return;
     } else if (strcmp(key, "<Enter>") == 0) {
-        press(ui);
+        press_button(ui);
     } else if (strcmp(key, "<Ctrl-l>") == 0) {
         ui_act(ui, ACTION_REDRAW, "");
     } else if (strcmp(key, "<Backspace>") == 0 || strcmp(key, "<Ctrl-w>") == 0) {
@@ -355,8 +354,8 @@ void form_key(struct ui *ui, const char *key)
     } else if (strcmp(key, "<Ctrl-u>") == 0) {
         view->typed[0] = '\0';
     } else if (is_choice(&ui->form, key)) {
-        choose(ui, key);
-    } else if (!move(ui, key) && text[0] != '\0') {
+        send_choice(ui, key);
+    } else if (!handle_move_key(ui, key) && text[0] != '\0') {
         if (ui->form.label[0] != '\0') {
             insert(ui, text);
         } else {

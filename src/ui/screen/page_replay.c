@@ -1,11 +1,8 @@
 /*
- * page_replay.c - what lies over the body while one looks at another time: the difference of two
- * times, events that were found, and the screen as the operator saw it.
+ * page_replay.c - the overlays of a replay: a comparison, search results, the operator's screen.
  *
- * Why:   a reviewer asks three things that the panels of one moment cannot answer: what changed, when
- *        was it, and what did they have before their eyes.
- * How:   the app hands over lines, or a second ui with what was recorded; both are only shown here.
- * Rules: the operator's screen keeps its own size. What does not fit is said, and can be moved to.
+ * How:   the app supplies the lines, or a second ui with the recorded state; this file only draws.
+ * Rules: the operator's screen keeps its size. If it is clipped, the header says so and it can pan.
  * See:   include/farshore/ui/replay_view.h
  */
 #include "page_replay.h"
@@ -18,9 +15,9 @@
 #include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
-#define OPERATOR_ROWS_LEAST 5 /* below it the verdict is worth more */
+#define OPERATOR_ROWS_LEAST 5 /* a shorter screen shows the verdict instead */
 
-bool replay_list_has_places(const struct ui_replay_list *list)
+bool replay_list_has_links(const struct ui_replay_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {
         if (list->lines[i].seq != 0) {
@@ -58,7 +55,7 @@ static void draw_list_line(const struct area *area, int y, const struct ui_repla
 void replay_list_draw(const struct screen *screen, const struct area *area)
 {
     const struct ui_replay_list *list = screen->replay->list;
-    bool has_places = replay_list_has_places(list);
+    bool has_links = replay_list_has_links(list);
     struct area body = page_body(area);
     size_t row = screen->replay_view->row;
     size_t top = 0;
@@ -70,14 +67,14 @@ void replay_list_draw(const struct screen *screen, const struct area *area)
         line_to(&line, 1);
         line_field(&line, ROLE_INFO, line_left(&line), list->progress);
     }
-    if (has_places) {
+    if (has_links) {
         size_t rows = body.rows > y ? (size_t)(body.rows - y) : 1;
         top = row + 1 > rows ? row + 1 - rows : 0;
     } else {
         top = row;
     }
     for (size_t i = top; i < list->count && y < body.rows; i++, y++) {
-        draw_list_line(&body, y, &list->lines[i], has_places && i == row);
+        draw_list_line(&body, y, &list->lines[i], has_links && i == row);
     }
     if (list->count == 0 && list->progress == NULL && y < body.rows) {
         struct line line = line_begin(&body, y);
@@ -123,7 +120,7 @@ bool has_operator_view(const struct screen *screen)
 
 struct area operator_area(const struct screen *screen)
 {
-    int top = screen->replay->live == NULL ? 1 : 2; /* what is now stays in sight */
+    int top = screen->replay->live == NULL ? 1 : 2; /* keep the NOW line visible */
     int strip = timeline_rows(screen->root.rows);
     int rows = screen->root.rows - top - 1;
     bool has_strip = screen->replay->operator_ui->grid.rows + 2 <= rows - strip;

@@ -1,9 +1,9 @@
 /*
  * prompt.c - the line after `:` and `/`: editing, history, completion.
  *
- * How:   a byte buffer whose cursor always stands between characters; completion replaces the word
- *        under way by the next candidate that begins with what was typed.
- * Rules: pasted text is cleaned; a line break in it becomes a blank, so that it can never run.
+ * How:   a byte buffer whose cursor is always on a character boundary. Completion replaces the
+ *        current word with the next candidate that begins with what was typed.
+ * Rules: pasted text is sanitized; a line break becomes a space, so a paste never runs a command.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
 #include <string.h>
@@ -77,7 +77,7 @@ void prompt_key(struct ui *ui, const char *key)
     } else if (strcmp(key, "<Lt>") == 0) {
         prompt_insert(ui, "<", 1);
     } else if (text_decode(key, count, &codepoint) == count && count > 0) {
-        char clean[32]; /* as a paste: what nobody sees is shown */
+        char clean[32]; /* escape invisible characters, as in a paste */
         (void)text_clean(clean, sizeof(clean), key, count);
         prompt_insert(ui, clean, strlen(clean));
     }
@@ -283,7 +283,7 @@ static void prompt_complete(struct ui *ui, bool is_back)
     } else {
         complete_show(ui, is_back ? index - 1 : index + 1);
     }
-    /* The only candidate: it is done, go on with the next word. */
+    /* A unique completion is final, so start the next word. */
     if (index == 0 && prompt_candidate(ui, 1) == NULL) {
         prompt_insert(ui, " ", 1);
     }

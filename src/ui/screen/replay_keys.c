@@ -1,11 +1,9 @@
 /*
- * replay_keys.c - keys, prompts and `:` words that move in time.
+ * replay_keys.c - keys, prompts and `:` commands that move in time, in replay and look-back.
  *
- * Why:   the same keys walk through a file and back from the live console; what they may not do
- *        there is said, never silently done.
- * How:   each action becomes a request to the app. A prompt that holds no time says what it expected
- *        and stays open, so that nothing is typed twice.
- * Rules: nothing here changes the world, and no danger key means anything over another time.
+ * How:   each action becomes a request to the app. A prompt with an invalid time shows the error
+ *        and stays open.
+ * Rules: nothing here changes the deployment. Danger keys are refused with a message.
  * See:   include/farshore/ui/replay_view.h; tests/unit/ui/screen/test_replay_view.c
  */
 #include <stdio.h>
@@ -18,7 +16,7 @@
 #include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
-#define LIVE_RANGE_NS (24 * 60 * NS_PER_MINUTE) /* how far back a typed time of day may lie */
+#define LIVE_RANGE_NS (24 * 60 * NS_PER_MINUTE) /* how far back a typed time may be */
 
 static void send(struct ui *ui, struct ui_replay_request request)
 {
@@ -28,7 +26,7 @@ static void send(struct ui *ui, struct ui_replay_request request)
     ui->requests.replay(ui->requests.context, &request);
 }
 
-/* Where a typed time can lie: in the recording; of a live console up to now. */
+/* The valid range of a typed time: the recording or, when live, the last 24 hours. */
 static struct moment_range range_of(const struct ui *ui)
 {
     int64_t now = model_at_ns(ui->model);
@@ -39,7 +37,7 @@ static struct moment_range range_of(const struct ui *ui)
     return (struct moment_range){now > LIVE_RANGE_NS ? now - LIVE_RANGE_NS : 0, now, now};
 }
 
-/* Live, a step in time begins with a look back. */
+/* When live, moving in time starts a look-back. */
 static void leave_live(struct ui *ui)
 {
     if (!ui->is_replay) {
@@ -63,7 +61,7 @@ static bool send_moment(struct ui *ui, enum ui_replay_action action, const char 
     return true;
 }
 
-/* Live it is an event like others; over another time the app knows where to keep it. */
+/* A live mark is an event. In replay the app decides where to store it. */
 static void mark(struct ui *ui, const char *note)
 {
     if (ui->is_replay) {
@@ -96,8 +94,8 @@ bool ui_replay_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *li
     return true;
 }
 
-/* With words after `:` at once, else by a prompt. */
-static void ask(struct ui *ui, enum ui_prompt_kind kind, const char *words)
+/* Use the arguments of the `:` command if there are any; otherwise open a prompt. */
+static void run_or_prompt(struct ui *ui, enum ui_prompt_kind kind, const char *words)
 {
     if (words[0] == '\0') {
         prompt_open(ui, kind);
@@ -106,8 +104,8 @@ static void ask(struct ui *ui, enum ui_prompt_kind kind, const char *words)
     }
 }
 
-/* Stop time; on again: live in the live console, playing in a replay. */
-static void stop_or_go_on(struct ui *ui)
+/* Live: start a look-back. In look-back: return to live. In a replay: play or pause. */
+static void toggle_pause(struct ui *ui)
 {
     enum ui_replay_action action = !ui->is_replay                           ? UI_REPLAY_BEGIN
                                    : ui->replay.kind == UI_REPLAY_LOOK_BACK ? UI_REPLAY_END
@@ -138,17 +136,17 @@ static void zoom_timeline(struct ui *ui)
 void ui_replay_act(struct ui *ui, enum action action, const char *words)
 {
     if (action == ACTION_MARK_NOTE) {
-        ask(ui, PROMPT_MARK, words);
+        run_or_prompt(ui, PROMPT_MARK, words);
     } else if (ui->requests.replay == NULL) {
         ui_show_message(ui, SEV_INFO, "cannot look back: this console is not recording");
     } else if (action == ACTION_LOOK_BACK) {
-        stop_or_go_on(ui);
+        toggle_pause(ui);
     } else if (action == ACTION_GO_TO_TIME) {
-        ask(ui, PROMPT_GO_TO, words);
+        run_or_prompt(ui, PROMPT_GO_TO, words);
     } else if (action == ACTION_FIND) {
-        ask(ui, PROMPT_FIND, words);
+        run_or_prompt(ui, PROMPT_FIND, words);
     } else if (action == ACTION_DIFFERENCE) {
-        ask(ui, PROMPT_DIFFER, words);
+        run_or_prompt(ui, PROMPT_DIFFER, words);
     } else if (action == ACTION_TIMELINE_ZOOM) {
         zoom_timeline(ui);
     } else if (action == ACTION_EVENT_PREV || action == ACTION_EVENT_NEXT) {

@@ -1,8 +1,7 @@
 /*
- * replay_view.c - the console over another time than now: where it stands, and what its timeline covers.
+ * replay_view.c - the replay position, and the time range that the timeline covers.
  *
- * How:   the app moves and says where it is; the window of the timeline is worked out here, so that
- *        the app fills exactly the columns that are drawn.
+ * The timeline's window is computed here, so that the app fills exactly the columns that are drawn.
  * See:   include/farshore/ui/replay_view.h
  */
 #include "farshore/ui/replay_view.h"
@@ -15,7 +14,7 @@ void ui_set_replay(struct ui *ui, const struct ui_replay *replay)
     static const struct ui_replay none = {.kind = UI_REPLAY_FILE};
     bool had_list = ui->is_replay && ui->replay.list != NULL;
 
-    if (ui->model != NULL) { /* asked for by a key: the next one is meant for this model */
+    if (ui->model != NULL) { /* during input: further keys must see the new model */
         const struct model *next = replay != NULL ? replay->model : ui->replay.live;
         ui->model = next != NULL ? next : ui->model;
     }

@@ -1,10 +1,10 @@
 /*
- * saved.c - what a screen is drawn from beside its model, as one JSON object and back.
+ * saved.c - saves and loads the view state as JSON, so a recording can reproduce the screen.
  *
- * Why:   a recording that shall show what stood on the screen needs what the operator chose to see.
- * How:   ui_save() and the table `fields` name each member; false, 0 and "" are left out. Glyphs,
- *        keys and commands are too many to write: a hash tells whether those at hand are the same.
- * Rules: a member of struct ui that a drawing reads is in both; test_saved.c compares frames.
+ * How:   ui_save() and the table `fields` name each member; false, 0 and "" are omitted. Glyphs,
+ *        keys and commands are saved only as a hash, to detect a mismatch.
+ * Rules: every member of struct ui that drawing reads must be in both; test_saved.c compares
+ *        frames.
  * See:   include/farshore/ui/saved.h
  */
 #include "farshore/ui/saved.h"
@@ -19,7 +19,7 @@
 
 #include "ui_impl.h"
 
-#define SIDE_MOST 2000 /* of a screen, and cells of it: a file may claim anything */
+#define SIDE_MOST 2000 /* limits on the screen size in an untrusted file */
 #define CELLS_MOST 400000
 
 static const char *const prompt_words[] = {
@@ -30,9 +30,9 @@ static const char *const prompt_words[] = {
 
 _Static_assert(ARRAY_COUNT(prompt_words) == UI_PROMPTS, "a word is missing");
 
-/* ---- what is only named ---- */
+/* ---- theme, keymap and commands: saved by name and hash ---- */
 
-static uint64_t hash_given(const struct ui *ui)
+static uint64_t hash_assets(const struct ui *ui)
 {
     uint64_t hash = HASH_SEED;
 
@@ -64,10 +64,11 @@ const char *ui_saved_gap(const struct ui *ui)
 {
     const char *not_recorded = page_by_id(ui->state.page)->not_recorded;
 
-    return ui->origin.is_replay                 ? "the operator was looking back in time"
-           : not_recorded != NULL               ? not_recorded
-           : ui->origin.given != hash_given(ui) ? "recorded with different glyphs, keys or commands"
-                                                : NULL;
+    return ui->origin.is_replay   ? "the operator was looking back in time"
+           : not_recorded != NULL ? not_recorded
+           : ui->origin.given != hash_assets(ui)
+               ? "recorded with different glyphs, keys or commands"
+               : NULL;
 }
 
 /* ---- writing ---- */
@@ -79,7 +80,7 @@ static void put_flag(struct json_out *out, const char *key, bool flag)
     }
 }
 
-/* {"mirrors":["APP","EVENTS_MIRROR"]}: by what it is, as the state has it. */
+/* Selections are saved by identity, not position: {"mirrors":["APP","EVENTS_MIRROR"]}. */
 static void put_selected(struct json_out *out, const struct ui_state *state)
 {
     json_open(out, "selected", '{');
@@ -173,7 +174,7 @@ void ui_save(const struct ui *ui, struct strbuf *out)
     json_uint(&json, "commands", ui->command_count);
     json_text_if_any(&json, "theme", ui->theme.name);
     json_text_if_any(&json, "keymap", ui->keymap.name);
-    json_uint(&json, "given", hash_given(ui));
+    json_uint(&json, "given", hash_assets(ui));
     put_flag(&json, "past", ui->is_replay);
     if (ui->has_form) {
         put_form(&json, &ui->form, &ui->form_view);
@@ -309,7 +310,7 @@ READ_ENUM(read_sort, ui_sort, UI_SORTS, sort_name(value))
 READ_ENUM(read_prompt, ui_prompt_kind, UI_PROMPTS, prompt_words[value])
 READ_ENUM(read_severity, severity, names_severity.count, name_of(&names_severity, value))
 
-/* A panel that is not known here was written by a newer program. */
+/* Unknown panels are ignored, because a newer version may have written them. */
 static void read_selected(struct json_reader *in, void *target)
 {
     struct json_span all = json_read_span(in);
@@ -361,8 +362,8 @@ static const struct json_field fields[] = {
     {0},
 };
 
-/* The cursor stands between two characters of what was typed. */
-static void settle_prompt(struct ui_prompt *prompt)
+/* Move the cursor to a character boundary inside the text. */
+static void clamp_cursor(struct ui_prompt *prompt)
 {
     prompt->count = strlen(prompt->text);
     if (prompt->cursor > prompt->count) {
@@ -373,7 +374,7 @@ static void settle_prompt(struct ui_prompt *prompt)
     }
 }
 
-static void forget_all(struct ui *ui)
+static void reset_state(struct ui *ui)
 {
     memset(&ui->state, 0, sizeof(ui->state));
     ui->state.focus = PANEL_MIRRORS;
@@ -386,9 +387,9 @@ static void forget_all(struct ui *ui)
 
 enum fs_status ui_load(struct ui *ui, const char *state, struct err *err)
 {
-    forget_all(ui);
+    reset_state(ui);
     bool is_good = state == NULL || json_decode_strict(json_span_text(state), fields, ui);
-    settle_prompt(&ui->state.prompt);
+    clamp_cursor(&ui->state.prompt);
     bool is_size = ui->cols >= 1 && ui->rows >= 1 && ui->cols <= SIDE_MOST &&
                    ui->rows <= SIDE_MOST && ui->cols * ui->rows <= CELLS_MOST;
     int cols = is_size ? ui->cols : 80;

@@ -1,10 +1,10 @@
 /*
- * screen.c - put a whole screen together.
+ * screen.c - composes a whole screen.
  *
  * Why:   the same model, view state, size and theme must give the same cells, live or replayed.
- * How:   the three top lines first; then panels where layout.c puts them, or one page; then what
- *        lies over the body (detail); then the key line. Later pieces never reach the top lines.
- * Rules: nothing here changes model or state. No clock: the model's time is the screen's.
+ * How:   the panels (placed by layout.c) or one page, then popup and form, then the top lines and
+ *        the key bar. Nothing covers the top lines.
+ * Rules: nothing here changes the model or the state. The only clock is the model's.
  * See:   tests/golden, tests/unit/ui/screen/test_sizes.c
  */
 #include <stdio.h>
@@ -46,7 +46,7 @@ static int draw_page(const struct screen *screen, const struct area *area, int s
     return 1 + scroll + page->draw(screen, &body, -scroll);
 }
 
-/* Rows of the timeline; it stands over the key bar while another time is shown. */
+/* Rows of the timeline, which is above the key bar in replay. */
 static int strip_rows(const struct screen *screen)
 {
     return screen->replay == NULL ? 0 : timeline_rows(screen->root.rows);
@@ -145,7 +145,9 @@ static void draw_strip(const struct screen *screen)
     }
 }
 
-/* The operator's screen has three top lines of its own: only those that say what is now are ours. */
+/*
+ * The operator's screen has its own top lines, so only the replay bar and the NOW line are added.
+ */
 static void draw_operator(struct screen *screen)
 {
     struct area area = operator_area(screen);

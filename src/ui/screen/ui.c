@@ -1,9 +1,9 @@
 /*
- * ui.c - the console's outside: create, draw, present, take bytes.
+ * ui.c - the console's public interface: create, draw, present and handle input.
  *
- * How:   ui_draw() composes into a grid of its own and compares it with the one sent last;
- *        ui_present() hands it to the terminal. Input goes through input.c to ui_keys.c.
- * Rules: the model is only read, and only during the call that is given it.
+ * How:   ui_draw() composes into a grid and compares it with the one sent last; ui_present() sends
+ *        it to the terminal. Input goes through input.c to ui_keys.c.
+ * Rules: the model is only read, and only during the call that receives it.
  * See:   include/farshore/ui/ui.h for the wiring
  */
 #include "farshore/ui/ui.h"
@@ -18,7 +18,7 @@
 #include "ui/widgets/top.h"
 #include "ui_impl.h"
 
-/* The wallboard's keys are fixed: whoever walks past must not change what others rely on. */
+/* The wallboard's keys are fixed, so that a passer-by cannot change what it shows. */
 static void on_wall_key(struct ui *ui, const char *key)
 {
     bool is_quit = strcmp(key, "q") == 0 || strcmp(key, "<Ctrl-c>") == 0;
@@ -62,7 +62,7 @@ static void on_key(void *context, const char *key)
         return;
     }
     if (action == ACTION_QUIT && (ui_replay_close(ui) || ui_replay_leave(ui))) {
-        return; /* one key too many shall not end the console; `:quit` does */
+        return; /* the quit key leaves an overlay or look-back first; `:quit` exits */
     }
     if (action != ACTION_NONE) {
         ui_act(ui, action, "");
@@ -229,7 +229,7 @@ void ui_size(const struct ui *ui, int *cols, int *rows)
 struct screen ui_screen(struct ui *ui, const struct model *model)
 {
     if (!ui->has_one_model || ui->is_replay) {
-        ui->mirrors.model = NULL; /* a player fills its model anew where it lies */
+        ui->mirrors.model = NULL; /* a player reuses its model, so drop the cached rows */
     }
     mirror_rows_update(&ui->mirrors, model, &ui->state);
     return (struct screen){

@@ -1,8 +1,8 @@
 /*
  * ui_bell.c - ring the terminal's bell when a verdict changes.
  *
- * Why:   a console is often behind other windows; terminals and tmux flag the one that rang.
- * Rules: a start at which all is OK is silent. A change within the pause rings at its end.
+ * Why:   a console is often hidden by other windows; terminals and tmux flag the one that rang.
+ * Rules: a healthy start is silent. A change during BELL_PAUSE_NS rings when the pause ends.
  * See:   tests/unit/ui/screen/test_bell.c
  */
 #include "farshore/base/duration.h"

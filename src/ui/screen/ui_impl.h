@@ -38,7 +38,7 @@ struct ui {
     struct theme theme;
     struct keymap keymap;
     const struct ui_command *commands;
-    size_t command_count, command_most; /* shown of those that the app gave */
+    size_t command_count, command_most; /* commands shown; commands that the app gave */
     struct ui_requests requests;
     struct term *term;
     struct ui_state state;
@@ -55,41 +55,39 @@ struct ui {
     struct ui_top top;
     struct ui_check check;
     const struct connections *connections;
-    bool is_replay; /* past says where */
+    bool is_replay; /* `replay` is valid */
     struct ui_replay replay;
     struct replay_view replay_view;
-    bool has_form; /* over all else, with every key */
+    bool has_form; /* it covers the body and takes every key */
     struct ui_form form;
     struct form_view form_view;
     struct form_pace pace;
     struct ui_origin origin; /* of ui_load() */
     char mode[32], on_call[64], title[96];
-    char history[UI_HISTORY][UI_LINE_BYTES]; /* youngest first */
+    char history[UI_HISTORY][UI_LINE_BYTES]; /* newest first */
     size_t history_count;
     const struct model *model; /* during input only */
 };
 
-/* Do what an action in time means; words as for ui_act(). */
+/* Handle a time or mark action; words as for ui_act(). */
 void ui_replay_act(struct ui *ui, enum action action, const char *words);
 
-/* A prompt's line was accepted. False: it is wrong, that was said, and the prompt stays open. */
+/* Handle a submitted prompt line. False if it is invalid: the error is shown, the prompt stays
+ * open. */
 bool ui_replay_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *line);
 
-/*
- * What lies over the body of another time, a list or the operator's screen: move in it, choose a
- * line, close it. False when nothing does.
- */
+/* Move in, choose from, or close a replay's list or operator's screen. False if neither is open. */
 bool ui_replay_move(struct ui *ui, enum action action);
 bool ui_replay_choose(struct ui *ui);
 bool ui_replay_close(struct ui *ui);
 
-/* Say why an action that changes the world does nothing over another time. */
+/* Show why a danger action is disabled in replay. */
 void ui_replay_refuse(struct ui *ui, enum action action);
 
 /* Return to live; false when this is no look-back. */
 bool ui_replay_leave(struct ui *ui);
 
-/* A screen for asking panels about rows, or for drawing; rows are built anew. */
+/* A screen for querying panels or for drawing. Updates the stream rows. */
 struct screen ui_screen(struct ui *ui, const struct model *model);
 
 /* Draw the whole screen into root's grid. */

@@ -1,11 +1,10 @@
 /*
- * ui_keys.c - what keys and `:` words do.
+ * ui_keys.c - what keys and `:` commands do.
  *
- * How:   a key is looked up in the table of what is open; its action changes struct ui_state, or
- *        asks the app. The next drawing shows it.
- * Rules: a paste is never keys. A danger key only asks the app for a form. Over another
- *        time the table `replay` comes first, whatever page is open: what brings back to live must
- *        always do so.
+ * How:   a key is looked up in the table of what is open. Its action changes struct ui_state or
+ *        sends a request to the app.
+ * Rules: a paste never acts as keys. A danger key only requests a form. In replay the `replay`
+ *        table has priority on every page, so the key that returns to live always works.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
 #include <stdio.h>
@@ -142,7 +141,7 @@ void ui_select_row(struct ui *ui, const struct screen *screen, size_t row, size_
     }
 }
 
-/* Move the selection of the panel in focus; the identity is what is kept. */
+/* Move the selection of the focused panel. It is stored as an identity, not a position. */
 static void select_by(struct ui *ui, long step)
 {
     enum ui_panel focus = ui->state.focus;
@@ -159,7 +158,7 @@ static void select_by(struct ui *ui, long step)
         return;
     }
     if (row >= (long)count) {
-        row = 0; /* the selected row is gone: begin anew */
+        row = 0; /* the selected row is gone */
     } else {
         row += step;
     }
@@ -233,7 +232,7 @@ static void set_sort(struct ui *ui, const char *words)
     ui_show_message(ui, SEV_INFO, text);
 }
 
-/* Trailing blanks away, then a line break. */
+/* Append a row without trailing spaces, and a line break. */
 static void put_row(const struct grid *grid, int y, bool is_marked_only, struct strbuf *out)
 {
     size_t start = out->length;
@@ -257,20 +256,20 @@ static void put_row(const struct grid *grid, int y, bool is_marked_only, struct 
 void ui_copy(struct ui *ui, const char *text)
 {
     struct err err = {.status = ST_OK};
-    char said[64];
+    char message[64];
 
     if (ui->term == NULL) {
         ui_show_message(ui, SEV_WARN, "cannot copy: there is no terminal");
     } else if (term_yank(ui->term, text, &err) != ST_OK) {
         ui_show_message(ui, SEV_WARN, err.text);
     } else {
-        (void)snprintf(said, sizeof(said), "%zu bytes sent to the terminal's clipboard",
+        (void)snprintf(message, sizeof(message), "%zu bytes sent to the terminal's clipboard",
                        strlen(text));
-        ui_show_message(ui, SEV_INFO, said);
+        ui_show_message(ui, SEV_INFO, message);
     }
 }
 
-/* What is on the screen: the verdict and the selected row; a page or popup as a whole. */
+/* Copy the headline and the selected row, or a whole page or popup. */
 static void yank(struct ui *ui)
 {
     bool is_whole = ui->state.has_detail || ui->state.page != PAGE_MAIN;
@@ -320,7 +319,6 @@ static void act_view(struct ui *ui, enum action action, const char *words)
     }
 }
 
-/* The app alone knows who acts, and on what. */
 static void open_danger(struct ui *ui, enum action action, const char *words)
 {
     char text[UI_LINE_BYTES];
@@ -365,7 +363,7 @@ void ui_act(struct ui *ui, enum action action, const char *words)
     }
 }
 
-static void say_unknown(struct ui *ui, const char *word)
+static void show_unknown_command(struct ui *ui, const char *word)
 {
     const char *names[ACTIONS + 64];
     size_t count = 0;
@@ -410,13 +408,13 @@ void ui_run_line(struct ui *ui, const struct model *model, const char *line)
     }
     action = action_by_name(word);
     if (action == ACTION_NONE || action_describe(action).class == ACTION_TEXT) {
-        say_unknown(ui, word);
+        show_unknown_command(ui, word);
         return;
     }
     ui->model = model;
     ui_act(ui, action, line + count + strspn(line + count, " "));
     if (outer ==
-        NULL) { /* else a key's: ui_set_replay() may have given it another, and ended this */
+        NULL) { /* inside a key handler keep ui->model: ui_set_replay() may have freed `outer` */
         ui->model = NULL;
     }
 }

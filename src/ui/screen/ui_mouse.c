@@ -1,8 +1,8 @@
 /*
  * ui_mouse.c - the wheel scrolls, and a click selects.
  *
- * How:   panels do not say where they draw a row. So a click tries the rows around the selection,
- *        and takes the one whose selection bar has the text that was clicked.
+ * How:   panels do not report where they draw a row, so a click tries the rows around the selection
+ *        and takes the one whose selection bar has the clicked text.
  * Rules: the mouse only moves the focus, the selection and the scroll position. It opens nothing,
  *        only scrolls a form, and does nothing in a prompt or on the wallboard.
  * See:   tests/unit/ui/screen/test_mouse.c
@@ -111,7 +111,7 @@ void ui_mouse(struct ui *ui, enum input_mouse what, int x, int y)
     bool is_on_panel = !ui->has_form && focus_panel_at(ui, x, y, &click.area);
     if (what == MOUSE_CLICK && is_on_panel) {
         select_clicked(ui, &click);
-        (void)ui_draw(ui, ui->model); /* not the last row that was tried */
+        (void)ui_draw(ui, ui->model); /* replace the frame of the last trial */
     }
     for (int i = 0; what != MOUSE_CLICK && i < WHEEL_ROWS; i++) {
         if (ui->has_form) {

@@ -33,7 +33,7 @@ static int width_of(const struct column *columns, size_t count, bool is_wanted)
     return width;
 }
 
-/* False when the rest fits, or none may go. */
+/* Drop the highest-ranked column. False if the table fits, or no column may be dropped. */
 static bool drop_one(struct column *columns, size_t count, int cols)
 {
     struct column *worst = NULL;

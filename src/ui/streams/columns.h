@@ -19,10 +19,12 @@ struct column {
     int x, cols;      /* from columns_place(); cols 0: not shown */
 };
 
-/* Place the columns after the cursor's. The last one, unless it is_right, gets what is left over. */
+/* Lay out the columns after the cursor column. The last gets the spare width, unless is_right. */
 void columns_place(struct column *columns, size_t count, int cols);
 
-/* Let a column want the width of a text, up to `most`, and insist on up to `least` of it. */
+/*
+ * Raise a column's `want` to text_cols (at most `most`) and its `least` likewise (at most `least`).
+ */
 void column_widen(struct column *column, int text_cols, int least, int most);
 
 void columns_draw_heads(const struct column *columns, size_t count, const struct area *area, int y);

@@ -215,7 +215,7 @@ static void draw_cells(const struct model *model, size_t index, const struct lin
     }
 }
 
-/* Any server may become a leader, so the column does not move when one does. */
+/* Size for the longest server name, so that the column does not move when the leader changes. */
 static void widen(const struct model *model, bool is_ascii, struct column *at)
 {
     struct server_view server;

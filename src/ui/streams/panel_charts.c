@@ -1,8 +1,8 @@
 /*
  * panel_charts.c - mirror lag and write rate of the last minute, on large terminals.
  *
- * How: of all mirrored streams, or of the one that the operator selected in the table of streams.
- * See: tests/unit/ui/screen/test_streams.c
+ * The charts show the selected stream, or all mirrored streams together.
+ * See:   tests/unit/ui/screen/test_streams.c
  */
 #include <stdio.h>
 
@@ -20,7 +20,7 @@ struct charts {
     const struct mirror_row *row; /* NULL: of all */
 };
 
-/* The selected mirror. With too many to add up, the first one stands in for a selection. */
+/* The selected mirror; otherwise the first if there are too many to add up; otherwise NULL. */
 static const struct mirror_row *chosen_row(const struct screen *screen)
 {
     const struct mirror_rows *rows = screen->mirrors;

@@ -1,10 +1,9 @@
 /*
- * panel_mirrors.c - the table of streams: how far behind each copy is, and what a failover would lose.
+ * panel_mirrors.c - the table of streams: each copy's lag, and what a failover would lose.
  *
- * Why:   the loss of each stream has to be read before anybody acts.
- * How:   columns go by rank as the width shrinks; rows in trouble first; what does not fit folds,
- *        the rows without trouble first, and the last row counts what is folded.
- * Rules: the lag shown is origin minus mirror, never the server's own; every number with its trust.
+ * How:   columns are dropped by rank as the width shrinks. Unhealthy rows come first. Rows that do
+ *        not fit are folded, healthy ones first, and the last row counts them.
+ * Rules: the lag is origin minus mirror, never the server's figure. Every number shows its trust.
  */
 #include <stdio.h>
 #include <string.h>
@@ -181,7 +180,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
 }
 
 /* Choose the rows to show: positions in the order; returns how many. */
-static size_t choose(const struct screen *screen, size_t room, size_t *out)
+static size_t choose_rows(const struct screen *screen, size_t room, size_t *out)
 {
     const struct mirror_rows *rows = screen->mirrors;
     size_t selected = rows->selected;
@@ -267,7 +266,9 @@ static int count_moved(const struct screen *screen)
     return count;
 }
 
-/* A promoted stream is no mirror, so it has no row. These lines take the room that rows leave. */
+/*
+ * A promoted stream is not a mirror, so it has no row. These lines use the space that rows leave.
+ */
 static void draw_moved(const struct screen *screen, const struct area *area, int y)
 {
     struct moved_stream_view moved;
@@ -303,9 +304,9 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     bool is_cut = rows->count > room;
     bool has_fold = is_cut && !screen->state->is_unfolded && room > 1;
     if (!is_cut) {
-        count = choose(screen, rows->count, shown);
+        count = choose_rows(screen, rows->count, shown);
     } else if (has_fold) {
-        count = choose(screen, room - 1, shown);
+        count = choose_rows(screen, room - 1, shown);
     } else {
         count = choose_window(screen, room, shown);
     }
@@ -328,7 +329,7 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     draw_moved(screen, area, y);
 }
 
-/* The slowest pace of the streams' questions; 0 when none is slowed. */
+/* The longest polling interval among throttled regions; 0 if none is throttled. */
 static int64_t slowest_ns(const struct model *model)
 {
     struct region_view view;

@@ -2,8 +2,7 @@
  * grid.c - cells, clusters and clipping.
  *
  * Why:   panels must be drawn the same on a terminal, in a golden file and in a replay.
- * How:   text is walked cluster by cluster (utf8proc tells widths and combining marks); each
- *        cluster lands in one cell, a wide one in two.
+ * How:   text is split into clusters with utf8proc. Each fills one cell, or two if it is wide.
  * Rules: no control byte ever reaches a cell; a wide cluster is never half on the screen.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
@@ -52,7 +51,7 @@ static void cluster_add_marks(struct cluster *out, const char *text, size_t coun
     uint32_t codepoint;
 
     if (out->bytes >= count || ((unsigned char)text[out->bytes] & 0x80) == 0) {
-        return; /* what nearly every text goes through */
+        return; /* the common case: no marks */
     }
     used = strlen(out->text);
     while (out->bytes < count && ((unsigned char)text[out->bytes] & 0x80) != 0) {
@@ -69,7 +68,7 @@ static void cluster_add_marks(struct cluster *out, const char *text, size_t coun
     }
 }
 
-#define ELLIPSIS "\xe2\x80\xa6" /* core and feeds end a text with it that they cut */
+#define ELLIPSIS "\xe2\x80\xa6" /* core and feeds append it to truncated text */
 
 /* Read the next cluster; count must not be 0. */
 static void cluster_next(struct cluster *out, const char *text, size_t count, bool is_ascii)
@@ -85,7 +84,7 @@ static void cluster_next(struct cluster *out, const char *text, size_t count, bo
         out->width = 1;
         out->bytes = 1;
     } else if (is_ascii && count >= 3 && memcmp(text, ELLIPSIS, 3) == 0) {
-        text_copy(out->text, sizeof(out->text), "+"); /* as the grid's own cuts */
+        text_copy(out->text, sizeof(out->text), "+"); /* the ASCII truncation mark */
         out->width = 1;
         out->bytes = 3;
     } else {
@@ -228,7 +227,7 @@ uint64_t grid_hash(const struct grid *grid)
     return hash_finish(hash);
 }
 
-/* Characters from here on that are one byte and one column whatever follows them. */
+/* The length of the leading printable ASCII, in which each byte is one column. */
 static int plain_run(const char *text)
 {
     int count = 0;

@@ -1,11 +1,10 @@
 /*
- * grid.h - a screen as cells: what every panel draws into and every backend reads from.
+ * grid.h - a screen as cells, which panels draw into and backends read from.
  *
- * A cell holds one cluster (a character with its combining marks), its columns, and the role that a
- * theme turns into colours. A grid knows no terminal: it can be shown, dumped, hashed or compared.
- * Text that is not plain never reaches a cell: controls, invalid UTF-8 and zero-width characters
- * are written as \xNN, one group a byte; in ASCII mode so is everything beyond ASCII, because an
- * operator must be able to tell two names apart, and a replacement character hides that.
+ * A cell holds one cluster (a character with its combining marks), its width, and the role that a
+ * theme turns into colours. A grid is independent of any terminal. Controls, invalid UTF-8 and
+ * zero-width characters are written as \xNN per byte. In ASCII mode so is all non-ASCII text,
+ * because replacement characters would make different names look alike.
  */
 #ifndef FARSHORE_UI_PRIVATE_GRID_H
 #define FARSHORE_UI_PRIVATE_GRID_H
@@ -20,7 +19,7 @@
 
 #define CELL_TEXT_BYTES 13 /* longer clusters lose their last marks */
 
-/* Marks lie over the role: they add the attributes of another role. */
+/* A mark adds the attributes of another role to the cell's own. */
 #define MARK_SELECTED 1u
 
 struct cell {
@@ -54,7 +53,7 @@ bool grid_resize(struct grid *grid, int cols, int rows);
 /* Blank every cell. */
 void grid_blank(struct grid *grid);
 
-/* Copy cells and size, of the same size only rows that differ; false when memory is out. */
+/* Copy size and cells, skipping equal rows. False when out of memory. */
 bool grid_copy(struct grid *to, const struct grid *from);
 
 /* Is that row the same in two grids of equal size? */
@@ -62,13 +61,13 @@ bool grid_row_equal(const struct grid *a, const struct grid *b, int row);
 
 bool grid_equal(const struct grid *a, const struct grid *b);
 
-/* The cell at a place inside the grid. */
+/* x and y must be inside the grid. */
 const struct cell *grid_cell(const struct grid *grid, int x, int y);
 
 /* Append the text of all rows, each ended by a newline, trailing blanks kept. */
 void grid_dump(const struct grid *grid, struct strbuf *out);
 
-/* As grid_dump() with a line of role letters under each row: for tests of what colour would say. */
+/* Like grid_dump(), with a line of role letters under each row, for tests of colours. */
 void grid_dump_roles(const struct grid *grid, struct strbuf *out);
 
 /* A hash over texts, roles, marks and size. */
@@ -91,7 +90,7 @@ struct area area_part(const struct area *area, int x, int y, int cols, int rows)
 int area_put(const struct area *area, int x, int y, enum theme_role role, unsigned marks,
              const char *text);
 
-/* The same text so many times one after the other; a glyph of one column each. */
+/* Repeat a one-column glyph. */
 void area_repeat(const struct area *area, int x, int y, enum theme_role role, unsigned marks,
                  const char *glyph, int times);
 
