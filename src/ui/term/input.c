@@ -1,11 +1,11 @@
 /*
  * input.c - decode what a terminal sends.
  *
- * Why:   ncurses' getch blocks, reads the terminal by itself and cannot tell a paste from typing;
- *        a paste that is taken as keys is an accident waiting.
+ * Why:   ncurses' getch blocks, reads the terminal itself, and cannot distinguish a paste from
+ *        typing. A paste that acts as keys could trigger an operation.
  * How:   the states of a VT parser, cut down to what keys, bracketed paste and DECRPM need.
  * Rules: pure: bytes in, events out. Between ESC[200~ and ESC[201~ nothing is ever a key.
- * See:   tests/unit/ui/term/test_input.c; facts: xterm's control sequences, "PC-Style Function Keys"
+ * See:   tests/unit/ui/term/test_input.c; xterm's control sequences, "PC-Style Function Keys"
  */
 #include "input.h"
 
@@ -235,7 +235,7 @@ static void feed_escape(struct input *input, const struct input_sink *sink, unsi
     }
 }
 
-/* Go on with a report whose first bytes timed out. False: this byte continues none. */
+/* Resume a report whose first bytes timed out. False if this byte does not continue one. */
 static bool resume_report(struct input *input, const struct input_sink *sink, char cut,
                           unsigned char byte)
 {
@@ -343,7 +343,7 @@ static void finish_paste(struct input *input, const struct input_sink *sink)
     sink->paste(sink->context, input->paste, input->paste_count, input->paste_lost);
 }
 
-/* The end mark is looked for in what was kept, so the last bytes are always kept. */
+/* The end marker is searched for in the buffer, so a full buffer still keeps the newest bytes. */
 static void feed_paste(struct input *input, const struct input_sink *sink, unsigned char byte)
 {
     if (input->paste_count == sizeof(input->paste)) {
@@ -415,7 +415,7 @@ void input_feed(struct input *input, const struct input_sink *sink, const char *
     }
 }
 
-/* Is this the middle of something that only a terminal sends, and no key? */
+/* True inside a terminal report, as opposed to a key's sequence. */
 static bool is_in_report(const struct input *input)
 {
     char first = input->sequence[0];

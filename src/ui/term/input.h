@@ -1,18 +1,15 @@
 /*
- * input.h - bytes from the terminal as keys, pastes and answers. A pure state machine.
+ * input.h - a pure state machine that decodes terminal input into keys, pastes and reports.
  *
- * Time belongs to the caller: input_timeout_ms() says how long a half-read sequence may wait
- * (25 ms for an ESC that may be a key of its own, 1 s for the next bytes of a paste), and
- * input_expire() ends the wait. Sequences that mean nothing here are dropped, never shown as keys.
+ * The caller owns the timer: input_timeout_ms() is how long an incomplete sequence may wait (25 ms
+ * after an ESC, 1 s in a paste), and input_expire() ends the wait. Unknown sequences are dropped.
  *
- * A paste has one end, ESC[201~. A way that stands still in the middle of it must not turn the rest
- * into keys, and stands still for long just when a region fails; so silence alone ends it only
- * after a minute, when a connection that still lives would have gone on. Should the end be lost,
- * <Esc> typed alone gives up at once: an ESC by itself after a silent second, and silence after it.
+ * A paste ends with ESC[201~. The connection may stall in a paste, especially during an outage, and
+ * the rest must not become keys. So silence ends a paste only after a minute. If the end marker is
+ * lost, <Esc> cancels the paste: a lone ESC with a second of silence before and after it.
  *
- * A report (background colour, mode, mouse) can be split by such a stall too. Its beginning is
- * remembered, so that its rest is never keys. Only a split right after its first byte shows: that
- * ESC cannot be told from the key.
+ * A stall can also split a report (background colour, mode, mouse). Its start is remembered, so its
+ * rest never becomes keys. Only a split right after the ESC is visible, as an <Esc> key.
  */
 #ifndef FARSHORE_UI_PRIVATE_INPUT_H
 #define FARSHORE_UI_PRIVATE_INPUT_H
@@ -24,7 +21,7 @@
 #include "farshore/ui/keymap.h"
 
 #define INPUT_SEQUENCE_BYTES 64
-#define INPUT_PASTE_BYTES 4096 /* what a prompt could ever use; the rest is counted */
+#define INPUT_PASTE_BYTES 4096 /* more than any prompt holds; the rest is counted */
 
 enum input_mouse {
     MOUSE_CLICK, /* the left button went down */
@@ -36,9 +33,9 @@ struct input_sink {
     void *context;
     /* A key by its name ("P", "<Ctrl-l>"), as in keymaps. */
     void (*key)(void *context, const char *key);
-    /* A whole paste, any bytes; lost_bytes of it found no room. */
+    /* A whole paste of arbitrary bytes; lost_bytes more did not fit. */
     void (*paste)(void *context, const char *bytes, size_t count, size_t lost_bytes);
-    /* A paste stands still for a second, or was given up: nothing of it is taken. */
+    /* A paste has stalled for a second, or was abandoned and discarded. */
     void (*stall)(void *context, bool is_given_up);
     /* The terminal's answer to DECRQM: setting is 0 (unknown mode) to 4. */
     void (*mode)(void *context, int mode, int setting);
@@ -73,7 +70,7 @@ struct input {
     char cut;              /* a sequence timed out after ESC, [ or ], or before the end of ST */
     size_t paste_count, paste_lost;
     size_t paste_fresh;    /* bytes since input_expire() */
-    unsigned paste_stalls; /* calls of it in a row without one */
+    unsigned paste_stalls; /* consecutive input_expire() calls without a byte */
     char paste[INPUT_PASTE_BYTES];
 };
 
@@ -85,7 +82,7 @@ void input_feed(struct input *input, const struct input_sink *sink, const char *
 /* How long until input_expire() is due; 0 when nothing waits. */
 int input_timeout_ms(const struct input *input);
 
-/* The wait is over: a lone ESC is the key <Esc>; a paste goes on waiting, as above. */
+/* The timeout has passed: a lone ESC becomes <Esc>; a paste keeps waiting, as described above. */
 void input_expire(struct input *input, const struct input_sink *sink);
 
 #endif

@@ -1,9 +1,8 @@
 /*
- * linefile.c - split line files into words and collect what is wrong with them.
+ * linefile.c - splits line files into words and collects their errors.
  *
- * Why:   a typing error in a theme must cost its line, not the console.
- * How:   one line at a time over (text, count); nothing is allocated, every word has a bound.
- * Rules: any bytes are fine as input; texts in messages are cleaned.
+ * A bad line is skipped, so a typo never stops the console. Any bytes are accepted, nothing is
+ * allocated, and text in messages is sanitized.
  * See:   tests/unit/ui/term/test_theme.c
  */
 #include "linefile.h"
@@ -109,7 +108,7 @@ static bool read_word(struct linefile *file, const char *line, size_t count, siz
     return true;
 }
 
-/* Split a line into words; false when it was reported. */
+/* Split a line into words; false after reporting a problem. */
 static bool split_line(struct linefile *file, const char *line, size_t count)
 {
     size_t at = 0;

@@ -1,8 +1,8 @@
 /*
- * linefile.h - lines of words, as theme and keymap files are made of.
+ * linefile.h - the tokenizer for theme and keymap files.
  *
- * Words are split by blanks. "…" groups one and knows \" and \\. `#` at the start of a line, or
- * alone as a word, begins a comment, so that #8a0000 is a colour.
+ * Words are split by blanks. "…" quotes a word and supports \" and \\. `#` begins a comment at the
+ * start of a line or alone as a word, so that #8a0000 is a colour.
  */
 #ifndef FARSHORE_UI_PRIVATE_LINEFILE_H
 #define FARSHORE_UI_PRIVATE_LINEFILE_H
@@ -36,7 +36,7 @@ bool linefile_next(struct linefile *file);
 void linefile_problem(struct linefile *file, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Report that word is no valid `what`, with the nearest of candidates. */
+/* Report that word is not a valid `what`, and suggest the nearest candidate. */
 void linefile_unknown(struct linefile *file, const char *what, const char *word,
                       const char *const *candidates, size_t count);
 

@@ -1,13 +1,13 @@
 /*
- * term.c - show grids on a terminal, through ncurses behind a memfd.
+ * term.c - shows grids on a terminal, using ncurses through a memfd.
  *
  * Why:   ncurses flushes after each cursor movement until its first endwin(), blocks in write(2)
- *        when nobody reads, and knows only two signals (measured: facts of terminals, 4.2 and 4.3).
- * How:   newterm() writes into a memfd; once endwin() and refresh() have moved ncurses to its
- *        running state, each doupdate() only collects bytes, which leave as BSU + bytes + ESU in
- *        one write on a descriptor of our own, opened non-blocking. Modes and restore are ours.
- * Rules: nothing is drawn while a frame is unsent. Text of a cell comes from grid.c, which lets no
- *        control byte through. Every way out goes through term_restore_now().
+ *        when the terminal does not read, and handles only two signals.
+ * How:   newterm() writes into a memfd. After one endwin() and refresh(), each doupdate() only
+ *        collects bytes, which are sent as a synchronized update in one write on our own
+ *        non-blocking descriptor. This file sets and restores the terminal's modes.
+ * Rules: nothing is drawn while a frame is unsent. Cell text comes from grid.c, which escapes
+ *        control bytes. Every exit path calls term_restore_now().
  * See:   docs/ARCHITECTURE.md; tests/e2e/test_console.py
  */
 #include "farshore/ui/term.h"
@@ -34,13 +34,13 @@
 #include "term_out.h"
 
 #define YANK_BYTES 74994 /* of base64; more is dropped by terminals (k9s measured it) */
-#define STALLED_DRAWS 5  /* frames not drawn in a row: the reader was away, paint afresh */
+#define STALLED_DRAWS 5  /* deferred frames in a row that force a full repaint */
 #define DRAW_RESERVE_BYTES 16384
 
 static const char sync_begin[] = "\033[?2026h";
 static const char sync_end[] = "\033[?2026l";
-static const char ask_sync[] = "\033[?2026$p";
-static const char ask_background[] = "\033]11;?\033\\";
+static const char query_sync[] = "\033[?2026$p";
+static const char query_background[] = "\033]11;?\033\\";
 static const char mouse_on[] = "\033[?1000h\033[?1006h"; /* buttons and wheel, in SGR form */
 static const char mouse_off[] = "\033[?1000l\033[?1006l";
 
@@ -64,7 +64,7 @@ struct term {
     bool is_tmux;
 };
 
-/* Does this terminal understand CSI ? modes with an intermediate, and OSC, at least to ignore? */
+/* True if the terminal parses, or at least ignores, OSC and CSI ? modes with an intermediate. */
 static bool is_modern_name(const char *name)
 {
     static const char *const old[] = {"dumb",    "linux", "vt",     "ansi",   "cons", "sun",
@@ -83,8 +83,8 @@ static bool is_locale_utf8(void)
     return setlocale(LC_CTYPE, "") != NULL && strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 }
 
-/* A description of our own, so that O_NONBLOCK does not reach the shell that shares the other. */
-static int open_own(int fd)
+/* Reopen the terminal, so that O_NONBLOCK does not affect the shell's open file description. */
+static int open_nonblocking(int fd)
 {
     char path[128];
 
@@ -118,15 +118,15 @@ static void put_title(struct term *term, const char *title)
     }
 }
 
-/* Raw mode and everything that must be undone; the undoing is armed first. */
-static void take(struct term *term)
+/* Enter raw mode and set the other modes. The restore sequence is armed first. */
+static void enter_raw_mode(struct term *term)
 {
     struct termios raw = term->cooked;
     struct strbuf restore;
 
     strbuf_init(&restore, alloc_heap());
     if (term->is_modern) {
-        strbuf_put(&restore, "\033\\"); /* ends a string that a crash cut */
+        strbuf_put(&restore, "\033\\"); /* terminates a string cut off by a crash */
         strbuf_put(&restore, sync_end);
         strbuf_put(&restore, "\033[?2004l");
     }
@@ -154,8 +154,8 @@ static void take(struct term *term)
     term_ncurses_put_enter(term->ncurses, &term->out.bytes);
     if (term->is_modern) {
         strbuf_put(&term->out.bytes, "\033[?2004h");
-        strbuf_put(&term->out.bytes, ask_sync);
-        strbuf_put(&term->out.bytes, ask_background);
+        strbuf_put(&term->out.bytes, query_sync);
+        strbuf_put(&term->out.bytes, query_background);
     }
     if (term->has_mouse) {
         strbuf_put(&term->out.bytes, mouse_on);
@@ -165,7 +165,7 @@ static void take(struct term *term)
     term->needs_full = true;
 }
 
-static void give_back(struct term *term)
+static void restore_terminal(struct term *term)
 {
     if (term->is_taken) {
         term->is_taken = false;
@@ -184,7 +184,7 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     int rows = 24;
 
     name = name == NULL || name[0] == '\0' ? "dumb" : name;
-    term->fd = open_own(options->fd);
+    term->fd = open_nonblocking(options->fd);
     if (term->fd < 0 || tcgetattr(term->fd, &term->cooked) != 0) {
         return err_set_errno(err, ST_IO, errno, "no terminal");
     }
@@ -202,7 +202,7 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     }
     (void)term_ncurses_set_background(term->ncurses,
                                       color_background_of_variable(getenv("COLORFGBG")));
-    take(term);
+    enter_raw_mode(term);
     return ST_OK;
 }
 
@@ -230,7 +230,7 @@ void term_destroy(struct term *term)
     if (term == NULL) {
         return;
     }
-    give_back(term);
+    restore_terminal(term);
     term_ncurses_destroy(term->ncurses);
     if (term->fd >= 0) {
         if (term->shown.alloc != NULL) {
@@ -283,7 +283,9 @@ bool term_draw(struct term *term, const struct grid *grid, const char *title)
     if (!term->is_taken || term->out.is_dead) {
         return false;
     }
-    /* What take() queued leaves with the first frame; anything half-sent goes first. */
+    /*
+     * Bytes queued by enter_raw_mode() go out with the first frame. Finish any partial write first.
+     */
     if ((term->holds_frame || term->out.sent != 0) && term_out_flush(&term->out) != ST_OK) {
         term->stats.deferred++;
         term->deferred_in_row++;
@@ -377,14 +379,14 @@ void term_ring(struct term *term)
 
 void term_suspend(struct term *term)
 {
-    give_back(term);
+    restore_terminal(term);
 }
 
 void term_resume(struct term *term)
 {
     if (!term->is_taken) {
         (void)tcgetattr(term->fd, &term->cooked);
-        take(term);
+        enter_raw_mode(term);
     }
 }
 

@@ -1,12 +1,11 @@
 /*
- * term_ncurses.c - a grid as the bytes of a terminal type, worked out by ncurses.
+ * term_ncurses.c - encodes a grid for a terminal type, using terminfo and ncurses' screen diff.
  *
- * Why:   terminfo and a good diff are not worth writing again.
- * How:   newterm() on a memfd; endwin() and a second doupdate() once, so that ncurses stops
- *        flushing at each cursor movement; then cells that changed are put into stdscr, doupdate()
- *        writes, and what stands in the memfd is taken out.
- * Rules: names of ncurses live here only. Widths are ours (utf8proc); where the C library counts
- *        another width for a character, blocks of "_" stand for it, so that columns never shift.
+ * How:   newterm() writes to a memfd. One endwin() and doupdate() stop ncurses from flushing at
+ *        each cursor movement. Each frame puts the changed cells into stdscr and reads the memfd
+ *        back.
+ * Rules: only this file uses ncurses. Widths come from utf8proc; a character for which the C
+ *        library disagrees is replaced by "_", so that columns never shift.
  * See:   src/ui/term/term.c
  */
 #define NCURSES_WIDECHAR 1
@@ -104,7 +103,7 @@ bool term_ncurses_set_background(struct term_ncurses *self, enum theme_backgroun
     return true;
 }
 
-/* Take what ncurses has written so far; returns the count. out NULL throws it away. */
+/* Drain what ncurses has written, and return the count. If out is NULL, discard it. */
 static size_t take_bytes(struct term_ncurses *self, struct strbuf *out)
 {
     off_t end = lseek(self->memory_fd, 0, SEEK_CUR);
@@ -126,10 +125,8 @@ static size_t take_bytes(struct term_ncurses *self, struct strbuf *out)
     return count;
 }
 
-/*
- * ncurses cannot ask a memory file for its size and refuses a terminal whose description has none
- * (linux, dumb), so it is told one; the real size follows. Ours hold, not the caller's variables.
- */
+/* ncurses cannot query a memfd's size, and rejects a terminal whose description has none (linux,
+ * dumb). So override LINES and COLUMNS here; the real size is set later. */
 static SCREEN *new_screen(const char *name, FILE *file)
 {
     use_env(TRUE);
@@ -243,7 +240,7 @@ void term_ncurses_put_leave(const struct term_ncurses *self, struct strbuf *out)
     put_capability(exit_attribute_mode, out);
     put_capability(orig_pair, out);
     if (exit_ca_mode == NULL) {
-        put_capability(clear_screen, out); /* no other screen to go back to: ours is old soon */
+        put_capability(clear_screen, out); /* no alternate screen: remove our last frame */
     }
     put_capability(cursor_normal, out);
     put_capability(exit_ca_mode, out);
@@ -255,7 +252,7 @@ void term_ncurses_resize(struct term_ncurses *self, int cols, int rows)
     (void)resize_term(rows, cols);
 }
 
-/* Decode a cell; false when the C library would count other columns than we do. */
+/* Decode a cell; false if wcwidth() disagrees with the cell's width. */
 static bool cell_chars(const struct cell *cell, wchar_t *out, size_t room)
 {
     const char *text = cell->text;

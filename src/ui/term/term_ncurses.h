@@ -1,5 +1,5 @@
 /*
- * term_ncurses.h - the one place that speaks to ncurses.
+ * term_ncurses.h - the only interface to ncurses.
  */
 #ifndef FARSHORE_UI_PRIVATE_TERM_NCURSES_H
 #define FARSHORE_UI_PRIVATE_TERM_NCURSES_H
@@ -23,7 +23,7 @@ void term_ncurses_set_theme(struct term_ncurses *self, const struct theme *theme
 bool term_ncurses_set_background(struct term_ncurses *self, enum theme_background background);
 void term_ncurses_destroy(struct term_ncurses *self);
 
-/* Append what takes the terminal (alternate screen, no cursor) and what gives it back. */
+/* Append the sequence that enters the alternate screen and hides the cursor, and its reverse. */
 void term_ncurses_put_enter(const struct term_ncurses *self, struct strbuf *out);
 void term_ncurses_put_leave(const struct term_ncurses *self, struct strbuf *out);
 

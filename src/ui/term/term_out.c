@@ -1,11 +1,11 @@
 /*
- * term_out.c - bytes to a terminal that may not read, and its rescue when the program crashes.
+ * term_out.c - output to a terminal that may not read, and restoring it after a crash.
  *
- * Why:   a dead ssh must not stop the loop; a crash must not leave a raw terminal behind.
- * How:   one buffer, one write a flush; the restore string is built beforehand and lies in static
- *        memory, where a signal handler finds it.
- * Rules: term_restore_now() calls only async-signal-safe functions. The static record is the one
- *        mutable global of this module: a handler has no argument.
+ * Why:   a dead ssh session must not stop the loop; a crash must not leave the terminal raw.
+ * How:   one buffer, one write per flush. The restore sequence is built in advance, in static
+ *        memory, because a signal handler takes no context. It is this module's only mutable
+ *        global.
+ * Rules: term_restore_now() calls only async-signal-safe functions.
  * See:   POSIX.1-2017 2.4.3 for the list of functions; tests/e2e/test_console.py
  */
 #include "term_out.h"

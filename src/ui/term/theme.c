@@ -1,10 +1,7 @@
 /*
- * theme.c - roles, glyphs and the lines that set them.
+ * theme.c - parses theme files. The built-in theme is themes/default.theme, compiled in.
  *
- * Why:   what a cell means is decided in C, how it looks in a file.
- * How:   two tables of names; a line is found by its first word; the built-in theme is the file
- *        themes/default.theme itself, compiled in.
- * Rules: a glyph has the same columns in both modes, else columns would not line up; it holds no
+ * Rules: a glyph has the same width in UTF-8 and ASCII, so that columns line up, and contains no
  *        control character.
  * See:   tests/unit/ui/term/test_theme.c
  */
@@ -121,7 +118,7 @@ static struct theme_style *styles_on(struct theme *theme, enum theme_background 
     return background == BACKGROUND_LIGHT ? theme->light_styles : theme->styles;
 }
 
-/* Two columns where the screens leave two, one elsewhere. */
+/* The width that the layouts reserve for a glyph. */
 static int glyph_cols(enum theme_glyph glyph)
 {
     return glyph == GLYPH_CRIT || glyph == GLYPH_ARROW ? 2 : 1;
@@ -281,7 +278,7 @@ static enum theme_background pinned_by(const struct theme_file *seen)
     return is_used[BACKGROUND_DARK] ? BACKGROUND_DARK : BACKGROUND_LIGHT;
 }
 
-/* Is text something that the glyph may be? Reports why not. */
+/* Check that text is valid for the glyph, and report the problem if not. */
 static bool check_glyph(struct linefile *file, enum theme_glyph glyph, const char *text,
                         bool is_ascii)
 {

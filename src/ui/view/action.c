@@ -1,10 +1,8 @@
 /*
- * action.c - what keys and `:` words can mean.
+ * action.c - each action's name, class and help, for the help page, key bar, keymaps and
+ * completion.
  *
- * Why:   name, class and help of an action stand in one place; help, key bar, keymap files and the
- *        prompt's completion all read it here.
- * How:   one row an action; a page or a verb describes its own action.
- * Rules: the class is decided here, never in a keymap.
+ * Pages and verbs describe their own actions. A keymap cannot change an action's class.
  */
 #include "farshore/ui/action.h"
 

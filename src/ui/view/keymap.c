@@ -1,9 +1,8 @@
 /*
- * keymap.c - the lines that bind keys, and looking keys up.
+ * keymap.c - parses key bindings, and looks keys up.
  *
- * Why:   hands differ; what an action may do does not.
  * How:   a flat list of (table, key, action); a later line replaces an earlier one.
- * Rules: keys are names as input.c makes them; Ctrl keys know no case.
+ * Rules: key names are those that input.c produces.
  * See:   tests/unit/ui/term/test_theme.c
  */
 #include "farshore/ui/keymap.h"
@@ -70,7 +69,7 @@ static struct key_binding *find_binding(struct keymap *keymap, enum keymap_table
     return NULL;
 }
 
-/* Ctrl keys know no case: <Ctrl-L> is <Ctrl-l>. */
+/* Ctrl keys are case-insensitive: <Ctrl-L> is <Ctrl-l>. */
 static void normalise_key(char *key)
 {
     if (strncmp(key, "<Ctrl-", 6) == 0) {
@@ -88,7 +87,7 @@ static void unknown_action(struct linefile *file, const char *word)
     linefile_unknown(file, "action", word, names, ACTIONS);
 }
 
-/* May this action stand in this table? Editing words only make sense in a prompt, and only they. */
+/* Text actions belong only in the prompt table, which accepts no others but `none` and `redraw`. */
 static bool check_class(struct linefile *file, enum keymap_table table, enum action action)
 {
     bool is_text = action_describe(action).class == ACTION_TEXT;

@@ -3,7 +3,7 @@
  *
  * Why:   from 300x100 to 1x1 the screen must show something useful, and always the verdict.
  * How:   the page is a stack of panels, which shrink by their steps until they fit.
- * Rules: no drawing, no model, and no panel by name; any size is fine.
+ * Rules: this file does not draw, read the model, or refer to a specific panel.
  * See:   tests/unit/ui/screen/test_panels.c
  */
 #include "layout.h"

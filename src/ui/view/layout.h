@@ -1,8 +1,8 @@
 /*
- * layout.h - which panel stands where, for any size. Pure numbers.
+ * layout.h - computes the position of each panel, for any screen size.
  *
- * Panels are stacked at full width. Each panel's descriptor says when it shrinks.
- * The verdict line is the last thing to go.
+ * Panels are stacked at full width. Each panel's descriptor says when it shrinks. The verdict line
+ * is dropped last.
  */
 #ifndef FARSHORE_UI_PRIVATE_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_LAYOUT_H
@@ -12,7 +12,7 @@
 #include "panel.h"
 
 #define LAYOUT_WIDE_COLS 100
-#define LAYOUT_TIGHT_ROWS 18 /* below it panels go without a header of their own */
+#define LAYOUT_TIGHT_ROWS 18 /* on a shorter screen, panels have no header */
 
 struct rect {
     int x, y, cols, rows;
@@ -22,7 +22,7 @@ struct layout {
     bool is_wide;
     bool is_tight;
     int top_rows;    /* 1: verdict; 2: with the first line; 3: all */
-    int verdict_row; /* where line 2 stands */
+    int verdict_row; /* the row of the headline */
     bool has_keys;
     struct rect body;
     struct rect panels[UI_PANELS]; /* rows 0: not shown */

@@ -63,7 +63,7 @@ struct panel {
 
 struct page {
     const char *name; /* in recordings, keymaps, the key bar and after `:`; never renamed */
-    const char *help; /* one line; of every page in the list, and of no other */
+    const char *help; /* one line; NULL unless the page is in UI_PAGE_LIST */
     const char *key;  /* its default key, as keymaps write it; NULL: none */
     int key_rank;     /* a narrow key bar drops the highest ranks first; 0 to 9 */
 

@@ -45,7 +45,7 @@ enum ui_sort {
     UI_SORTS
 };
 
-/* A row by what it is: (region, server), (from, to) or (account, stream). */
+/* Identifies a row: (region, server), (from, to) or (account, stream). */
 struct ui_identity {
     bool is_set;
     char group[UI_NAME_BYTES];
@@ -71,8 +71,8 @@ struct ui_prompt {
     size_t complete_from;              /* where the word being completed begins */
     size_t complete_index;             /* which candidate is shown, from 1; 0 none */
     char complete_stem[UI_LINE_BYTES]; /* the word as it was typed */
-    size_t history_at;                 /* 0 the new line, 1 the youngest of the history… */
-    char pending[UI_LINE_BYTES];       /* the new line while the history is looked at */
+    size_t history_at;                 /* 0 is the new line, 1 the newest history entry */
+    char pending[UI_LINE_BYTES];       /* the new line, while browsing the history */
 };
 
 struct ui_state {

@@ -1,10 +1,8 @@
 /*
- * wall.c - the wallboard put together: bands, rules and the bar between the halves.
+ * wall.c - composes the wallboard, a read-only screen to be read from across a room.
  *
- * Why:   a screen at the end of a room is read at a glance, by people who cannot touch it.
- * How:   facts of the model, then a layout from the size, then each band by its own file.
- * Rules: f(model, state, top, size, theme), as screen.c; nothing here changes model or state. Help
- *        never covers the verdict.
+ * How:   read the facts, compute the layout, then draw the bands, rules and the dividing bar.
+ * Rules: nothing here changes the model or the state. Help never covers the verdict.
  * See:   wall_layout.c; tests/golden/ui/wall-*
  */
 #include "wall.h"
@@ -25,7 +23,6 @@ struct area wall_area(const struct wall *wall, enum wall_band band, int half)
     return area_part(root, x, layout->y[band], cols, layout->rows[band]);
 }
 
-/* How many rows there is something to show for. */
 static struct wall_wants wants_of(const struct wall *wall)
 {
     const struct wall_facts *facts = &wall->facts;

@@ -1,8 +1,8 @@
 /*
- * wall.h - the wallboard: what the files that draw it share.
+ * wall.h - shared by the files that draw the wallboard.
  *
- * f(model, state, top, size, theme), as the console's screen; the facts are read once for a
- * drawing, and every band is drawn from them.
+ * Like the console, it is a pure function of model, state, top, size and theme. The facts are read
+ * once per frame, and every band is drawn from them.
  */
 #ifndef FARSHORE_UI_PRIVATE_WALL_H
 #define FARSHORE_UI_PRIVATE_WALL_H
@@ -18,22 +18,22 @@
 #include "wall_layout.h"
 
 #define WALL_REGIONS 16
-#define WALL_MISSES 3 /* intervals without any answer, after which no number is shown */
+#define WALL_MISSES 3 /* missed poll intervals after which numbers are hidden */
 #define WALL_BEATS 4
 
 struct wall_region {
     struct region_view view;
     struct verdict_view verdict;
     struct moved_view moved;
-    bool has_responded; /* its servers answered within WALL_MISSES intervals: its numbers hold */
+    bool has_responded; /* within WALL_MISSES intervals, so its numbers are valid */
 };
 
-/* Where users go by DNS; it has a place on the board only while something watches it. */
+/* Where DNS sends users. Shown only if DNS is monitored. */
 struct wall_users {
     bool is_watched;
     enum severity severity;
-    const char *where; /* a region, or what it is instead: "MIXED", "NOWHERE"; NULL: not known */
-    char note[128];    /* who says so, or why it is not known */
+    const char *where; /* a region, "MIXED" or "NOWHERE"; NULL if unknown */
+    char note[128];    /* the source, or why it is unknown */
 };
 
 /* The primary's streams were promoted in the standby. */
@@ -45,30 +45,29 @@ struct wall_failover {
 
 struct wall_facts {
     bool has_data;         /* some server answered within WALL_MISSES intervals */
-    unsigned beat;         /* moves only when an answer was applied */
-    size_t regions, worst; /* worst: SIZE_MAX when all are well */
+    unsigned beat;         /* advances only when a response was applied */
+    size_t regions, worst; /* worst: SIZE_MAX if all are healthy */
     struct wall_region region[WALL_REGIONS];
     size_t order[WALL_REGIONS]; /* the worst first */
-    size_t pair[2];     /* side by side: the primary, the standby; regions where there is none */
-    size_t all_regions; /* that the model holds, beyond WALL_REGIONS too */
+    size_t pair[2];             /* indexes of the primary and the standby; `regions` if missing */
+    size_t all_regions;         /* may exceed WALL_REGIONS */
     enum verdict own_link;
     struct moved_trouble moved;
     uint32_t unprotected; /* streams whose copies are all in one region */
     struct wall_failover failover;
     struct observer_view observer;
     struct total_loss_view loss;
-    const char
-        *loss_silent;    /* the mirrors' region when it does not answer: the loss is not known */
-    bool has_loss_doubt; /* of a region in doubt */
-    int64_t contact_ns;  /* since the origin was sampled, when every lag is last known; -1 */
+    const char *loss_silent; /* the mirrors' region, if it does not respond */
+    bool has_loss_doubt;     /* the loss is that of an unhealthy region */
+    int64_t contact_ns;      /* since the origin was sampled, if every lag is stale; else -1 */
     struct wall_users users;
     bool has_kube;
     struct kube_overview kube;
-    char notice[160]; /* what must not be silent; "" nothing */
+    char notice[160]; /* a warning that must be shown; "" none */
     enum severity notice_severity;
 };
 
-/* One drawing. */
+/* The context of one frame. */
 struct wall {
     const struct screen *screen;
     struct wall_facts facts;
@@ -77,7 +76,7 @@ struct wall {
 
 void wall_facts_read(const struct screen *screen, struct wall_facts *out);
 
-/* The whole board into root's grid. */
+/* Draw the whole board into root's grid. */
 void wall_draw(struct screen *screen);
 
 /* The window's title. */
@@ -86,7 +85,7 @@ void wall_title(const struct model *model, char *out, size_t out_bytes);
 /* A band's rows as an area; half 0: left, 1: right of the bar, -1: the whole width. */
 struct area wall_area(const struct wall *wall, enum wall_band band, int half);
 
-/* wall_verdict.c: who is well and who is not. */
+/* wall_verdict.c */
 void wall_draw_header(const struct wall *wall);
 void wall_draw_verdicts(const struct wall *wall);
 
@@ -103,7 +102,7 @@ void wall_draw_mirrors(const struct wall *wall);
 void wall_draw_foot(const struct wall *wall);
 void wall_draw_help(const struct wall *wall);
 
-/* wall_big.c: a word in big letters as large as it goes, else plain. */
+/* wall_big.c: draw a word in the largest block letters that fit, or else as plain text. */
 struct wall_word {
     const char *word, *brief;
     enum theme_role big, plain;
@@ -112,11 +111,11 @@ struct wall_word {
 void wall_put_word(const struct wall *wall, const struct area *area, int indent,
                    const struct wall_word *word);
 
-/* Its verdict is OK, and yet its streams are not where they belong: then that is shown in its place. */
+/* True if the verdict is OK but the streams were failed over or fenced, which is shown instead. */
 bool wall_is_moved(const struct wall_region *region);
 enum severity wall_severity(const struct wall_region *region);
 
-/* Over the whole width stands what is worse than any verdict. */
+/* True if a condition worse than any verdict takes the whole width. */
 bool wall_has_headline(const struct wall_facts *facts);
 
 /* The word for a region's verdict. */

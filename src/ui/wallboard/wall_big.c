@@ -1,9 +1,8 @@
 /*
- * wall_big.c - a word of the wallboard as large as its place allows.
+ * wall_big.c - draws a wallboard word as large as its area allows.
  *
- * How:   the whole word in big letters, else a shorter one, else plain text. The margin shrinks before
- *        the letters do.
- * Rules: a word that is shortened here stands in full in the line below it (wall_verdict.c).
+ * Tries block letters, then the brief form, then plain text. The margin shrinks before the letters
+ * do. wall_verdict.c repeats a shortened word in full on a nearby line.
  */
 #include "ui/widgets/big.h"
 #include "wall.h"
@@ -11,16 +10,16 @@
 static bool put_big(const struct wall *wall, const struct area *area, int indent, const char *text,
                     enum theme_role role)
 {
-    struct big_way way;
+    struct big_way style;
     int cols;
 
     if (!big_fit(text, area->cols - 2, area->rows, wall->layout.most_x, area->rows / BIG_ROWS,
-                 &way)) {
+                 &style)) {
         return false;
     }
-    cols = big_cols(text, &way);
+    cols = big_cols(text, &style);
     indent = indent + cols < area->cols ? indent : area->cols - 1 - cols;
-    big_draw(area, indent, 0, role, text, &way);
+    big_draw(area, indent, 0, role, text, &style);
     return true;
 }
 

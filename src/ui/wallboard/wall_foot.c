@@ -1,8 +1,6 @@
 /*
- * wall_foot.c - the lower part of the wallboard: actions, who is on call, the recording, the last
- * changes of state, the keys; and the help.
+ * wall_foot.c - the bottom of the wallboard (runs, on-call, recording, changes, keys) and its help.
  *
- * Rules: nothing can be acted from here, so that the help is short. What nothing feeds says so ("?").
  * See:   the screens in tests/golden/ui
  */
 #include <stdio.h>
@@ -16,7 +14,7 @@
 #include "wall.h"
 
 #define CHANGES_MOST 3
-#define ABREAST_COLS 20 /* less of a change is not worth showing */
+#define ABREAST_COLS 20 /* minimum width of a change shown beside others */
 #define CHANGE_GAP 5
 
 static const char *on_call_of(const struct wall *wall)
@@ -60,7 +58,7 @@ static enum theme_role recording_text(const struct wall *wall, char *out, size_t
     return recorder.health == RECORDER_FAILING ? ROLE_WARN : ROLE_TEXT;
 }
 
-/* Who acts; while nobody does, what was done last. True: somebody does. */
+/* Draw the current run, or else the last one. Returns true if a run is in progress. */
 static bool draw_runs(const struct wall *wall, struct line *line)
 {
     const struct model *model = wall->screen->model;
@@ -93,7 +91,7 @@ static void draw_wide_actions(const struct wall *wall, const struct area *area)
     line_put(&line, ROLE_HEAD, "RUNNING");
     line_to(&line, 16);
     if (draw_runs(wall, &line) && area->rows == 1) {
-        return; /* who acts is worth more than who is on call */
+        return; /* a run in progress outranks the on-call */
     }
     line = line_begin(area, area->rows - 1);
     if (area->rows > 1) {
@@ -146,7 +144,7 @@ static void draw_actions(const struct wall *wall)
     line_segments(&line, parts, 5, 3);
 }
 
-/* The words of a change: "rg1 SUSPECT -> DOWN"; the reason behind it goes when is_brief. */
+/* The text of a change: "rg1 SUSPECT -> DOWN". is_brief drops the reason in brackets. */
 static void change_words(const char *text, bool is_brief, char *out, size_t out_bytes)
 {
     bool is_region = strncmp(text, "region ", 7) == 0;
@@ -181,7 +179,9 @@ static int put_change(const struct wall *wall, struct line *line, size_t index, 
     return used;
 }
 
-/* Of one server, mirror, step or Kubernetes object: many at once, and each told elsewhere on the board. */
+/*
+ * Changes of single servers, mirrors, steps or Kubernetes objects, which are shown elsewhere too.
+ */
 static bool is_minor(const char *text)
 {
     return strncmp(text, "server ", 7) == 0 || strncmp(text, "mirror ", 7) == 0 ||

@@ -1,11 +1,9 @@
 /*
- * wall_layout.c - which band of the wallboard gets how many rows.
+ * wall_layout.c - assigns rows to the wallboard's bands, from a small tmux pane to a television.
  *
- * Why:   the same board hangs on a television and stands in a corner of somebody's tmux.
- * How:   bands begin with nothing; a list of steps, the most needed first, adds rows while there
- *        are any. What is left over stretches letters, then lengthens lists.
- * Rules: a step is taken whole or not at all, and an earlier one that does not fit does not hold
- *        back a later one.
+ * How:   bands start empty, and steps add rows in order of importance. Leftover rows enlarge the
+ *        letters, then lengthen the lists.
+ * Rules: a step that does not fit whole is skipped; later steps still apply.
  * See:   the screens of the wallboard in tests/golden/ui
  */
 #include "wall_layout.h"
@@ -17,15 +15,15 @@
 
 #define STEP_BANDS 4
 #define CHANGES_MOST 3
-#define MIRRORS_FIRST 4 /* of the table, before there are blank lines */
-#define STRETCH_COLS 80 /* letters may be stretched once for each so many columns */
+#define MIRRORS_FIRST 4 /* table rows that have priority over padding */
+#define STRETCH_COLS 80 /* columns per step of letter scaling */
 
 enum step_when {
     ALWAYS,
     ONLY_SPLIT,
     ONLY_WIDE,
     NOT_WIDE,
-    USERS_BELOW /* without halves they have a row of their own */
+    USERS_BELOW /* DNS gets its own row if there are no halves */
 };
 
 struct step {
@@ -33,10 +31,10 @@ struct step {
     struct {
         enum wall_band band;
         int rows;
-    } add[STEP_BANDS]; /* until rows 0 */
+    } add[STEP_BANDS]; /* ends at an entry with 0 rows */
 };
 
-/* Down to what a screen of 80x24 shows. */
+/* The rows of an 80x24 screen. */
 static const struct step first_steps[] = {
     {ALWAYS, {{BAND_NOTES, 1}}},
     {ALWAYS, {{BAND_VERDICT, BIG_ROWS - 1}, {BAND_NAMES, 1}, {BAND_DETAIL, 1}}},
@@ -53,7 +51,7 @@ static const struct step first_steps[] = {
     {ONLY_WIDE, {{BAND_ACTIONS, 1}}},
 };
 
-/* Air, and what a screen of 120x36 shows beyond. */
+/* Spacing, and the extra rows at 120x36. */
 static const struct step later_steps[] = {
     {NOT_WIDE, {{BAND_CHANGES, 1}}},   {ALWAYS, {{BAND_PAD_TITLES, 1}}},
     {ALWAYS, {{BAND_PAD_NUMBERS, 1}}}, {ALWAYS, {{BAND_PAD_NAMES, 1}}},
@@ -62,7 +60,7 @@ static const struct step later_steps[] = {
     {ALWAYS, {{BAND_PAD_DETAIL, 1}}},
 };
 
-static bool is_due(const struct wall_layout *layout, enum step_when when)
+static bool step_applies(const struct wall_layout *layout, enum step_when when)
 {
     switch (when) {
     case ALWAYS:
@@ -79,7 +77,7 @@ static bool is_due(const struct wall_layout *layout, enum step_when when)
     return false;
 }
 
-/* Pads belong to a band above; a blank line around nothing is none. */
+/* A pad is used only if the band that it surrounds is shown. */
 static bool has_use(const struct wall_layout *layout, enum wall_band band)
 {
     bool is_of_verdict = band == BAND_PAD_NAMES || band == BAND_PAD_VERDICT;
@@ -89,7 +87,7 @@ static bool has_use(const struct wall_layout *layout, enum wall_band band)
            (!is_of_numbers || layout->rows[BAND_NUMBERS] > 0);
 }
 
-static int take(struct wall_layout *layout, enum wall_band band, int rows, int left)
+static int add_rows(struct wall_layout *layout, enum wall_band band, int rows, int left)
 {
     int taken = rows < left ? rows : left;
 
@@ -98,14 +96,14 @@ static int take(struct wall_layout *layout, enum wall_band band, int rows, int l
     return left - taken;
 }
 
-static int take_steps(struct wall_layout *layout, const struct step *steps, size_t count, int left)
+static int apply_steps(struct wall_layout *layout, const struct step *steps, size_t count, int left)
 {
     for (size_t i = 0; i < count; i++) {
         int needed = 0;
         for (int k = 0; k < STEP_BANDS; k++) {
             needed += steps[i].add[k].rows;
         }
-        if (needed > left || !is_due(layout, steps[i].when) ||
+        if (needed > left || !step_applies(layout, steps[i].when) ||
             !has_use(layout, steps[i].add[0].band)) {
             continue;
         }
@@ -117,7 +115,7 @@ static int take_steps(struct wall_layout *layout, const struct step *steps, size
     return left;
 }
 
-/* Letters of twice the height, the verdict's first. */
+/* Scale up the block letters, the verdict's first. */
 static int stretch(struct wall_layout *layout, int left)
 {
     static const enum wall_band bands[] = {BAND_VERDICT, BAND_NUMBERS};
@@ -125,7 +123,7 @@ static int stretch(struct wall_layout *layout, int left)
     for (int scale = 2; scale <= layout->most_x; scale++) {
         for (size_t i = 0; i < ARRAY_COUNT(bands); i++) {
             if (left >= BIG_ROWS && layout->rows[bands[i]] == BIG_ROWS * (scale - 1)) {
-                left = take(layout, bands[i], BIG_ROWS, left);
+                left = add_rows(layout, bands[i], BIG_ROWS, left);
             }
         }
     }
@@ -154,25 +152,25 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     out->has_users = wants->has_users;
     out->split = cols / 2;
     out->most_x = cols >= 2 * STRETCH_COLS ? cols / STRETCH_COLS : 1;
-    left = take(out, BAND_VERDICT, 1, left);
-    left = take(out, BAND_HEADER, 1, left);
-    left = take(out, BAND_OTHERS, wants->others, left);
-    left = take(out, BAND_NOTICE, wants->notices, left);
-    left = take(out, BAND_KUBERNETES, wants->has_kube ? 1 : 0, left);
-    left = take_steps(out, first_steps, ARRAY_COUNT(first_steps), left);
+    left = add_rows(out, BAND_VERDICT, 1, left);
+    left = add_rows(out, BAND_HEADER, 1, left);
+    left = add_rows(out, BAND_OTHERS, wants->others, left);
+    left = add_rows(out, BAND_NOTICE, wants->notices, left);
+    left = add_rows(out, BAND_KUBERNETES, wants->has_kube ? 1 : 0, left);
+    left = apply_steps(out, first_steps, ARRAY_COUNT(first_steps), left);
     if (out->rows[BAND_MIRRORS] > 0 && table + 1 >= WALL_TABLE_ROWS && table <= left) {
-        left = take(out, BAND_MIRRORS, table, left);
+        left = add_rows(out, BAND_MIRRORS, table, left);
     }
-    left = take_steps(out, later_steps, ARRAY_COUNT(later_steps), left);
+    left = apply_steps(out, later_steps, ARRAY_COUNT(later_steps), left);
     left = stretch(out, left);
     if (out->rows[BAND_CHANGES] > 0 && left >= CHANGES_MOST - out->rows[BAND_CHANGES]) {
-        left = take(out, BAND_CHANGES, CHANGES_MOST - out->rows[BAND_CHANGES], left);
+        left = add_rows(out, BAND_CHANGES, CHANGES_MOST - out->rows[BAND_CHANGES], left);
     }
     if (out->rows[BAND_MIRRORS] >= WALL_TABLE_ROWS) {
-        left = take(out, BAND_MIRRORS, wants->mirrors + 1 - out->rows[BAND_MIRRORS], left);
+        left = add_rows(out, BAND_MIRRORS, wants->mirrors + 1 - out->rows[BAND_MIRRORS], left);
     }
     if (out->rows[BAND_KEYS] > 0) {
-        (void)take(out, BAND_PAD_CHANGES, left, left); /* the keys stay in the last line */
+        (void)add_rows(out, BAND_PAD_CHANGES, left, left); /* the keys stay in the last line */
     }
     place(out);
 }

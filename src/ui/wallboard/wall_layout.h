@@ -1,8 +1,8 @@
 /*
- * wall_layout.h - which line of the wallboard stands where, for any size. Pure numbers.
+ * wall_layout.h - computes the position of each wallboard band, for any screen size.
  *
- * The board is a stack of bands from top to bottom. What a size has no room for goes in a fixed
- * order; the verdict is the last. From WALL_SPLIT_COLS on the board has two halves side by side.
+ * Bands are stacked from top to bottom. Those that do not fit are dropped in a fixed order, the
+ * verdict last. From WALL_SPLIT_COLS columns the board has two halves side by side.
  */
 #ifndef FARSHORE_UI_PRIVATE_WALL_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_WALL_LAYOUT_H
@@ -13,9 +13,9 @@
 #define WALL_SPLIT_COLS 60
 #define WALL_SPLIT_ROWS 4
 #define WALL_WIDE_COLS 100
-#define WALL_TABLE_ROWS 3 /* mirrors in fewer rows are a line of words */
+#define WALL_TABLE_ROWS 3 /* with fewer rows, the mirrors are one line of text */
 
-/* In the order of their place; a pad is a blank line. */
+/* From top to bottom. A pad is a blank line. */
 enum wall_band {
     BAND_HEADER,
     BAND_RULE_TOP,
@@ -26,7 +26,7 @@ enum wall_band {
     BAND_DETAIL,
     BAND_KUBERNETES,
     BAND_OTHERS, /* regions beyond the two halves, a row each */
-    BAND_NOTICE, /* what must not be silent */
+    BAND_NOTICE, /* wall_facts.notice */
     BAND_PAD_DETAIL,
     BAND_RULE_LOSS,
     BAND_TITLES,
@@ -46,17 +46,17 @@ enum wall_band {
     WALL_BANDS
 };
 
-/* Rows that there is something to show for. */
+/* The rows that the content needs. */
 struct wall_wants {
     int others, notices, mirrors;
-    bool has_users; /* where users go: half of the loss's place */
+    bool has_users; /* DNS takes half of the loss band */
     bool has_kube;
 };
 
 struct wall_layout {
     bool is_split;                       /* two halves side by side */
     bool is_wide;                        /* words in full, and margins */
-    bool has_users;                      /* beside the loss, which else has the whole width */
+    bool has_users;                      /* DNS is shown beside the loss */
     int split;                           /* column of the bar */
     int y[WALL_BANDS], rows[WALL_BANDS]; /* rows 0: not shown */
     int most_x;                          /* how far letters may be stretched sideways */

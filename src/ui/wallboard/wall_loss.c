@@ -1,10 +1,10 @@
 /*
- * wall_loss.c - the middle of the wallboard: where users are sent, and what a promotion would lose.
+ * wall_loss.c - the middle of the wallboard: where DNS points, and what a promotion would lose.
  *
- * How:   two halves with a title, a word or number in big letters, and a note; the loss has both
- *        while nothing watches DNS. Without room for them the notes alone, in words that need no title.
- * Rules: the big number is the range that may be lost; without an upper bound, be it of one mirror, it is
- *        "?". After a failover that left no mirror it is UNPROTECTED.
+ * How:   two halves, each with a title, block letters and a note. Without DNS monitoring the loss
+ *        takes the whole width. A small screen shows only the notes.
+ * Rules: the big number is the loss range, or "?" if any mirror has no upper bound. After a
+ *        failover that left no mirror it is UNPROTECTED.
  * See:   loss.c of core; the screens in tests/golden/ui
  */
 #include <stdio.h>
@@ -45,7 +45,7 @@ static void unknown_note(const struct wall_facts *facts, char *out)
     }
 }
 
-/* Only then is there a most that may be lost. */
+/* True if the total loss has an upper bound. */
 static bool is_all_known(const struct wall_facts *facts)
 {
     return is_known(facts) && facts->loss.unknown == 0 && facts->loss.high >= 0;
@@ -94,7 +94,7 @@ static void known_note(const struct wall_facts *facts, char *out)
     }
 }
 
-/* It needs the standby's own answer: a mirror may have been created since. */
+/* Requires a response from the standby, because a mirror may have been created since. */
 static bool is_unprotected(const struct wall_facts *facts)
 {
     return facts->failover.is_unprotected && facts->has_data && facts->loss_silent == NULL;
@@ -105,7 +105,7 @@ static enum theme_role loss_role(const struct wall_facts *facts)
     return !is_known(facts) || facts->loss.unknown > 0 ? ROLE_UNKNOWN : ROLE_TEXT;
 }
 
-/* A title where there is one, the word as large as it goes, and the note. half: as wall_area(). */
+/* Draw a title, block letters and a note. `half` is as for wall_area(). */
 static void draw_part(const struct wall *wall, int half, const char *title,
                       const struct wall_word *word, enum theme_role role, const char *note)
 {
@@ -206,7 +206,7 @@ static void draw_users_words(const struct wall *wall, const struct area *area)
     }
 }
 
-/* In words alone: the loss, and where users are sent. */
+/* The text-only form of the loss and the DNS target. */
 static void draw_words(const struct wall *wall)
 {
     const struct wall_facts *facts = &wall->facts;

@@ -1,10 +1,9 @@
 /*
- * wall_mirrors.c - the worst mirrors of the wallboard, worst first, and the rest in one row.
+ * wall_mirrors.c - the wallboard's worst mirrors, with the rest summed up in one row.
  *
- * How:   a table with a head; in few rows a line of words. The rows are those of the console's
- *        panel, in its order of trouble.
- * Rules: numbers of a mirror whose own region does not answer are "?", and so are all while no data
- *        comes; what is older is marked as everywhere ("~").
+ * How:   a table or, in few rows, one line of text. Rows and order are those of the console's
+ *        panel.
+ * Rules: numbers are "?" if the mirror's region, or every server, is silent. Stale ones get "~".
  * See:   rows.c; panel_mirrors.c
  */
 #include <limits.h>
@@ -22,10 +21,10 @@
 #define NAME_BYTES (2 * UI_NAME_BYTES)
 #define STATE_COLS 11 /* CAUGHT UP, LAST KNOWN */
 #define LAG_COLS 10
-#define WELL_COLS 22 /* "100 mirrors CAUGHT UP" */
-#define TAIL_COLS 14 /* of what follows the last mirror that is named */
+#define HEALTHY_COLS 22 /* "100 mirrors CAUGHT UP" */
+#define TAIL_COLS 14    /* reserved for the text after the last named mirror */
 
-/* Where the columns stand; 0: not shown. */
+/* Column positions; 0 if not shown. */
 struct columns {
     int name, state, lag_end, time_end, loss;
 };
@@ -51,7 +50,7 @@ static int widest_name(const struct wall *wall, size_t shown)
     return width;
 }
 
-/* The numbers stand fast; the state moves right for long names, as far as there is room. */
+/* The number columns are fixed. The state moves right for long names, as far as space allows. */
 static struct columns columns_for(const struct wall *wall, int cols, size_t shown)
 {
     int spare = (cols - 120) / 2;
@@ -72,7 +71,7 @@ static struct columns columns_for(const struct wall *wall, int cols, size_t show
     return at;
 }
 
-/* Do this mirror's numbers hold? */
+/* True if the mirror's region responds, so that its numbers are valid. */
 static bool is_current(const struct wall *wall, const struct mirror_view *view)
 {
     for (size_t i = 0; i < wall->facts.regions; i++) {
@@ -85,7 +84,7 @@ static bool is_current(const struct wall *wall, const struct mirror_view *view)
 }
 
 static void put_value(struct line *line, int end, enum value_form form, const struct value *value,
-                      bool is_held)
+                      bool is_valid)
 {
     int width = form == FORM_COUNT ? LAG_COLS : 8;
 
@@ -93,7 +92,7 @@ static void put_value(struct line *line, int end, enum value_form form, const st
         return;
     }
     line->at = end - width;
-    if (is_held) {
+    if (is_valid) {
         line_value(line, form, width, value);
     } else {
         line_field_right(line, ROLE_UNKNOWN, width, "?");
@@ -108,35 +107,35 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
     char text[NAME_BYTES];
 
     row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
-    bool is_held = is_current(wall, &view.numbers);
-    enum severity severity = is_held ? view.severity : SEV_UNKNOWN;
+    bool is_valid = is_current(wall, &view.numbers);
+    enum severity severity = is_valid ? view.severity : SEV_UNKNOWN;
     line.at = at->name;
     int name_end = at->state > 0 ? at->state - 1 : area->cols;
     name_text(wall, row, text, sizeof(text));
     line_field(&line, ROLE_TEXT, name_end - at->name, text);
     if (at->state > 0) {
         line.at = at->state;
-        line_put(&line, role_of_severity(severity), is_held ? view.state : "UNKNOWN");
+        line_put(&line, role_of_severity(severity), is_valid ? view.state : "UNKNOWN");
     }
     if (view.kind != ROW_OF_STREAM) {
-        put_value(&line, at->lag_end, FORM_COUNT, &view.numbers.lag_msgs, is_held);
-        put_value(&line, at->time_end, FORM_LAG, &view.numbers.lag_ns, is_held);
+        put_value(&line, at->lag_end, FORM_COUNT, &view.numbers.lag_msgs, is_valid);
+        put_value(&line, at->time_end, FORM_LAG, &view.numbers.lag_ns, is_valid);
     }
     if (at->loss > 0) {
         enum theme_role role = row_fate_text(&view, area->cols - at->loss, text, sizeof(text));
         line.at = at->loss;
-        line_field(&line, is_held ? role : ROLE_UNKNOWN, area->cols - at->loss,
-                   is_held ? text : "loss UNKNOWN");
+        line_field(&line, is_valid ? role : ROLE_UNKNOWN, area->cols - at->loss,
+                   is_valid ? text : "loss UNKNOWN");
     }
 }
 
-/* What stands in the last row: mirrors from `first` on, together. */
+/* The totals in the last row, of the mirrors from `first` on. */
 struct rest {
     size_t count, trouble;
     bool is_same;      /* all in the first one's state */
     const char *state; /* of the first, which is the worst */
     enum severity severity;
-    enum trust trust; /* the worst; unknown when not all are looked at */
+    enum trust trust; /* the worst; unknown beyond ADDED_MOST mirrors */
     int64_t lag, lag_ns, low, high;
 };
 
@@ -290,20 +289,20 @@ static enum severity words_of(const struct wall *wall, size_t row, char *out, si
     char name[NAME_BYTES];
 
     row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
-    bool is_held = is_current(wall, &view.numbers);
+    bool is_valid = is_current(wall, &view.numbers);
     bool has_lag = view.kind != ROW_OF_STREAM;
-    enum severity severity = is_held ? view.severity : SEV_UNKNOWN;
+    enum severity severity = is_valid ? view.severity : SEV_UNKNOWN;
     (void)value_text(lag, FORM_COUNT, &view.numbers.lag_msgs);
     name_text(wall, row, name, sizeof(name));
     if (severity == SEV_OK && view.has_fate && view.fate.level > FATE_NOTE) {
         (void)snprintf(out, out_bytes, "%.40s %s", name, fate_label(fate_main_reason(&view.fate)));
         return SEV_WARN;
     }
-    (void)snprintf(out, out_bytes, "%.40s %s%s%s", name, is_held ? view.state : "UNKNOWN",
+    (void)snprintf(out, out_bytes, "%.40s %s%s%s", name, is_valid ? view.state : "UNKNOWN",
                    has_lag ? " " : "",
-                   !has_lag  ? ""
-                   : is_held ? lag
-                             : "?");
+                   !has_lag   ? ""
+                   : is_valid ? lag
+                              : "?");
     return severity;
 }
 
@@ -311,7 +310,7 @@ static enum severity words_of(const struct wall *wall, size_t row, char *out, si
 static void draw_words(const struct wall *wall, const struct area *area)
 {
     const struct mirror_rows *rows = wall->screen->mirrors;
-    size_t well = rows->count - rows->trouble;
+    size_t healthy = rows->count - rows->trouble;
     struct line line = line_begin(area, 0);
     char text[160];
     size_t left = rows->trouble;
@@ -338,10 +337,10 @@ static void draw_words(const struct wall *wall, const struct area *area)
                     left);
         line.at += 2;
     }
-    if (well > 0 && line_left(&line) >= WELL_COLS) {
+    if (healthy > 0 && line_left(&line) >= HEALTHY_COLS) {
         line_printf(&line, ROLE_OK,
-                    rows->all == rows->mirrors ? "%zu mirror%s CAUGHT UP" : "%zu stream%s OK", well,
-                    well == 1 ? "" : "s");
+                    rows->all == rows->mirrors ? "%zu mirror%s CAUGHT UP" : "%zu stream%s OK",
+                    healthy, healthy == 1 ? "" : "s");
     }
 }
 

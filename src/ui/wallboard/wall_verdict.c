@@ -1,11 +1,9 @@
 /*
- * wall_verdict.c - the upper part of the wallboard: the header, and a verdict for each region.
+ * wall_verdict.c - the top of the wallboard: the header with its heartbeat, and the verdicts.
  *
- * Why:   whoever looks up from across the room must read who is down, and whether the screen lives.
- * How:   two halves with the primary and the standby, a row for each further region; without room
- *        for halves the worst region alone, and the others in rows. While no server answers, one
- *        headline over the whole width says so instead.
- * Rules: the numbers of a region that does not answer are "?". BLIND and UNKNOWN never look like OK.
+ * How:   the primary and the standby get a half each, other regions a row. Without halves, the
+ *        worst region is large. While no server responds, a full-width NO DATA replaces them.
+ * Rules: the numbers of a silent region are "?". BLIND and UNKNOWN never look like OK.
  * See:   ARCHITECTURE.md; the screens in tests/golden/ui
  */
 #include <stdio.h>
@@ -18,7 +16,7 @@
 #include "ui/widgets/top.h"
 #include "wall.h"
 
-#define LATE_NS (250 * NS_PER_MS) /* the board's own stall that is worth saying */
+#define LATE_NS (250 * NS_PER_MS) /* shortest wallboard stall that is reported */
 
 static enum theme_role big_role(enum severity severity)
 {
@@ -125,7 +123,7 @@ static void clients_text(const struct wall_region *region, bool is_wide, char *o
     }
 }
 
-static void well_segments(const struct wall_region *region, bool is_wide, struct segment *parts)
+static void healthy_segments(const struct wall_region *region, bool is_wide, struct segment *parts)
 {
     char text[SEGMENT_BYTES];
     char clients[96];
@@ -147,7 +145,7 @@ static void well_segments(const struct wall_region *region, bool is_wide, struct
     segment_set(&parts[1], clients[0] == '?' ? ROLE_UNKNOWN : ROLE_TEXT, 2, text);
 }
 
-/* How long, who agrees, what comes next, and why. */
+/* Duration, agreement of the signals, countdown and reason. */
 static void trouble_segments(const struct wall_region *region, bool is_wide, struct segment *parts)
 {
     const struct region_view *view = &region->view;
@@ -173,15 +171,15 @@ static void trouble_segments(const struct wall_region *region, bool is_wide, str
 
 static void put_detail(const struct wall *wall, struct line *line, const struct wall_region *region)
 {
-    bool is_well = region->view.verdict == VERDICT_OK;
+    bool is_healthy = region->view.verdict == VERDICT_OK;
     bool is_wide = wall->layout.is_wide;
     struct segment parts[4];
 
     for (int i = 0; i < 4; i++) {
         segment_set(&parts[i], ROLE_TEXT, 9, "");
     }
-    if (is_well) {
-        well_segments(region, is_wide, parts);
+    if (is_healthy) {
+        healthy_segments(region, is_wide, parts);
     } else {
         trouble_segments(region, is_wide, parts);
     }
@@ -221,7 +219,7 @@ static bool is_in_pair(const struct wall *wall, size_t region)
     return wall->facts.pair[0] == region || wall->facts.pair[1] == region;
 }
 
-/* Regions that have no half, the worst first; the last row counts what found none. */
+/* The remaining regions, worst first. The last row counts those that do not fit. */
 static void draw_others(const struct wall *wall)
 {
     const struct wall_facts *facts = &wall->facts;
@@ -305,7 +303,7 @@ static void draw_pair_rows(const struct wall *wall)
         struct line line = line_begin(&detail, 0);
         size_t region = is_split          ? facts->pair[half]
                         : facts->has_data ? facts->worst
-                                          : SIZE_MAX; /* then each has a row of its own */
+                                          : SIZE_MAX; /* draw_others() lists them all */
         if (region < facts->regions) {
             line_to(&line, wall->layout.is_wide ? 3 : 1);
             put_row(wall, &line, &facts->region[region]);
@@ -313,7 +311,7 @@ static void draw_pair_rows(const struct wall *wall)
     }
 }
 
-/* While nobody answers: what was concluded stands in the row below, without a number. */
+/* While no server responds: NO DATA, and below it the verdicts without numbers. */
 static void draw_no_data(const struct wall *wall)
 {
     bool is_wide = wall->layout.is_wide;
@@ -337,7 +335,6 @@ static void draw_no_data(const struct wall *wall)
     draw_pair_rows(wall);
 }
 
-/* What it means, to whoever stands before the wall. */
 static const char *moved_meaning(enum moved_state state)
 {
     switch (state) {
@@ -357,7 +354,7 @@ static const char *moved_meaning(enum moved_state state)
     return "its streams were failed over";
 }
 
-/* Over the whole width: no region's verdict tells it. Those stand in the row below. */
+/* A full-width headline for a state that verdicts do not cover. The verdicts go below it. */
 static void draw_headline(const struct wall *wall)
 {
     const struct moved_trouble *moved = &wall->facts.moved;
@@ -386,7 +383,7 @@ static void draw_headline(const struct wall *wall)
     draw_pair_rows(wall);
 }
 
-/* Without halves: the worst region, or that all are well. */
+/* Without halves: the worst region, or OK if all are healthy. */
 static void draw_worst(const struct wall *wall)
 {
     const struct wall_facts *facts = &wall->facts;

@@ -1,11 +1,8 @@
 /*
- * big.c - letters of blocks.
+ * big.c - block letters.
  *
- * Why:   a verdict on a wall must be read from where nobody reads cells.
- * How:   a letter is five rows of '#' and blanks; its width is that of its rows. What is no letter
- *        of a font is drawn as a full block, never left out.
- * Rules: only the cells of strokes are written, so that what colour or reverse video a role has
- *        shows in the strokes alone.
+ * How:   a letter is five rows of '#' and blanks. A character not in the font is a full block.
+ * Rules: only stroke cells are written, so a role's colour or reverse video affects only strokes.
  * See:   tests/unit/ui/widgets/test_big.c
  */
 #include "big.h"
@@ -83,20 +80,18 @@ static const char *letter_of(char character, bool is_narrow)
     return is_narrow ? block_narrow : block_wide;
 }
 
-int big_cols(const char *text, const struct big_way *way)
+int big_cols(const char *text, const struct big_way *style)
 {
     int cols = 0;
 
     for (const char *at = text; *at != '\0'; at++) {
-        cols += (at == text ? 0 : way->gap) + (int)strcspn(letter_of(*at, way->is_narrow), "/");
+        cols += (at == text ? 0 : style->gap) + (int)strcspn(letter_of(*at, style->is_narrow), "/");
     }
-    return cols * way->scale_x;
+    return cols * style->scale_x;
 }
 
-/*
- * Cells are twice as high as wide: letters stretched only downwards would be hard to read, those
- * stretched twice as much sideways are the best.
- */
+/* Cells are twice as high as wide, so prefer an x scale of twice the y scale, and never less than
+ * it. */
 bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_way *out)
 {
     static const struct big_way styles[] = {{false, 2, 1, 1}, {false, 1, 1, 1}, {true, 1, 1, 1}};
@@ -118,7 +113,7 @@ bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struc
 
 /* One letter; returns the columns that it takes. */
 static int draw_letter(const struct area *area, int x, int y, enum theme_role role,
-                       const char *letter, const struct big_way *way)
+                       const char *letter, const struct big_way *style)
 {
     int cols = (int)strcspn(letter, "/");
     const char *glyph = glyph_text(area, GLYPH_BIG);
@@ -128,20 +123,20 @@ static int draw_letter(const struct area *area, int x, int y, enum theme_role ro
             if (letter[row * (cols + 1) + col] == ' ') {
                 continue;
             }
-            for (int line = 0; line < way->scale_y; line++) {
-                area_repeat(area, x + col * way->scale_x, y + row * way->scale_y + line, role, 0,
-                            glyph, way->scale_x);
+            for (int line = 0; line < style->scale_y; line++) {
+                area_repeat(area, x + col * style->scale_x, y + row * style->scale_y + line, role,
+                            0, glyph, style->scale_x);
             }
         }
     }
-    return cols * way->scale_x;
+    return cols * style->scale_x;
 }
 
 void big_draw(const struct area *area, int x, int y, enum theme_role role, const char *text,
-              const struct big_way *way)
+              const struct big_way *style)
 {
     for (const char *at = text; *at != '\0'; at++) {
-        x += draw_letter(area, x, y, role, letter_of(*at, way->is_narrow), way);
-        x += way->gap * way->scale_x;
+        x += draw_letter(area, x, y, role, letter_of(*at, style->is_narrow), style);
+        x += style->gap * style->scale_x;
     }
 }

@@ -1,9 +1,8 @@
 /*
- * big.h - words in letters of blocks, for eyes at the other end of a room.
+ * big.h - block letters that can be read from across a room.
  *
- * Two fonts of our own, five rows high: a wide one (letters of five columns) and a narrow one
- * (three), each drawn with the theme's `big` glyph and stretched by whole numbers. Pure: what fits
- * is worked out of numbers.
+ * Two fonts, five rows high: wide (five columns) and narrow (three). Both use the theme's `big`
+ * glyph and scale by whole numbers.
  */
 #ifndef FARSHORE_UI_PRIVATE_BIG_H
 #define FARSHORE_UI_PRIVATE_BIG_H
@@ -22,18 +21,14 @@ struct big_way {
 };
 
 /* Columns that a text takes; its rows are BIG_ROWS * scale_y. */
-int big_cols(const char *text, const struct big_way *way);
+int big_cols(const char *text, const struct big_way *style);
 
-/*
- * The largest way to write the text.
- *
- * most_x, most_y   how far letters may be stretched, at least 1.
- * Returns          false when even the narrow letters do not fit.
- */
+/* Find the largest style that fits, scaled by at most most_x and most_y (both at least 1). False if
+ * even the narrow letters do not fit. */
 bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_way *out);
 
 /* Draw with the upper left corner at (x, y) of the area; clipped. */
 void big_draw(const struct area *area, int x, int y, enum theme_role role, const char *text,
-              const struct big_way *way);
+              const struct big_way *style);
 
 #endif

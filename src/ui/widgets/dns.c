@@ -1,7 +1,6 @@
 /*
- * dns.c - what the panel, the page and the wallboard say alike of DNS records.
+ * dns.c - texts about DNS records, shared by the panel, the page and the wallboard.
  *
- * Rules: a word is what somebody has to know first; where users are sent to a region that is not well, that is it.
  * See:   core/view_dns.h
  */
 #include "dns.h"
@@ -34,8 +33,8 @@ void dns_rows_read(const struct model *model, struct dns_rows *out)
 
 enum dns_verdict dns_total_verdict(const struct dns_total_view *total)
 {
-    bool is_place = total->verdict == DNS_PRIMARY || total->verdict == DNS_STANDBY;
-    return is_place && total->region == NULL ? DNS_MIXED : total->verdict;
+    bool has_target = total->verdict == DNS_PRIMARY || total->verdict == DNS_STANDBY;
+    return has_target && total->region == NULL ? DNS_MIXED : total->verdict;
 }
 
 enum severity dns_trouble_text(const struct dns_total_view *total, char *out, size_t out_bytes)
@@ -74,7 +73,7 @@ void dns_name_text(const struct dns_record_view *record, char *out, size_t out_b
     }
 }
 
-/* The verdict of the region that users are sent to, where it is not well; else NULL. */
+/* The target region's verdict if it is unhealthy; otherwise NULL. */
 static const char *region_trouble(const struct model *model, const char *name)
 {
     struct region_view region;
@@ -105,7 +104,7 @@ const char *dns_state_word(const struct model *model, const struct dns_record_vi
                                                : "NO WRITES";
 }
 
-/* A count, words, the whole, words, a time; the fullest first. */
+/* The parts of "<count><of><total><what><time>". The tables list the longest form first. */
 struct form {
     const char *of, *what;
 };

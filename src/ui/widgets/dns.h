@@ -1,5 +1,5 @@
 /*
- * dns.h - what the panel, the page and the wallboard say alike of DNS records.
+ * dns.h - texts about DNS records, shared by the panel, the page and the wallboard.
  */
 #ifndef FARSHORE_UI_PRIVATE_DNS_H
 #define FARSHORE_UI_PRIVATE_DNS_H
@@ -17,28 +17,25 @@ struct dns_rows {
 
 void dns_rows_read(const struct model *model, struct dns_rows *out);
 
-/* "DNS record MISSING": what is wrong with where all names lead; SEV_OK and "": nothing is. */
-/* Of all names together: two that lead to different regions are MIXED. */
+/* The verdict over all records; MIXED if they point to different regions. */
 enum dns_verdict dns_total_verdict(const struct dns_total_view *total);
 
+
+/* The problem over all records, such as "DNS record MISSING"; SEV_OK and "" if there is none. */
 enum severity dns_trouble_text(const struct dns_total_view *total, char *out, size_t out_bytes);
 
 /* A name as people write it: without the last dot. */
 void dns_bare_text(const char *name, char *out, size_t out_bytes);
 
-/* The same; the type behind it where it is not A. */
+/* Like dns_bare_text(), followed by the type unless that is A. */
 void dns_name_text(const struct dns_record_view *record, char *out, size_t out_bytes);
 
-/*
- * "OK"; else what is wrong, in one or two words: "EMPTY", or how the region fares that users are sent to.
- * A change that spreads is "MOVING".
- */
+/* "OK", "MOVING" while a change propagates, or the problem: "EMPTY", or the target region's
+ * verdict. */
 const char *dns_state_word(const struct model *model, const struct dns_record_view *record);
 
-/*
- * How far a change is: "2 of 5 resolvers, old answers expire in 41s", before that "1 of 2 name servers
- * updated", in the fullest form that fits into cols; the shortest one where none does.
- */
+/* The progress of a change: "1 of 2 name servers updated", then "2 of 5 resolvers, old answers
+ * expire in 41s". Uses the longest form that fits into cols, or else the shortest. */
 void dns_progress_text(const struct dns_record_view *record, int cols, char *out, size_t out_bytes);
 
 #endif

@@ -1,10 +1,9 @@
 /*
  * draw.h - lines of text and values in an area.
  *
- * The functions here that print a measured number take struct value, and print its trust with it:
- * stale and last known are dim and begin with "~", unknown is "-" (or "?" on request). So drawing
- * code cannot show a number as better than it is. line_tally() is for what is no measurement: how
- * many rows there are, how many servers of how many.
+ * Measured numbers are passed as struct value and always printed with their trust: stale and last
+ * known are dim and begin with "~", unknown is "-" (or "?" on request). line_tally() is for counts
+ * that are not measurements, such as a number of rows.
  */
 #ifndef FARSHORE_UI_PRIVATE_DRAW_H
 #define FARSHORE_UI_PRIVATE_DRAW_H
@@ -60,13 +59,11 @@ void line_field(struct line *line, enum theme_role role, int cols, const char *t
 /* As line_field(), but what is too long ends after a whole word. */
 void line_words(struct line *line, enum theme_role role, int cols, const char *text);
 
-/* How much of text, in whole words, fits into cols; text_bytes when all of it does. */
+/* The bytes of text that fit into cols, in whole words. */
 size_t words_that_fit(const char *text, int cols, bool is_ascii);
 
-/*
- * Text in whole words from a column on, over as many rows as it needs. begun: the first row when something stands in
- * it already, else NULL. Returns the next row.
- */
+/* Word-wrap text from `column` on. `begun` is the first row if it already has content, else NULL.
+ * Returns the next row. */
 int line_wrapped(const struct area *area, int y, int column, enum theme_role role, const char *text,
                  struct line *begun);
 
@@ -102,10 +99,8 @@ void line_rule_to(struct line *line, int column);
 
 #define SEGMENT_BYTES 272
 
-/*
- * Parts of a line in order of their place. When they do not fit, the highest rank goes first: a
- * part takes its shorter form at brief_rank and is dropped at rank.
- */
+/* A part of a line. When parts do not fit, the highest rank goes first: a part takes its shorter
+ * form at brief_rank and is dropped at rank. */
 struct segment {
     enum theme_role role;
     int rank; /* 0 stays to the last */
