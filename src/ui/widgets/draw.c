@@ -1,9 +1,7 @@
 /*
  * draw.c - lines of text and values in an area.
  *
- * Why:   trust is printed in one place, or it is forgotten in one.
- * How:   a line is a pen in one row; every helper moves it right.
- * Rules: nothing here knows what the values mean; widths are columns, never bytes.
+ * A line is a cursor in one row, and every helper moves it right. Widths are columns, never bytes.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
 #include "draw.h"
@@ -217,8 +215,7 @@ enum theme_role value_text(char *out, enum value_form form, const struct value *
 }
 
 /*
- * A number that is too wide is written shorter, because a cut one reads as another number: counts
- * as 12.3M, and whatever has tenths without them.
+ * A truncated number would read as a different one, so abbreviate counts (12.3M), then drop tenths.
  */
 static void shorten_value(char *out, enum value_form form, size_t cols, const struct value *value)
 {
@@ -366,22 +363,22 @@ int segments_cols(const struct segment *segments, int count, int gap, bool is_as
     return cols;
 }
 
-static int rank_to_go(const struct segment *segment)
+static int drop_rank(const struct segment *segment)
 {
     bool has_brief = segment->brief[0] != '\0';
 
     return has_brief && segment->brief_rank > segment->rank ? segment->brief_rank : segment->rank;
 }
 
-/* The last one of the highest rank; -1: what is there stays. */
-static int next_to_go(const struct segment *segments, int count)
+/* The last segment of the highest rank; -1 if none may be shortened or dropped. */
+static int next_to_drop(const struct segment *segments, int count)
 {
     int worst = -1;
 
     for (int i = 0; i < count; i++) {
-        int rank = rank_to_go(&segments[i]);
+        int rank = drop_rank(&segments[i]);
         if (segments[i].text[0] != '\0' && rank > 0 &&
-            (worst < 0 || rank >= rank_to_go(&segments[worst]))) {
+            (worst < 0 || rank >= drop_rank(&segments[worst]))) {
             worst = i;
         }
     }
@@ -392,10 +389,10 @@ int segments_fit(struct segment *segments, int count, int gap, int least, int co
 {
     while (segments_cols(segments, count, gap, is_ascii) > cols) {
         if (gap > least && segments_cols(segments, count, least, is_ascii) <= cols) {
-            gap--; /* closer together before anything goes */
+            gap--; /* narrow the gaps before dropping anything */
             continue;
         }
-        int worst = next_to_go(segments, count);
+        int worst = next_to_drop(segments, count);
         if (worst < 0) {
             break;
         }

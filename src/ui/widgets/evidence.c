@@ -1,9 +1,8 @@
 /*
- * evidence.c - who says what about a region: the rows of the main page's panel.
+ * evidence.c - the rows of health signals, which show whether the region or our own link failed.
  *
- * Why:   "is it the region or my link?" is the question that decides everything after it.
- * How:   a row a signal: its id, what it is, its result, how old that is, and what it found, which is
- *        wrapped and never cut. One that contradicts the verdict is marked.
+ * How:   a row per signal: id, name, result, age and detail, which is wrapped and never cut. A
+ *        signal that contradicts the verdict is marked.
  * Rules: pure functions of what evidence_read() filled in.
  */
 #include "evidence.h"
@@ -17,7 +16,7 @@
 #define RESULT_COLS 18 /* "SILENT  disagrees" */
 #define RESULT_COLS_NARROW 11
 #define AGE_COLS 5
-#define LONG_COLS 100 /* from here on: the signal's class, and when it last saw the region alive */
+#define LONG_COLS 100 /* minimum width for the LAST UP and CLASS columns */
 #define DETAIL_COLS_LEAST 20
 #define KUBE_PREFIX "kubernetes " /* of the API server's signal */
 
@@ -135,8 +134,8 @@ int evidence_rows_want(const struct evidence *evidence, const struct area *area)
     return rows;
 }
 
-/* The lower, the sooner it goes when not all fit. */
-static int worth(const struct witness_view *view)
+/* When not all signals fit, the lowest priority is dropped first. */
+static int priority_of(const struct witness_view *view)
 {
     return view->is_dissent ? 3 : view->says == SAYS_NOTHING ? 0 : view->says == SAYS_UP ? 1 : 2;
 }
@@ -150,7 +149,7 @@ size_t evidence_rows_draw(const struct evidence *evidence, const struct area *ar
 
     for (int value = 3; value >= 0; value--) {
         for (size_t i = 0; i < evidence->count; i++) {
-            if (worth(&evidence->witnesses[i]) == value) {
+            if (priority_of(&evidence->witnesses[i]) == value) {
                 int rows = signal_rows(&evidence->witnesses[i], area);
                 is_shown[i] = rows <= left;
                 left -= is_shown[i] ? rows : 0;

@@ -1,8 +1,8 @@
 /*
- * evidence.h - who says what about a region, apart from how it was found out.
+ * evidence.h - a region's health signals, and how they are drawn.
  *
- * evidence_read() and its like ask the model; everything that draws is a pure function of what they
- * filled in.
+ * The *_read() functions query the model; the drawing functions are pure functions of their
+ * results.
  */
 #ifndef FARSHORE_UI_PRIVATE_EVIDENCE_H
 #define FARSHORE_UI_PRIVATE_EVIDENCE_H
@@ -13,24 +13,24 @@
 
 #include "draw.h"
 
-/* A region and everything that its verdict rests on. */
+/* A region and everything that its verdict is based on. */
 struct evidence {
     struct region_view region;
     struct verdict_view verdict;
     struct fence_view fence;     /* only for the page */
-    struct total_loss_view loss; /* only for the page: of what has its origin there */
+    struct total_loss_view loss; /* only for the page: of the origins in this region */
     size_t count;
     struct witness_view witnesses[WITNESSES_MOST];
 };
 
-/* The canaries of our own link, and what is concluded from them. */
+/* The control checks of our own link, and their verdict. */
 struct own_evidence {
     enum verdict own_link;
     size_t count;
     struct witness_view controls[CONTROLS_MOST];
 };
 
-/* For the panel; the page's further fields cost a walk over all mirrors. */
+/* evidence_read() is enough for the panel. evidence_read_more() walks all mirrors, for the page. */
 void evidence_read(const struct model *model, size_t region_index, struct evidence *out);
 void evidence_read_more(const struct model *model, size_t region_index, struct evidence *out);
 void own_evidence_read(const struct model *model, struct own_evidence *out);
@@ -45,7 +45,7 @@ int evidence_signal_draw(const struct witness_view *view, const struct area *are
 /* Rows that all signals take at the area's width. */
 int evidence_rows_want(const struct evidence *evidence, const struct area *area);
 
-/* Fill the area with signals; those that disagree go last. Returns how many are not shown. */
+/* Fill the area with signals; dissenting ones are dropped last. Returns how many are hidden. */
 size_t evidence_rows_draw(const struct evidence *evidence, const struct area *area);
 
 /* Everything about one region, for its popup and its page. Returns the next row. */
@@ -54,7 +54,7 @@ int evidence_region_draw(const struct evidence *evidence, const struct area *are
 /* Our own link with every control. Returns the next row. */
 int evidence_own_draw(const struct own_evidence *own, const struct area *area, int y);
 
-/* Who takes writes, by which way. Returns the next row. */
+/* One write probe: its subject, route and result. Returns the next row. */
 int evidence_write_draw(const struct write_view *write, const struct area *area, int y);
 
 #endif

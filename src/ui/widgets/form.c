@@ -1,11 +1,10 @@
 /*
- * form.c - a form over the screen, drawn from a plain struct.
+ * form.c - draws a form from a plain struct.
  *
- * Why:   whoever confirms something at 3 a.m. reads from the top: what happens, what it costs, what
- *        is in the way, what to type. What must be typed is never scrolled away.
- * How:   the lower part takes its rows first; the lines above it scroll, and wrap rather than lose
- *        their end.
- * Rules: f(form, what was typed, size, theme). A sentence that does not fit cannot be confirmed.
+ * How:   the lower part (phrase and buttons) gets its rows first and never scrolls. The lines above
+ *        it scroll, and wrap rather than being cut.
+ * Rules: a pure function of form, typed text, size and theme. A phrase that does not fit cannot be
+ *        confirmed.
  * See:   farshore/ui/form.h; tests/unit/ui/widgets/test_form.c
  */
 #include "farshore/ui/form.h"
@@ -49,7 +48,7 @@ static size_t row_bytes(const char *text, int cols, bool is_ascii)
     return length;
 }
 
-/* Text in rows of `cols` from column x on; rows outside the area only count. Returns how many. */
+/* Wrap text to `cols` from column x. Returns the row count, including rows outside the area. */
 static int put_wrapped(const struct area *area, int row, int x, int cols, enum theme_role role,
                        const char *text)
 {
@@ -210,7 +209,7 @@ static int put_lines(const struct ui_form *form, const struct columns *columns, 
     return rows;
 }
 
-/* ... above and below what is seen. */
+/* Show how many lines are scrolled out of view. */
 static void put_more(const struct area *area, int row, const struct form_scroll *scroll)
 {
     struct line line = line_begin(area, row);
@@ -225,7 +224,7 @@ static void put_more(const struct area *area, int row, const struct form_scroll 
     }
 }
 
-/* Rows to scroll so that the line that matters is seen, with some before it; none is cut in two. */
+/* The scroll offset that shows the followed line, with some whole lines before it. */
 static int rows_to_follow(const struct ui_form *form, const struct columns *columns, size_t first,
                           const struct area *area, int rows)
 {
@@ -238,7 +237,7 @@ static int rows_to_follow(const struct ui_form *form, const struct columns *colu
     return put_lines(form, columns, first, begin, area, 0);
 }
 
-/* What is above the lower part: its first lines stay, the others scroll. */
+/* Draw the lines above the lower part. The pinned ones stay, and the others scroll. */
 static struct form_scroll put_upper(const struct ui_form *form, const struct form_view *view,
                                     const struct area *area)
 {
@@ -278,8 +277,8 @@ static struct form_scroll put_upper(const struct ui_form *form, const struct for
 
 /* ---- the lower part ---- */
 
-/* How many bytes of what was typed are right so far. */
-static size_t right_bytes(const char *typed, const char *wanted)
+/* The length of the typed prefix that matches the phrase. */
+static size_t matching_bytes(const char *typed, const char *wanted)
 {
     size_t count = 0;
 
@@ -292,7 +291,7 @@ static size_t right_bytes(const char *typed, const char *wanted)
 void form_locked(const struct ui_form *form, const struct form_view *view, char *out,
                  size_t out_bytes)
 {
-    size_t right = right_bytes(view->typed, form->wanted);
+    size_t right = matching_bytes(view->typed, form->wanted);
 
     out[0] = '\0';
     if (form->locked[0] != '\0') {
@@ -316,7 +315,7 @@ static void put_typed(const struct ui_form *form, const struct form_view *view,
                       const struct area *area, int row, int x)
 {
     size_t right =
-        form->wanted[0] == '\0' ? strlen(view->typed) : right_bytes(view->typed, form->wanted);
+        form->wanted[0] == '\0' ? strlen(view->typed) : matching_bytes(view->typed, form->wanted);
     int room = area->cols - x - 3;
     int cols = grid_text_cols(view->typed, area->grid->is_ascii);
     struct area part = area_part(area, x, row, area->cols - x - 1, 1);
@@ -363,7 +362,7 @@ static void put_buttons(const struct ui_form *form, const struct form_view *view
     }
 }
 
-/* From a row on; rows outside the area only count. Returns how many there are. */
+/* Draw choices, text field and buttons. Returns the row count, including rows outside the area. */
 static int put_lower(const struct ui_form *form, const struct form_view *view,
                      const struct area *area, int row)
 {
@@ -403,7 +402,7 @@ static int put_lower(const struct ui_form *form, const struct form_view *view,
 
 /* ---- the whole ---- */
 
-/* Is there room for one on the screen, however small the form itself is? */
+/* True if the body is large enough for a frame, regardless of the form's size. */
 static bool has_frame(const struct area *body)
 {
     return body->rows >= 8 && body->cols >= 30;
@@ -424,7 +423,7 @@ bool form_is_legible(const struct ui_form *form, const struct area *body)
     return inside.cols >= label + 12 && put_lower(form, &nothing, &none, 0) <= inside.rows;
 }
 
-/* No higher than what it holds. */
+/* The form's box, no taller than its content. */
 static struct area box_of(const struct ui_form *form, const struct form_view *view,
                           const struct area *body)
 {

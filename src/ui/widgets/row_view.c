@@ -120,7 +120,7 @@ const char *row_break_text(enum origin_break origin_break)
 
 /* ---- what a failover would do and lose ---- */
 
-/* One way to write a loss, from all that is known of it to the least. */
+/* A format for a loss. print_fate() tries them from the longest to the shortest. */
 struct loss_form {
     bool is_short, has_cause, has_growth;
 };
@@ -130,7 +130,7 @@ static size_t print_number(char *out, int64_t number, bool is_short)
     return is_short ? number_print_short(out, number) : number_print_grouped(out, number);
 }
 
-/* The few words for a reason that no number of the row shows; "" none. */
+/* A short label for a reason that the row's numbers do not show; "" if there is none. */
 static const char *label_of(const struct row_view *view)
 {
     if (view->kind != ROW_OF_MIRROR || !view->has_fate) {
@@ -148,7 +148,7 @@ static void print_cause(const struct row_view *view, const struct loss_form *for
 {
     const struct mirror_view *numbers = &view->numbers;
     const char *label = label_of(view);
-    bool is_broken = numbers->origin_break != ORIGIN_WHOLE; /* the copy is not what the origin is */
+    bool is_broken = numbers->origin_break != ORIGIN_WHOLE; /* the mirror has diverged */
     char holes[NUMBER_TEXT_BYTES] = "";
 
     if (form->has_cause && label[0] == '\0' && numbers->holes.trust != TRUST_UNKNOWN &&
@@ -254,7 +254,7 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
         text_copy(out, out_bytes, "UNPROTECTED");
         return ROLE_WARN;
     }
-    /* Across domains every mirror is left out, and what it lacks is the news. */
+    /* Across domains every mirror is left out, so show its loss instead. */
     if (is_own_fate && view->fate.action == FATE_LEAVE_OUT &&
         !fate_has(&view->fate, FATE_EXTERNAL)) {
         return print_left_out(&view->fate, out, out_bytes);

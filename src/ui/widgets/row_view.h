@@ -25,7 +25,7 @@ struct row_view {
 void row_view_read(const struct mirror_rows *rows, const struct model *model, size_t row,
                    struct row_view *out);
 
-/* Is it a mirror whose origin fails over to another one? */
+/* True for a mirror whose origin would fail over to a different mirror. */
 bool row_is_passed_over(const struct row_view *view);
 
 /*

@@ -1,10 +1,8 @@
 /*
- * rows.c - filter and sort mirrors, sources and streams without a mirror, once a change of the model.
+ * rows.c - filters and sorts mirrors, sources and unmirrored streams when the model changes.
  *
- * Why:   twelve rows or ten thousand, the ones in trouble come first and names keep still.
- * How:   one pass for states, names and keys, in the order of the last time; a total order (account
- *        and stream break every tie), so that equal models give equal screens. What is in order
- *        already is not sorted, and what changed nothing is not walked.
+ * How:   unhealthy rows come first, in a total order, so equal models give equal screens. Rows are
+ *        rebuilt in their previous order, and sorted only if that no longer holds.
  * Rules: rows are borrowed from the model and valid until its revision grows.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
@@ -71,7 +69,7 @@ bool text_holds(const char *text, const char *part)
 }
 
 #define RANK_OTHER_TROUBLE 4
-#define RANK_WELL 5
+#define RANK_HEALTHY 5
 
 /* Most trouble first. */
 static uint8_t rank_of(enum mirror_state state)
@@ -88,12 +86,12 @@ static uint8_t rank_of(enum mirror_state state)
     case MIRROR_UNKNOWN:
         return RANK_OTHER_TROUBLE;
     case MIRROR_CAUGHT_UP:
-        return RANK_WELL;
+        return RANK_HEALTHY;
     }
     return RANK_OTHER_TROUBLE;
 }
 
-/* The sort key; what is not known sorts as the worst, because it may be. */
+/* The sort key. Unknown sorts as the worst. */
 static int64_t key_of(const struct loss_view *loss, const struct value *lag, enum ui_sort sort)
 {
     switch (sort) {
@@ -160,20 +158,19 @@ static bool reserve(struct mirror_rows *rows, size_t count)
     return true;
 }
 
-/* One build of the rows. */
-struct filling {
+struct build_ctx {
     struct mirror_rows *rows;
     const struct model *model;
     const struct ui_state *state;
     bool has_warnings; /* a failover would need a waiver for some mirror */
 };
 
-/* row: with the rank of its state and its key. Unless the filter hides it, it is appended. */
-static void add_row(const struct filling *filling, struct mirror_row row, const char *region)
+/* Append the row, whose rank and key are set, unless the filter hides it. */
+static void add_row(const struct build_ctx *build_ctx, struct mirror_row row, const char *region)
 {
-    struct mirror_rows *rows = filling->rows;
-    const char *filter = filling->state->filter;
-    bool has_ranks = filling->state->sort == SORT_TROUBLE;
+    struct mirror_rows *rows = build_ctx->rows;
+    const char *filter = build_ctx->state->filter;
+    bool has_ranks = build_ctx->state->sort == SORT_TROUBLE;
 
     rows->all++;
     if (filter[0] != '\0' && !text_holds(row.stream, filter) && !text_holds(row.account, filter) &&
@@ -186,10 +183,10 @@ static void add_row(const struct filling *filling, struct mirror_row row, const 
     }
     row.account = row.account == NULL ? "" : row.account;
     row.stream = row.stream == NULL ? "" : row.stream;
-    row.rank = !has_ranks                                ? 0
-               : row.rank == RANK_WELL && row.is_trouble ? RANK_OTHER_TROUBLE
-                                                         : row.rank;
-    /* Among those that are well a lag of 0 to 3 would only make names dance. */
+    row.rank = !has_ranks                                   ? 0
+               : row.rank == RANK_HEALTHY && row.is_trouble ? RANK_OTHER_TROUBLE
+                                                            : row.rank;
+    /* Healthy rows sort by name, because their small lags would reorder them constantly. */
     row.key = has_ranks && !row.is_trouble ? 0 : row.key;
     rows->region = rows->count == 0 || text_equal(rows->region, region) ? region : NULL;
     rows->has_accounts =
@@ -198,25 +195,25 @@ static void add_row(const struct filling *filling, struct mirror_row row, const 
     rows->rows[rows->count++] = row;
 }
 
-static void add_mirror(const struct filling *filling, uint32_t index)
+static void add_mirror(const struct build_ctx *build_ctx, uint32_t index)
 {
     struct mirror_view view;
     struct stream_fate fate;
 
-    (filling->state->sort == SORT_LOSS ? view_mirror : view_mirror_lag)(filling->model, index,
-                                                                        &view);
-    filling->rows->states[view.state]++;
+    (build_ctx->state->sort == SORT_LOSS ? view_mirror : view_mirror_lag)(build_ctx->model, index,
+                                                                          &view);
+    build_ctx->rows->states[view.state]++;
     bool is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_unprotected ||
                       (view.holes.trust != TRUST_UNKNOWN && view.holes.number > 0) ||
-                      (filling->has_warnings &&
-                       fate_of_origin(filling->model, index, &filling->rows->failover, &fate) &&
+                      (build_ctx->has_warnings &&
+                       fate_of_origin(build_ctx->model, index, &build_ctx->rows->failover, &fate) &&
                        fate.level > FATE_NOTE && text_equal(fate.mirror, view.stream));
-    add_row(filling,
+    add_row(build_ctx,
             (struct mirror_row){.kind = ROW_OF_MIRROR,
                                 .index = index,
                                 .rank = rank_of(view.state),
                                 .is_trouble = is_trouble,
-                                .key = key_of(&view.loss, &view.lag_msgs, filling->state->sort),
+                                .key = key_of(&view.loss, &view.lag_msgs, build_ctx->state->sort),
                                 .account = view.account,
                                 .stream = view.stream,
                                 .origin = view.origin},
@@ -224,25 +221,25 @@ static void add_mirror(const struct filling *filling, uint32_t index)
 }
 
 /* A source within one region matters only where streams are built from them. */
-static void add_sources(const struct filling *filling)
+static void add_sources(const struct build_ctx *build_ctx)
 {
-    size_t count = view_sources(filling->model);
-    bool has_local = count > 0 && view_topology(filling->model) == TOPOLOGY_VIRTUAL_STREAMS;
+    size_t count = view_sources(build_ctx->model);
+    bool has_local = count > 0 && view_topology(build_ctx->model) == TOPOLOGY_VIRTUAL_STREAMS;
 
     for (uint32_t i = 0; i < count; i++) {
         struct source_view view;
-        view_source(filling->model, i, &view);
+        view_source(build_ctx->model, i, &view);
         if (view.is_local && !has_local) {
             continue;
         }
-        filling->rows->has_sources = true;
-        add_row(filling,
+        build_ctx->rows->has_sources = true;
+        add_row(build_ctx,
                 (struct mirror_row){
                     .kind = ROW_OF_SOURCE,
                     .index = i,
                     .rank = rank_of(view.state),
                     .is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_origin_replaced,
-                    .key = key_of(&view.backlog, &view.lag_msgs, filling->state->sort),
+                    .key = key_of(&view.backlog, &view.lag_msgs, build_ctx->state->sort),
                     .account = view.account,
                     .stream = view.stream,
                     .origin = view.origin,
@@ -252,14 +249,14 @@ static void add_sources(const struct filling *filling)
 }
 
 /* The lag of a stream without a copy is all of its messages. */
-static void add_unmirrored(struct filling *filling)
+static void add_unmirrored(struct build_ctx *build_ctx)
 {
     struct stream_fate fate;
 
-    for (size_t next = 0; fate_next(filling->model, &filling->rows->failover, &next, &fate);) {
+    for (size_t next = 0; fate_next(build_ctx->model, &build_ctx->rows->failover, &next, &fate);) {
         bool is_trouble = fate.level > FATE_NOTE || fate.action == FATE_UNKNOWN;
         if (fate.mirror != NULL) {
-            filling->has_warnings = filling->has_warnings || is_trouble;
+            build_ctx->has_warnings = build_ctx->has_warnings || is_trouble;
             continue;
         }
         if (fate.has_successor) {
@@ -267,15 +264,16 @@ static void add_unmirrored(struct filling *filling)
         }
         const struct value lag = {.number = fate.action == FATE_SOURCED ? fate.loss.low : fate.msgs,
                                   .trust = TRUST_OK};
-        add_row(filling,
-                (struct mirror_row){.kind = ROW_OF_STREAM,
-                                    .index = (uint32_t)next - 1,
-                                    .rank = is_trouble && fate.action == FATE_LOSE ? 0 : RANK_WELL,
-                                    .is_trouble = is_trouble,
-                                    .key = key_of(&fate.loss, &lag, filling->state->sort),
-                                    .account = fate.account,
-                                    .stream = fate.stream},
-                fate.to);
+        add_row(
+            build_ctx,
+            (struct mirror_row){.kind = ROW_OF_STREAM,
+                                .index = (uint32_t)next - 1,
+                                .rank = is_trouble && fate.action == FATE_LOSE ? 0 : RANK_HEALTHY,
+                                .is_trouble = is_trouble,
+                                .key = key_of(&fate.loss, &lag, build_ctx->state->sort),
+                                .account = fate.account,
+                                .stream = fate.stream},
+            fate.to);
     }
 }
 
@@ -304,7 +302,7 @@ const char *mirror_rows_none(const struct mirror_rows *rows, const struct model 
                : "?  no mirror is known yet";
 }
 
-/* The rows of the last time are all mirrors and nothing else: their order is worth keeping. */
+/* True if the previous rows were exactly the mirrors, so that their order can be reused. */
 static bool has_old_order(const struct mirror_rows *rows, const struct model *model, size_t count)
 {
     return rows->model == model && rows->count == count && rows->all == count &&
@@ -313,9 +311,9 @@ static bool has_old_order(const struct mirror_rows *rows, const struct model *mo
 
 static void build(struct mirror_rows *rows, const struct model *model, const struct ui_state *state)
 {
-    struct filling filling = {rows, model, state, false};
+    struct build_ctx build_ctx = {rows, model, state, false};
     size_t count = view_mirrors(model);
-    bool is_again = has_old_order(rows, model, count) && state->filter[0] == '\0';
+    bool reuses_order = has_old_order(rows, model, count) && state->filter[0] == '\0';
 
     rows->count = rows->all = rows->trouble = 0;
     rows->mirrors = count;
@@ -323,12 +321,12 @@ static void build(struct mirror_rows *rows, const struct model *model, const str
     rows->has_accounts = rows->has_sources = rows->has_failed = false;
     rows->failover = fate_as_configured(model);
     memset(rows->states, 0, sizeof(rows->states));
-    add_unmirrored(&filling);
-    is_again = is_again && rows->all == 0; /* else they have overwritten that order */
+    add_unmirrored(&build_ctx);
+    reuses_order = reuses_order && rows->all == 0; /* else they have overwritten that order */
     for (size_t i = 0; i < count; i++) {
-        add_mirror(&filling, is_again ? rows->rows[i].index : (uint32_t)i);
+        add_mirror(&build_ctx, reuses_order ? rows->rows[i].index : (uint32_t)i);
     }
-    add_sources(&filling);
+    add_sources(&build_ctx);
     if (!is_sorted(rows)) {
         qsort(rows->rows, rows->count, sizeof(struct mirror_row), compare_rows);
     }
@@ -364,7 +362,7 @@ static bool is_row(const struct mirror_row *row, const struct ui_identity *wante
            strcmp(row->account, wanted->group) == 0;
 }
 
-/* It mostly is the selected one, and where it was. */
+/* Tries the selected position first, which is the common case. */
 size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity *identity)
 {
     size_t at = 0;

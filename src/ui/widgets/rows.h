@@ -47,12 +47,12 @@ struct mirror_rows {
     size_t trouble;               /* of the shown */
     size_t states[MIRROR_STATES]; /* of all mirrors */
     size_t selected;              /* position of the selected identity; count: not shown */
-    const char *region;           /* where all that are shown live; NULL: in several, or none */
+    const char *region;           /* of all shown rows; NULL if several, or none */
     bool has_accounts;            /* those shown are of more than one account */
     size_t capacity;
     bool has_failed; /* no memory: rows are missing, and the screen says so */
 
-    /* What they were worked out from; private to rows.c. */
+    /* The inputs of the last build; private to rows.c. */
     const struct model *model;
     uint64_t revision; /* model_mirrors_revision() */
     int64_t mono_ns;   /* of the loss, which grows with time */
@@ -63,7 +63,7 @@ struct mirror_rows {
 void mirror_rows_init(struct mirror_rows *rows, const struct fs_alloc *alloc);
 void mirror_rows_destroy(struct mirror_rows *rows);
 
-/* Why none is shown, a mark before it; borrowed. For count 0. */
+/* Why count is 0, as static text that begins with a severity mark. */
 const char *mirror_rows_none(const struct mirror_rows *rows, const struct model *model);
 
 /*
@@ -80,7 +80,7 @@ size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity
 
 const char *sort_name(enum ui_sort sort);
 
-/* Does text hold part, ASCII letters of any case? */
+/* True if text contains part, ignoring ASCII case. */
 bool text_holds(const char *text, const char *part);
 
 /* "payments/ORDERS", or without its account if all rows have the same one. */

@@ -1,7 +1,8 @@
 /*
- * run_summary.c - who changes the servers, and what was done last, in words for the wallboard.
+ * run_summary.c - the current and the last run, as text for the wallboard.
  *
- * Rules: "none" is only said where the lock was read. See: core/view_run.h; tests/unit/ui/wallboard/test_wall_golden.c
+ * Rules: "none" is shown only if the lock was read.
+ * See:   core/view_run.h; tests/unit/ui/wallboard/test_wall_golden.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -52,11 +53,11 @@ enum theme_role last_run_text(const struct model *model, bool is_short, char *ou
         (void)snprintf(out, out_bytes, "%.24s %s %s %.24s", run.verb != NULL ? run.verb : "?",
                        name_of(&names_act_state, run.state), clock, who);
     } else {
-        bool has_way = run.from != NULL && run.to != NULL;
+        bool has_regions = run.from != NULL && run.to != NULL;
         (void)snprintf(out, out_bytes, "%.24s%s%.40s%s%.40s  %s %s by %.40s@%.60s",
-                       run.verb != NULL ? run.verb : "?", has_way ? " " : "",
-                       has_way ? run.from : "", has_way ? " -> " : "", has_way ? run.to : "",
-                       name_of(&names_act_state, run.state), clock, who,
+                       run.verb != NULL ? run.verb : "?", has_regions ? " " : "",
+                       has_regions ? run.from : "", has_regions ? " -> " : "",
+                       has_regions ? run.to : "", name_of(&names_act_state, run.state), clock, who,
                        run.host != NULL ? run.host : "?");
     }
     return run.state == ACT_STOPPED ? ROLE_WARN : ROLE_TEXT;

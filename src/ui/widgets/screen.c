@@ -63,7 +63,7 @@ const char *key_hint(const struct screen *screen, enum action action)
     const char *key = keymap_key_for(screen->keymap, KEYS_MAIN, action);
     enum action other;
 
-    /* Over another time keys of `replay` lie over those of the main page. */
+    /* In replay, the `replay` table overrides the main page's keys. */
     return key == NULL ||
                    (screen->replay != NULL &&
                     keymap_binds(screen->keymap, KEYS_REPLAY, key, &other) && other != action)

@@ -15,17 +15,17 @@
 #include "ui/view/layout.h"
 #include "ui/view/state.h"
 
-/* What the reviewer chose to see of the past; beside struct ui_state, which the operator had. */
+/* The reviewer's view state in replay. The operator's is in struct ui_state. */
 struct replay_view {
     int zoom;   /* of the timeline: 0 all of it */
-    int x, y;   /* first cell seen of the operator's screen */
+    int x, y;   /* top left visible cell of the operator's screen */
     size_t row; /* of the open list */
 };
 
 struct kube_overview;
 struct top_facts;
 
-/* One drawing: f(model, state, top, size, theme). */
+/* The inputs of one frame. */
 struct screen {
     struct area root;
     const struct model *model;
@@ -51,7 +51,7 @@ struct screen {
 void top_draw(const struct screen *screen);
 void keys_draw(const struct screen *screen);
 
-/* A page's header row in place of a panel's, with the way back on the right; and what is below. */
+/* A page's header row, with the back key on the right; and the area below it. */
 void page_header(const struct screen *screen, const struct area *area, const char *title);
 struct area page_body(const struct area *area);
 
@@ -61,8 +61,7 @@ void box_draw(const struct area *box, const char *title);
 /* The window's title: "!! rg1 DOWN 00:38". */
 void top_title(const struct model *model, char *out, size_t out_bytes);
 
-/* What found no place in the model, in words: "! NOT SHOWN: 3 mirrors"; "" when nothing was lost.
- */
+/* The model's overflow as text: "NOT SHOWN: 3 mirrors"; "" if nothing was dropped. */
 void lost_text(const struct model *model, char *out, size_t out_bytes);
 
 /* "-- TITLE text ---------- hint --" in the first row; panel's focus shows in the title. */
@@ -70,8 +69,7 @@ struct line header_begin(const struct screen *screen, const struct area *area, e
                          const char *title);
 void header_end(struct line *line, const char *hint);
 
-/* Is this row the selected one of the panel? row counts from 0; the first is when none is chosen.
- */
+/* True if this row is selected in the focused panel. Without a selection, row 0 is. */
 bool is_selected(const struct screen *screen, enum ui_panel panel, size_t row,
                  const struct ui_identity *identity);
 
@@ -86,7 +84,7 @@ size_t find_selected_row(const struct screen *screen, enum ui_panel panel);
 /* The key that means an action now, as help and hints print it; "" when unbound. */
 const char *key_hint(const struct screen *screen, enum action action);
 
-/* The key that means an action on what is open now, as people read it; ":name" where none does. */
+/* The action's key in the current context, for display; ":name" if it is unbound. */
 void key_now(const struct screen *screen, enum action action, char *out, size_t out_bytes);
 
 /* The same in brackets, with a word after it unless that is "": "[d] more", "[:reclaim]". */
@@ -99,7 +97,7 @@ enum action action_of_verb(enum plan_verb verb);
 /* A key as people read it: "<Enter>" as "ENTER", "<Ctrl-l>" as "^L". */
 void key_pretty(const char *key, char *out, size_t out_bytes);
 
-/* Words of states as the screens spell them: "OK" for what is well. */
+/* The display names of states; healthy is "OK". */
 const char *server_word(enum server_state state);
 const char *link_word(enum link_state state);
 const char *verdict_word(enum verdict verdict);

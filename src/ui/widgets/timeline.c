@@ -1,11 +1,9 @@
 /*
- * timeline.c - what a recording holds, and where in it one stands.
+ * timeline.c - an overview of a recording, with the current position.
  *
- * Why:   whoever reviews an incident looks for its begin, its end and what was done, before any
- *        detail.
- * How:   each column is a span of time of a round length; a row a question: the worst verdict, what
- *        was done, how much would have been lost, what was marked. Words appear in the rows themselves.
- * Rules: words say it, colour repeats it. What was not recorded is blank, never well.
+ * How:   each column is a round span of time. The rows show the worst verdict, actions, messages at
+ *        risk and marks, each labelled inline.
+ * Rules: colour only repeats the text. Unrecorded time is blank, never shown as healthy.
  * See:   include/farshore/ui/replay_view.h; tests/unit/ui/widgets/test_timeline.c
  */
 #include "timeline.h"
@@ -19,14 +17,14 @@
 
 #define HOUR_NS (60 * NS_PER_MINUTE)
 #define TICK_COLS_LEAST 12
-#define ROWS_TALL 30 /* screens from here on have room for every row of the strip */
+#define ROWS_TALL 30 /* minimum screen height for the full strip */
 
 static const int64_t zooms_ns[] = {0, HOUR_NS, 10 * NS_PER_MINUTE};
 #define ZOOMS ((int)(ARRAY_COUNT(zooms_ns)))
 
 enum row_kind {
     ROW_VERDICT,
-    ROW_ACTIONS, /* what was done, also by the lab */
+    ROW_ACTIONS, /* runs and injected faults */
     ROW_LOSS,
     ROW_MARKS,
     ROW_EVENTS /* actions and marks in one, where rows are few */
@@ -68,7 +66,7 @@ static int64_t column_step(int64_t least_ns)
     return round_step(steps_s, ARRAY_COUNT(steps_s), least_ns);
 }
 
-/* Times that stand under the columns are round ones of the clock. */
+/* The interval between tick labels, which are at round clock times. */
 static int64_t tick_step(int64_t least_ns)
 {
     static const int steps_s[] = {10,  15,   30,   60,   120,   300,   600,
@@ -88,7 +86,7 @@ struct ui_replay_window timeline_window(int columns, int zoom, int64_t position_
     int64_t from = 0;
 
     if (all > columns) {
-        /* Half a window at a time: the place stays in the middle half, and little moves. */
+        /* Scroll by half a window, so the position stays in the middle and redraws are stable. */
         from = position_ns / step_ns / half * half - half / 2;
         from = from > all - columns ? all - columns : from;
         from = from < 0 ? 0 : from;
@@ -206,10 +204,8 @@ static bool are_lighter(const struct band *band, int from, int to, int weight)
     return to <= band->area.cols;
 }
 
-/*
- * Inside its span where the word fits, else beside it, over lighter spans. covered: earlier words end before
- * this column. Returns that for the next word.
- */
+/* Draw a span's label inside it or else beside it, over lighter spans. `covered` is the column
+ * after the previous label; returns the new value. */
 static int put_word(const struct band *band, const struct span *span, int from, int to, int covered)
 {
     int cols = grid_text_cols(span->word, band->area.grid->is_ascii);
@@ -217,9 +213,8 @@ static int put_word(const struct band *band, const struct span *span, int from, 
     enum theme_role role = span->role;
 
     if (at + cols > to) {
-        role = span->role == ROLE_TITLE
-                   ? ROLE_TEXT
-                   : ROLE_DIM; /* in its own colour the span would look longer than it is */
+        role =
+            span->role == ROLE_TITLE ? ROLE_TEXT : ROLE_DIM; /* avoid making the span look longer */
         if (to >= covered && are_lighter(band, to, to + cols, span->weight)) {
             at = to;
         } else if (from - cols > covered && are_lighter(band, from - cols, from, span->weight)) {
@@ -274,13 +269,13 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     draw_band(&band);
 }
 
-/* The wall clock at a place of the recording, as far as the clock was not stepped. */
+/* The wall-clock time at an offset in the recording, assuming that the clock was not stepped. */
 static int64_t at_of(const struct screen *screen, int64_t offset_ns)
 {
     return model_at_ns(screen->model) + offset_ns - screen->replay->position_ns;
 }
 
-/* Times under the columns, at round ones, and where one stands. */
+/* Draw the tick labels and the position cursor. */
 static void draw_scale(const struct screen *screen, const struct area *area, int y,
                        const struct ui_replay_window *window)
 {
@@ -302,7 +297,7 @@ static void draw_scale(const struct screen *screen, const struct area *area, int
             break;
         }
         if (here >= column - 1 && here <= column + width + 1) {
-            continue; /* the cursor says it */
+            continue; /* it would overlap the cursor */
         }
         (void)time_print_clock(clock, at);
         clock[width] = '\0';

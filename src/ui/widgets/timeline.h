@@ -1,15 +1,15 @@
 /*
- * timeline.h - the strip over the key bar: a whole recording, or a part of it, at one look.
+ * timeline.h - the strip above the key bar: an overview of a recording, or of part of it.
  */
 #ifndef FARSHORE_UI_PRIVATE_TIMELINE_H
 #define FARSHORE_UI_PRIVATE_TIMELINE_H
 
 #include "screen.h"
 
-/* Rows that the strip takes of a screen so high; 0: no room. */
+/* The strip's height on a screen with that many rows; 0 if it does not fit. */
 int timeline_rows(int rows);
 
-/* The columns of a screen so wide, where they begin, and the room for the legend behind them. */
+/* The width of the row labels, and the number of time columns. */
 struct timeline_form {
     int label_cols, columns;
 };
@@ -19,10 +19,10 @@ struct timeline_form timeline_form(int cols);
 struct ui_replay_window timeline_window(int columns, int zoom, int64_t position_ns,
                                         int64_t length_ns);
 
-/* How much the next level of zoom shows; 0: all of it. */
+/* The next useful zoom level; 0 shows the whole recording. */
 int timeline_next_zoom(int zoom, int64_t length_ns);
 
-/* What its letters mean, as lines of the help from row y on; returns the row after them. */
+/* Draw the legend for the help page from row y. Returns the next row. */
 int timeline_help(const struct area *area, int y);
 
 void timeline_draw(const struct screen *screen, const struct area *area);

@@ -1,8 +1,8 @@
 /*
- * top.h - what the second and third top line say, apart from how it was found out.
+ * top.h - the facts shown in the second and third top lines.
  *
- * top_facts_read() asks the model; the lines are pure functions of the facts, so that a test can
- * draw any situation without making it happen.
+ * top_facts_read() queries the model. The lines are pure functions of the facts, so a test can draw
+ * any situation directly.
  */
 #ifndef FARSHORE_UI_PRIVATE_TOP_H
 #define FARSHORE_UI_PRIVATE_TOP_H
@@ -38,27 +38,27 @@ struct top_keys {
 
 struct top_facts {
     enum verdict own_link;
-    uint32_t connections_up, connections; /* shown where no control says anything */
+    uint32_t connections_up, connections; /* shown if there are no controls */
     uint32_t controls_up, controls;
     size_t regions;
     size_t trouble; /* regions that are not OK; the first TOP_REGIONS follow, the worst first */
     struct region_view troubled[TOP_REGIONS];
     struct verdict_view verdict; /* of the first of them */
-    int64_t well_for_ns;         /* all regions have been well */
+    int64_t well_for_ns;         /* since all regions became healthy */
     struct moved_trouble moved;
     struct alarms_view alarms;
     const struct kube_overview *kube; /* NULL without Kubernetes */
     enum topology topology;
     bool has_domains; /* each with its own meta group, which the topology panel shows */
     struct meta_view meta;
-    size_t mirrors; /* in mirror_state, the worst state that any mirror is in; 0 all are well */
+    size_t mirrors; /* count in mirror_state, the worst; 0 if all are healthy */
     enum mirror_state mirror_state;
     struct dns_total_view dns;
-    struct acting_view acting; /* who changes the servers, on whatever machine */
+    struct acting_view acting; /* the current run, on any machine */
     struct step_view step;
     struct top_keys keys; /* filled in by top_keys_read() */
     struct outage_view outage;
-    bool has_loss; /* a region whose data is mirrored is in doubt */
+    bool has_loss; /* a region with mirrored data is suspect */
     struct total_loss_view loss;
     struct quorum_advice advice;
     char fatal[64];         /* regions that the quorum would not survive: "rg2, rg3"; "" none */
@@ -82,42 +82,40 @@ void top_quorum_segments(const struct top_facts *facts, struct segment out[QUORU
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row);
 void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_replay);
 
-/* top_replay.c: the same lines over another time than now, and the room left for the verdict. */
+/* top_replay.c: the top lines in replay, and the area left for the headline. */
 void top_replay_session(const struct screen *screen, int row);
 struct area top_replay_verdict_area(const struct screen *screen, int row);
 void top_replay_now(const struct screen *screen, int row); /* needs replay->live */
 void top_replay_next(const struct screen *screen, const struct top_facts *facts, int row);
 
-/* The window's title; then: what top_title() says of the model shown. */
+/* The window's title. `then` is top_title() of the replayed model. */
 void top_replay_title(const struct ui_replay *replay, const char *then, char *out,
                       size_t out_bytes);
 
 /* "at risk: 1,204-1,814 messages +320/s" or "at risk: UNKNOWN (2 of 2 mirrors)"; the role. */
 enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, size_t out_bytes);
 
-/* The least to be said of it: "at risk: 12.0k-18.1k msgs", "at risk: 12.0k+ msgs", "at risk: UNKNOWN". */
+/* The short form: "at risk: 12.0k-18.1k msgs", "at risk: 12.0k+ msgs", "at risk: UNKNOWN". */
 void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_bytes);
 
-/* How the observer is: "3s", "SILENT 2m", "none", "?"; the role. */
+/* The observer's state: "3s", "SILENT 2m", "none", "?". Returns the role. */
 enum theme_role observer_text(const struct model *model, char *out, size_t out_bytes);
 
-/*
- * Who acts, or what was done last; is_short leaves out where and whither. Returns the role.
- * "none", "? the lock's bucket does not answer", "ana on bastion-2: failover rg1 -> rg2, step 3 of 12"
- */
+/* The current run: "none", "? <reason>", or "ana on bastion-2: failover rg1 -> rg2, step 3 of 12".
+ * is_short omits host and regions. Returns the role. */
 enum theme_role acting_text(const struct model *model, bool is_short, char *out, size_t out_bytes);
 
 /* "failover rg1 -> rg2 DONE 02:10:09Z by ana@bastion-2", short "failover DONE 02:10:09Z ana"; "" none. */
 enum theme_role last_run_text(const struct model *model, bool is_short, char *out,
                               size_t out_bytes);
 
-/* "4 of 5 signals agree", short "4/5 signals"; "" nobody speaks. */
+/* "4 of 5 signals agree", short "4/5 signals"; "" if no signal has a result. */
 void agreement_text(const struct verdict_view *verdict, bool is_short, char *out, size_t out_bytes);
 
-/* "DOWN in 7s", "OK in 12s": what happens if nothing happens; "" nothing runs. */
+/* The pending verdict change: "DOWN in 7s", "OK in 12s"; "" if there is none. */
 void countdown_text(const struct verdict_view *verdict, char *out, size_t out_bytes);
 
-/* The region whose verdict matters most, known trouble before unknown; SIZE_MAX: all are well. */
+/* The region with the most severe verdict; SIZE_MAX if all are healthy. */
 size_t worst_region(const struct model *model);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * top_facts.c - ask the model what the top lines need, and the words that both lines share.
+ * top_facts.c - reads the top lines' facts from the model, and formats the texts that they share.
  */
 #include "top.h"
 
@@ -31,7 +31,7 @@ size_t worst_region(const struct model *model)
     return found;
 }
 
-/* Every region that is not well, the worst first, and since when all have been well. */
+/* List the unhealthy regions, worst first, and find the time since the last verdict change. */
 static void read_regions(const struct model *model, struct top_facts *out)
 {
     struct region_view view;
@@ -52,16 +52,14 @@ static void read_regions(const struct model *model, struct top_facts *out)
     }
 }
 
-/* Is it so that its data might have to be given up? */
-static bool is_in_doubt(enum verdict verdict)
+/* True if the region might need a failover. */
+static bool is_suspect(enum verdict verdict)
 {
     return verdict == VERDICT_UNKNOWN || (verdict >= VERDICT_SUSPECT && verdict <= VERDICT_DOWN);
 }
 
-/*
- * Of the first region in doubt whose data is mirrored. Where the primary was never seen, its
- * mirrors have no known origin: then all of them count.
- */
+/* The loss of the worst suspect region with mirrored data. If the primary was never seen, its
+ * mirrors have no known origin, so all mirrors count. */
 static void read_loss(const struct model *model, struct top_facts *out)
 {
     struct region_view view;
@@ -70,7 +68,7 @@ static void read_loss(const struct model *model, struct top_facts *out)
         for (size_t i = 0; i < out->regions && !out->has_loss; i++) {
             view_region(model, i, &view);
             if (severity_of_verdict(view.verdict) != (enum severity)severity ||
-                !is_in_doubt(view.verdict)) {
+                !is_suspect(view.verdict)) {
                 continue;
             }
             view_total_loss(model, i, &out->loss);
@@ -196,7 +194,7 @@ void countdown_text(const struct verdict_view *verdict, char *out, size_t out_by
     }
 }
 
-/* What mirrors lack in between is lost, too, however well they follow. */
+/* Gaps inside a mirror are lost too, even if it is caught up. */
 static void put_holes(const struct total_loss_view *loss, char *out, size_t out_bytes)
 {
     char number[NUMBER_TEXT_BYTES];
@@ -254,7 +252,7 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, s
                        loss->mirrors);
     }
     if (loss->high < 0) {
-        range[strlen(range) - 1] = '\0'; /* words in place of its "+", beside the rate's */
+        range[strlen(range) - 1] = '\0'; /* "or more" replaces the "+" */
     }
     (void)snprintf(out, out_bytes, "at risk: %s%s message%s%s%s%s", range,
                    loss->high < 0 ? " or more" : "", loss->low == 1 && loss->high == 1 ? "" : "s",

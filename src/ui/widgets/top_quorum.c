@@ -37,7 +37,7 @@ static void state_segment(const struct meta_view *meta, struct segment *out)
     segment_set_brief(out, 3, strchr(text, ' ') + 1);
 }
 
-/* What the quorum could not take, or why it does not decide about a failover. */
+/* Which failures the quorum would not survive, or why the topology allows no failover. */
 static void outlook_segment(const struct top_facts *facts, struct segment *out)
 {
     const struct meta_view *meta = &facts->meta;

@@ -1,5 +1,5 @@
 /*
- * topology.h - what the loss of a region would mean: the sentence, JetStream domains, stream quorums.
+ * topology.h - what the loss of a region would mean: a summary, JetStream domains, stream quorums.
  */
 #ifndef FARSHORE_UI_PRIVATE_TOPOLOGY_H
 #define FARSHORE_UI_PRIVATE_TOPOLOGY_H
