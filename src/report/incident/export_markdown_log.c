@@ -2,7 +2,7 @@
  * export_markdown_log.c - the timeline of a post-mortem, the whole log, and each verdict's witnesses.
  *
  * How:   the timeline is short enough to be read in a meeting; the whole log and the evidence are
- *        folded away behind <details>, which GitHub and GitLab show as a line to open.
+ *        folded into <details>, which GitHub and GitLab show as a line to open.
  */
 #include <string.h>
 

@@ -327,8 +327,8 @@ static bool changes_health(const struct review *review, size_t index, enum verdi
     return review->watch->is_unhealthy[index] ? verdict == VERDICT_OK : verdict_rank(verdict) > 0;
 }
 
-bool review_changes_health(const struct review *review, const struct model *model, const char *region,
-                    enum verdict verdict)
+bool review_changes_health(const struct review *review, const struct model *model,
+                           const char *region, enum verdict verdict)
 {
     size_t index = find_region(model, region);
     return index < REVIEW_REGIONS && changes_health(review, index, verdict);

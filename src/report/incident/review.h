@@ -75,10 +75,10 @@ struct review_region {
     char *name;
     enum region_role role;
     enum verdict worst;
-    bool is_older;                                /* never seen alive: `life` is unset */
-    struct instant life;                          /* last sign of life before `worst` */
+    bool is_older;                                  /* never seen alive: `life` is unset */
+    struct instant life;                            /* last sign of life before `worst` */
     struct instant unhealthy, worst_at, down, well; /* first occurrence; for `well`, the last */
-    struct instant fault;                         /* when the lab injected a fault */
+    struct instant fault;                           /* when the lab injected a fault */
     char *fault_words;
     int64_t clients; /* connections before; -1 unknown */
 };
@@ -87,7 +87,7 @@ enum fault_basis {
     FAULT_INJECTED, /* reported by the lab */
     FAULT_SILENCE,  /* the last sign of life */
     FAULT_BEFORE,   /* the outage began before the recording */
-    FAULT_UNHEALTHY     /* the first unhealthy verdict */
+    FAULT_UNHEALTHY /* the first unhealthy verdict */
 };
 
 struct review_incident {

@@ -85,8 +85,8 @@ void review_take_mark(struct review *review, const char *text, struct instant no
 void review_take_line(struct review *review, struct review_line line); /* takes over the text */
 
 /* True if the verdict changes the region from healthy to unhealthy, or back. */
-bool review_changes_health(const struct review *review, const struct model *model, const char *region,
-                    enum verdict verdict);
+bool review_changes_health(const struct review *review, const struct model *model,
+                           const char *region, enum verdict verdict);
 
 /* True if the verdict is worse than any that the incident has recorded for the region. */
 bool review_is_worse(const struct review_incident *incident, const char *region,

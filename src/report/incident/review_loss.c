@@ -69,7 +69,8 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
                         const char *region, enum verdict verdict)
 {
     bool is_begun = false;
-    if (verdict_rank(verdict) <= verdict_rank(incident->losses_verdict) && is_set(incident->losses_at)) {
+    if (verdict_rank(verdict) <= verdict_rank(incident->losses_verdict) &&
+        is_set(incident->losses_at)) {
         return;
     }
     for (size_t i = 0; i < view_mirrors(model); i++) {

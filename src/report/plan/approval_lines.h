@@ -15,7 +15,7 @@ struct approval_line_sink {
 /* The most important lines come first. */
 void approval_lines(const struct approval_value *request, const struct approval_line_sink *sink);
 
-/* What a decision does, in one sentence. */
+/* The effect of a decision, as one line of text. */
 const char *approval_effect(enum approval_state decision);
 
 #endif

@@ -255,7 +255,7 @@ static void put_side(const struct kube_clusters *clusters, const struct kube_row
         put_object(detail, row, side);
     } else {
         enum theme_role role = kube_cell_text(clusters, row, side, text);
-        detail_sentence(detail, "state", role, text);
+        detail_wrapped(detail, "state", role, text);
     }
 }
 
@@ -267,7 +267,7 @@ void kube_row_detail(const struct kube_clusters *clusters, const struct kube_row
 
     line_state(&line, row->severity, row->state);
     line_put(&line, ROLE_STALE, row->is_stale ? "  (last known)" : "");
-    detail_sentence(detail, "", ROLE_DIM, row->meaning != NULL ? row->meaning : "");
+    detail_wrapped(detail, "", ROLE_DIM, row->meaning != NULL ? row->meaning : "");
     if (row->type == KUBE_ROW_OBJECT && is_workload) {
         put_plan(detail, &row->u.workload);
     }

@@ -26,7 +26,7 @@ struct kube_row {
     const char *kind_name, *namespace, *name; /* namespace may be NULL */
     const char *region;                       /* of a controller; else NULL */
     const char *state;                        /* "MISSING" */
-    const char *meaning;                      /* a sentence for the details; NULL none */
+    const char *meaning;                      /* explanation in the popup; NULL none */
     enum severity severity;
     bool is_stale; /* the state is based on a list that is no longer current */
     const struct kube_ref *object[KUBE_SIDES]; /* NULL: absent, or never listed */

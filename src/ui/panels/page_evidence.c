@@ -279,7 +279,7 @@ static int draw_topology(const struct screen *screen, const struct area *area, i
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "TOPOLOGY  ");
     line_put(&line, ROLE_TEXT, topology_name(view_topology(screen->model)));
-    y = topology_sentence_draw(screen->model, area, y);
+    y = topology_summary_draw(screen->model, area, y);
     return topology_table_draw(screen->model, area, y, INT_MAX);
 }
 

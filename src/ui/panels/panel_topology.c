@@ -17,7 +17,7 @@ static int summary_rows(const struct screen *screen, int cols)
 {
     struct area nowhere = area_part(&screen->root, 0, 0, cols, 0);
 
-    return topology_sentence_draw(screen->model, &nowhere, 0);
+    return topology_summary_draw(screen->model, &nowhere, 0);
 }
 
 static int topology_want(const struct screen *screen, int cols)
@@ -44,7 +44,7 @@ static void topology_draw(const struct screen *screen, const struct area *area)
     key_label(screen, ACTION_EVIDENCE, "more", text, sizeof(text));
     header_end(&line, text);
     if (table == 0 || y + summary_rows(screen, area->cols) + least <= area->rows) {
-        y = topology_sentence_draw(screen->model, area, y);
+        y = topology_summary_draw(screen->model, area, y);
     }
     (void)topology_table_draw(screen->model, area, y, area->rows - y);
 }

@@ -115,17 +115,17 @@ static void consumers_detail(const struct screen *screen, const struct ui_identi
     view_consumer(screen->model, index, &view);
     struct line line = detail_next(detail, "state");
     line_put(&line, role_of_severity(states[view.state].severity), states[view.state].word);
-    detail_sentence(detail, "", ROLE_DIM, states[view.state].meaning);
+    detail_wrapped(detail, "", ROLE_DIM, states[view.state].meaning);
     detail_value(detail, "pending", FORM_COUNT, &view.pending);
     detail_value(detail, "unacknowledged", FORM_COUNT, &view.unacked);
     detail_value(detail, "redelivered", FORM_COUNT, &view.redelivered);
     detail_value(detail, "last delivered", FORM_COUNT, &view.delivered);
     detail_value(detail, "ack floor", FORM_COUNT, &view.ack_floor);
-    detail_sentence(detail, "", ROLE_DIM,
-                    "Every message up to this stream sequence is acknowledged. After a failover, "
-                    "later messages are delivered again.");
-    detail_sentence(detail, "warning", ROLE_WARN,
-                    view.is_from_leader ? "" : "A follower reported these numbers; they may lag.");
+    detail_wrapped(detail, "", ROLE_DIM,
+                   "Every message up to this stream sequence is acknowledged. After a failover, "
+                   "later messages are delivered again.");
+    detail_wrapped(detail, "warning", ROLE_WARN,
+                   view.is_from_leader ? "" : "A follower reported these numbers; they may lag.");
     if (view.max_ack_pending > 0) {
         line = detail_next(detail, "max_ack_pending");
         line_tally(&line, ROLE_TEXT, (uint64_t)view.max_ack_pending);

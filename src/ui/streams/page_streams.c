@@ -299,7 +299,7 @@ static void streams_detail(const struct screen *screen, const struct ui_identity
     }
     struct line line = detail_next(detail, "state");
     line_put(&line, role_of_severity(healths[stream.health].severity), healths[stream.health].word);
-    detail_sentence(detail, "", ROLE_DIM, healths[stream.health].meaning);
+    detail_wrapped(detail, "", ROLE_DIM, healths[stream.health].meaning);
     detail_text(detail, leader_of(&stream) != NULL ? "leader" : "last leader", stream.view.leader);
     line = detail_next(detail, "replicas online");
     enum theme_role role = replicas_text(&stream, replicas);
@@ -313,8 +313,8 @@ static void streams_detail(const struct screen *screen, const struct ui_identity
         line = detail_next(detail, "mirrors");
         line_tally(&line, ROLE_TEXT, stream.view.mirrors);
     }
-    detail_sentence(detail, "sources", ROLE_TEXT,
-                    stream.view.sources != NULL ? stream.view.sources : "");
+    detail_wrapped(detail, "sources", ROLE_TEXT,
+                   stream.view.sources != NULL ? stream.view.sources : "");
     put_contents(detail, &stream.view);
 }
 

@@ -13,8 +13,8 @@
 #include "spark.h"
 #include "ui/widgets/row_view.h"
 
-void detail_sentence(struct detail *detail, const char *label, enum theme_role role,
-                     const char *text)
+void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
+                    const char *text)
 {
     while (text[0] != '\0') {
         struct line line = detail_next(detail, label);
@@ -59,14 +59,14 @@ static void put_fate(struct detail *detail, const struct stream_fate *fate)
 
     (void)snprintf(text, sizeof(text), "%s: %s%s%s", fate->stream, fate_action_text(fate->action),
                    has_successor ? " to " : "", has_successor ? fate->mirror : "");
-    detail_sentence(detail, "in a failover", ROLE_TEXT, text);
+    detail_wrapped(detail, "in a failover", ROLE_TEXT, text);
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         bool is_note = fate_level_of(fate, reason) == FATE_NOTE;
         if (fate_has(fate, reason)) {
             fate_explain(fate, reason, text);
-            detail_sentence(detail, is_note ? "note" : "warning", is_note ? ROLE_TEXT : ROLE_WARN,
-                            text);
-            detail_sentence(detail, "to prevent", ROLE_DIM, is_note ? "" : fate_remedy(reason));
+            detail_wrapped(detail, is_note ? "note" : "warning", is_note ? ROLE_TEXT : ROLE_WARN,
+                           text);
+            detail_wrapped(detail, "to prevent", ROLE_DIM, is_note ? "" : fate_remedy(reason));
         }
     }
 }
@@ -74,8 +74,8 @@ static void put_fate(struct detail *detail, const struct stream_fate *fate)
 static void put_server_lag(struct detail *detail, const struct value *lag)
 {
     detail_value(detail, "lag per server", FORM_COUNT, lag);
-    detail_sentence(detail, "", ROLE_DIM,
-                    "NATS stops updating this number when the origin is unreachable.");
+    detail_wrapped(detail, "", ROLE_DIM,
+                   "NATS stops updating this number when the origin is unreachable.");
 }
 
 static void put_lag_minute(struct detail *detail, const struct model *model, size_t mirror,
@@ -125,9 +125,9 @@ static void mirror_facts(struct detail *detail, const struct mirror_view *view)
     put_stream(detail, "origin", view->origin, view->origin_region);
     put_stream(detail, "mirror", view->stream, view->region);
     if (view->origin_break != ORIGIN_WHOLE) {
-        detail_sentence(detail, "warning", ROLE_WARN, row_break_text(view->origin_break));
-        detail_sentence(detail, "", ROLE_DIM,
-                        "The mirror has messages that the origin no longer has.");
+        detail_wrapped(detail, "warning", ROLE_WARN, row_break_text(view->origin_break));
+        detail_wrapped(detail, "", ROLE_DIM,
+                       "The mirror has messages that the origin no longer has.");
     }
     if (view->loss.rpo_ns >= 0) {
         line = detail_next(detail, "loss window");
@@ -146,15 +146,15 @@ static void source_facts(struct detail *detail, const struct source_view *view)
     detail_text(detail, "origin", view->origin);
     detail_text(detail, "origin region", view->origin_region);
     detail_text(detail, "external API", view->external);
-    detail_sentence(detail, "filter", ROLE_TEXT,
-                    view->filter != NULL ? view->filter : "all subjects");
-    detail_sentence(detail, "transforms to", ROLE_TEXT,
-                    view->transforms != NULL ? view->transforms : "");
+    detail_wrapped(detail, "filter", ROLE_TEXT,
+                   view->filter != NULL ? view->filter : "all subjects");
+    detail_wrapped(detail, "transforms to", ROLE_TEXT,
+                   view->transforms != NULL ? view->transforms : "");
     detail_value(detail, "lag (messages)", FORM_COUNT, &view->lag_msgs);
     detail_value(detail, "behind for", FORM_LAG, &view->behind_ns);
     detail_value(detail, "last contact", FORM_AGE, &view->contact_ns);
     put_server_lag(detail, &view->server_lag);
-    detail_sentence(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
+    detail_wrapped(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
 }
 
 static void stream_facts(struct detail *detail, const struct stream_fate *fate)
@@ -192,11 +192,11 @@ static const char *meaning_of(const struct row_view *view)
 
 static void put_causes(struct detail *detail, const struct mirror_view *view)
 {
-    detail_sentence(detail, "warning", ROLE_WARN,
-                    view->is_unprotected ? "The origin and all of its mirrors are in one region."
-                                         : "");
-    detail_sentence(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
-    detail_sentence(detail, "possible cause", ROLE_TEXT, view->hint != NULL ? view->hint : "");
+    detail_wrapped(detail, "warning", ROLE_WARN,
+                   view->is_unprotected ? "The origin and all of its mirrors are in one region."
+                                        : "");
+    detail_wrapped(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
+    detail_wrapped(detail, "possible cause", ROLE_TEXT, view->hint != NULL ? view->hint : "");
 }
 
 void stream_detail(const struct screen *screen, const struct ui_identity *identity,
@@ -219,7 +219,7 @@ void stream_detail(const struct screen *screen, const struct ui_identity *identi
         struct line line = detail_next(detail, "state");
         line_state(&line, view.severity, view.state);
     }
-    detail_sentence(detail, "", ROLE_DIM, meaning_of(&view));
+    detail_wrapped(detail, "", ROLE_DIM, meaning_of(&view));
     put_loss(detail,
              view.kind == ROW_OF_MIRROR   ? "loss if promoted"
              : view.kind == ROW_OF_SOURCE ? "not yet copied"

@@ -160,7 +160,7 @@ double color_contrast(const struct theme_style *style, enum theme_background bac
     struct rgb ink = rgb_of(&shown.foreground, is_light ? 0x1e1e1e : 0xd0d0d0);
     struct rgb paper = rgb_of(&shown.background, is_light ? 0xffffff : 0x1e1e1e);
 
-    if ((style->attributes & THEME_DIM) != 0) { /* about a third of the way to the background */
+    if ((style->attributes & THEME_DIM) != 0) { /* blend in a third of the background */
         ink = (struct rgb){(2 * ink.red + paper.red) / 3, (2 * ink.green + paper.green) / 3,
                            (2 * ink.blue + paper.blue) / 3};
     }

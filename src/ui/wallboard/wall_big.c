@@ -10,7 +10,7 @@
 static bool put_big(const struct wall *wall, const struct area *area, int indent, const char *text,
                     enum theme_role role)
 {
-    struct big_way style;
+    struct big_style style;
     int cols;
 
     if (!big_fit(text, area->cols - 2, area->rows, wall->layout.most_x, area->rows / BIG_ROWS,

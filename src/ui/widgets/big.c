@@ -80,7 +80,7 @@ static const char *letter_of(char character, bool is_narrow)
     return is_narrow ? block_narrow : block_wide;
 }
 
-int big_cols(const char *text, const struct big_way *style)
+int big_cols(const char *text, const struct big_style *style)
 {
     int cols = 0;
 
@@ -92,9 +92,9 @@ int big_cols(const char *text, const struct big_way *style)
 
 /* Cells are twice as high as wide, so prefer an x scale of twice the y scale, and never less than
  * it. */
-bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_way *out)
+bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_style *out)
 {
-    static const struct big_way styles[] = {{false, 2, 1, 1}, {false, 1, 1, 1}, {true, 1, 1, 1}};
+    static const struct big_style styles[] = {{false, 2, 1, 1}, {false, 1, 1, 1}, {true, 1, 1, 1}};
 
     for (int y = most_y; y >= 1; y--) {
         for (int x = 2 * y < most_x ? 2 * y : most_x; x >= y; x--) {
@@ -113,7 +113,7 @@ bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struc
 
 /* One letter; returns the columns that it takes. */
 static int draw_letter(const struct area *area, int x, int y, enum theme_role role,
-                       const char *letter, const struct big_way *style)
+                       const char *letter, const struct big_style *style)
 {
     int cols = (int)strcspn(letter, "/");
     const char *glyph = glyph_text(area, GLYPH_BIG);
@@ -133,7 +133,7 @@ static int draw_letter(const struct area *area, int x, int y, enum theme_role ro
 }
 
 void big_draw(const struct area *area, int x, int y, enum theme_role role, const char *text,
-              const struct big_way *style)
+              const struct big_style *style)
 {
     for (const char *at = text; *at != '\0'; at++) {
         x += draw_letter(area, x, y, role, letter_of(*at, style->is_narrow), style);

@@ -14,21 +14,21 @@
 #define BIG_ROWS 5 /* of a letter that is not stretched */
 
 /* How letters are drawn. */
-struct big_way {
+struct big_style {
     bool is_narrow;
     int gap; /* columns between letters, before stretching */
     int scale_x, scale_y;
 };
 
 /* Columns that a text takes; its rows are BIG_ROWS * scale_y. */
-int big_cols(const char *text, const struct big_way *style);
+int big_cols(const char *text, const struct big_style *style);
 
 /* Find the largest style that fits, scaled by at most most_x and most_y (both at least 1). False if
  * even the narrow letters do not fit. */
-bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_way *out);
+bool big_fit(const char *text, int cols, int rows, int most_x, int most_y, struct big_style *out);
 
 /* Draw with the upper left corner at (x, y) of the area; clipped. */
 void big_draw(const struct area *area, int x, int y, enum theme_role role, const char *text,
-              const struct big_way *style);
+              const struct big_style *style);
 
 #endif

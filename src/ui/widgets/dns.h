@@ -20,7 +20,6 @@ void dns_rows_read(const struct model *model, struct dns_rows *out);
 /* The verdict over all records; MIXED if they point to different regions. */
 enum dns_verdict dns_total_verdict(const struct dns_total_view *total);
 
-
 /* The problem over all records, such as "DNS record MISSING"; SEV_OK and "" if there is none. */
 enum severity dns_trouble_text(const struct dns_total_view *total, char *out, size_t out_bytes);
 

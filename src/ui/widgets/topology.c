@@ -18,7 +18,7 @@
 #define REGION_COLS 16
 #define HEAD_ROWS 2 /* the heads, and the meta group */
 
-int topology_sentence_draw(const struct model *model, const struct area *area, int y)
+int topology_summary_draw(const struct model *model, const struct area *area, int y)
 {
     char text[256];
 

@@ -7,7 +7,7 @@
 #include "draw.h"
 
 /* Each draws from row y on, clipped to the area, and returns the row after its last one. */
-int topology_sentence_draw(const struct model *model, const struct area *area, int y);
+int topology_summary_draw(const struct model *model, const struct area *area, int y);
 
 /* The worst streams come first. Those beyond `most` rows are counted in the last row. */
 int topology_table_draw(const struct model *model, const struct area *area, int y, int most);

@@ -10,7 +10,7 @@
 
 static void the_largest_letters_that_fit_are_taken(void **state)
 {
-    struct big_way way;
+    struct big_style way;
 
     (void)state;
     assert_true(big_fit("!! DOWN", 58, 5, 1, 1, &way));
@@ -41,7 +41,7 @@ static void every_letter_has_five_rows_of_one_width(void **state)
     grid.is_ascii = true;
     for (int c = 0x20; c < 0x7f; c++) {
         for (int is_narrow = 0; is_narrow < 2; is_narrow++) {
-            struct big_way way = {is_narrow == 1, 1, 1, 1};
+            struct big_style way = {is_narrow == 1, 1, 1, 1};
             char text[2] = {(char)c, '\0'};
             int cols = big_cols(text, &way);
             int strokes = 0;
