@@ -1,9 +1,9 @@
 /*
- * advice.h - the one next step, what it costs, and what to know of the quorum.
+ * advice.h - the recommended next step, its cost, and advice about the meta quorum.
  *
- * One step at a time, from a table of situations (src/core/advice/next_step.c): it never recommends
- * what a guard would stop. Nothing here changes anything. All are functions of the model on the
- * caller's thread; texts that are not arrays are borrowed from the model until its next event.
+ * The step comes from a table of situations (src/core/advice/next_step.c), and is never one that a
+ * guard would stop. All functions only read the model, on the caller's thread. Strings that are not
+ * arrays are borrowed from the model until its next event.
  */
 #ifndef FARSHORE_CORE_ADVICE_H
 #define FARSHORE_CORE_ADVICE_H
@@ -18,23 +18,23 @@
 #define ADVICE_BYTES 192
 
 enum step_kind {
-    STEP_NOTHING,     /* all is well */
-    STEP_WATCH,       /* not well, but no step helps but repairing it */
-    STEP_WAIT,        /* for the hold, the clear time, or more samples */
-    STEP_RECONNECT,   /* our own link first */
-    STEP_FENCE,       /* the origin, while the window is open */
-    STEP_RESCUE,      /* the meta quorum (servers from 2.15 on) */
-    STEP_PROMOTE,     /* the mirrors */
-    STEP_MOVE_LEADER, /* of the meta group, out of the primary */
-    STEP_NUDGE,       /* a mirror that sleeps */
-    STEP_RESTART,     /* one server that kept old subjects */
+    STEP_NOTHING,     /* everything is healthy */
+    STEP_WATCH,       /* unhealthy, but no farshore command would help */
+    STEP_WAIT,        /* for the hold-down time, the clear time or more samples */
+    STEP_RECONNECT,   /* restore farshore's own connection first */
+    STEP_FENCE,       /* fence the origin while that is still possible */
+    STEP_RESCUE,      /* restore the meta quorum (servers from 2.15 on) */
+    STEP_PROMOTE,     /* promote the mirrors */
+    STEP_MOVE_LEADER, /* move the meta leader out of the primary */
+    STEP_NUDGE,       /* reconnect a mirror that is in back-off */
+    STEP_RESTART,     /* restart a server that still has pre-fence subjects */
     STEP_REPAIR_LINK, /* split brain: do not fail over */
-    STEP_UNFENCE,     /* a region that is back before anything was promoted */
-    STEP_RECONCILE,   /* what only the returned region has */
-    STEP_FLIP,        /* DNS, to where the streams are */
-    STEP_RECLAIM,     /* the original names of promoted streams */
-    STEP_FAILBACK, /* or demote: streams that kept their names have no copy in the returned region */
-    STEP_FINISH,   /* a switchover, failback or demote that left streams half moved */
+    STEP_UNFENCE,     /* unfence a region that returned before any promotion */
+    STEP_RECONCILE,   /* copy messages that only the returned region has */
+    STEP_FLIP,        /* point DNS to the region that has the streams */
+    STEP_RECLAIM,     /* give promoted streams their original names */
+    STEP_FAILBACK,    /* or demote: reclaimed streams have no copy in the returned region */
+    STEP_FINISH,      /* complete an interrupted switchover, failback or demote */
 };
 
 extern const struct name_table names_step_kind;
@@ -42,22 +42,22 @@ extern const struct name_table names_step_kind;
 struct step_view {
     enum step_kind kind;
     enum severity severity;
-    const char *region;      /* that it is about; NULL none */
-    const char *verb;        /* whose form does it; NULL none */
-    const char *run;         /* that is to be resumed; NULL none */
-    const char *plan;        /* the verb to plan where no form does the step; NULL none */
-    char text[ADVICE_BYTES]; /* what to do, in words */
-    char cost[ADVICE_BYTES]; /* what it costs or risks; "" nothing */
-    int64_t left_ns;         /* a countdown that it names; -1 none */
+    const char *region;      /* NULL if the step is not about one region */
+    const char *verb;        /* the verb whose console form runs it, or NULL */
+    const char *run;         /* the run to resume, or NULL */
+    const char *plan;        /* the verb to plan if there is no form, or NULL */
+    char text[ADVICE_BYTES]; /* what to do */
+    char cost[ADVICE_BYTES]; /* what it costs or risks; may be "" */
+    int64_t left_ns;         /* the countdown that the text mentions, or -1 */
 };
 
 /* Can a dead region's streams still be fenced? */
 enum fence_window {
-    FENCE_NOT_NEEDED, /* the region lives */
-    FENCE_OPEN,       /* until left_ns, at the earliest possible flagging */
-    FENCE_UNCERTAIN,  /* the time has passed; servers may have flagged it */
+    FENCE_NOT_NEEDED, /* the region is alive */
+    FENCE_OPEN,       /* servers cannot be flagged offline before left_ns */
+    FENCE_UNCERTAIN,  /* that time has passed; they may be flagged offline */
     FENCE_CLOSED,     /* stopped gracefully: its servers are known to be offline */
-    FENCE_ALWAYS,     /* the servers are older than 2.11.4: nothing closes */
+    FENCE_ALWAYS,     /* servers before 2.11.4 always accept a fence */
     FENCE_UNKNOWN,
 };
 
@@ -65,48 +65,44 @@ extern const struct name_table names_fence_window;
 
 struct fence_view {
     enum fence_window window;
-    int64_t left_ns; /* of FENCE_OPEN; -1 else */
+    int64_t left_ns; /* -1 unless FENCE_OPEN */
 };
 
-/* All streams of a region together: what a failover now would lose. */
+/* What a failover would lose now, summed over the streams of a region. */
 struct total_loss_view {
-    uint32_t mirrors, unknown; /* unknown: of those, how many cannot be told */
-    uint32_t partial; /* of the unknown: mirrors of a part, which nobody else can tell either */
-    uint32_t bare;    /* beside them: streams that nothing in the standby copies */
-    const char *bare_stream; /* one of those; borrowed */
-    bool is_unbounded; /* the loss of a stream that is not promoted is unknown, and so is high */
-    int64_t low, high; /* of unknown mirrors, both have the lower bound; high < 0: unknown */
-    int64_t holes;     /* of low: messages that the mirrors will never get */
+    uint32_t mirrors, unknown; /* unknown: mirrors whose loss is unknown */
+    uint32_t partial; /* unknown ones that copy only a part, so the loss cannot be measured */
+    uint32_t bare;    /* streams without any copy in the standby */
+    const char *bare_stream; /* the name of one such stream; borrowed */
+    bool is_unbounded;       /* an unpromoted stream's loss is unknown, so `high` is too */
+    int64_t low, high;       /* an unknown mirror adds its lower bound to both; high < 0: unknown */
+    int64_t holes;           /* the part of `low` that the mirrors will never receive */
     int64_t growing_per_s;
-    int64_t sample_age_ns; /* the oldest one; -1 none */
+    int64_t sample_age_ns; /* age of the oldest sample, or -1 */
     int64_t rpo_ns;        /* the longest time lag at the last contact; -1 unknown */
-    bool is_rpo_at_least;  /* one of them is a lower bound, so this is one too */
+    bool is_rpo_at_least;  /* rpo_ns is only a lower bound */
 };
 
-/* Advice about the quorum that holds at all times. */
+/* Advice about the meta quorum that does not depend on an outage. */
 struct quorum_advice {
     enum severity severity;
-    char text[ADVICE_BYTES]; /* "" nothing to say */
-    enum tri has_rescue;     /* would META.RESCUE exist on all servers that answer? */
+    char text[ADVICE_BYTES]; /* "" if there is no advice */
+    enum tri has_rescue;     /* do all responding servers support META.RESCUE? */
 };
 
-/* The arguments of the farshore command that begins the step, quoted for a shell; "" none. */
+/* Write the shell-quoted arguments of the farshore command that starts the step, or "". */
 void step_command(const struct step_view *step, char out[ADVICE_BYTES]);
 
 /* What to do now; text "" and SEV_UNKNOWN while no region is known. */
 void view_step(const struct model *model, struct step_view *out);
 
-/*
- * Can the region's streams still be fenced?
- *
- * region_index  below view_regions().
- */
+/* Can the region's streams still be fenced? region_index must be below view_regions(). */
 void view_fence(const struct model *model, size_t region_index, struct fence_view *out);
 
 /* The sum of the fates (fate.h) of a region's streams; SIZE_MAX: of all regions. */
 void view_total_loss(const struct model *model, size_t origin_region, struct total_loss_view *out);
 
-/* The worst that is known of the meta group's quorum, in one line; text "" nothing to say. */
+/* The most severe advice about the meta quorum, in one line. */
 void view_quorum_advice(const struct model *model, struct quorum_advice *out);
 
 #endif

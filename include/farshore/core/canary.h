@@ -23,7 +23,7 @@
 #define CANARY_RESULT_SUBJECT "$KV.FARSHORE_STATE.canary"
 #define CANARY_RESULT_GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." CANARY_RESULT_SUBJECT
 
-/* Is it one of the two streams? NULL is not. Only the rehearsal itself sees them. */
+/* True for the canary stream and its mirror, which only the drill sees. name may be NULL. */
 bool canary_is_stream(const char *name);
 
 /* Does the name begin with the reserved prefix? */
@@ -47,7 +47,7 @@ struct canary_result {
 
 void canary_result_print(const struct canary_result *result, struct strbuf *out);
 
-/* Accepts any bytes, and cleans the texts. False: it is no such value. */
+/* Parse untrusted bytes and sanitise the strings. False if the value is not a valid result. */
 bool canary_result_read(struct json_span value, struct canary_result *out);
 
 #endif

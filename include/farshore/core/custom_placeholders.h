@@ -19,8 +19,8 @@ enum placeholder {
 enum placeholder placeholder_at(const char *text);
 
 /*
- * Append the text with its placeholders replaced. One whose value is NULL stays as it is. So do other words in
- * braces: they may be JSON, or a template of the program.
+ * Append the text with its placeholders replaced. A placeholder whose value is NULL is left
+ * unchanged, as are other words in braces: they may be JSON, or the program's own template syntax.
  */
 void placeholders_fill(const char *text, const char *const values[PLACEHOLDERS],
                        struct strbuf *out);

@@ -32,31 +32,31 @@ enum fate_reason {
     FATE_CHAINED,   /* it is itself a mirror */
     FATE_EXTERNAL,  /* its mirror is in another JetStream domain */
     FATE_BUCKET,    /* clients cannot use it under its mirror's name */
-    FATE_NO_LOGIN,  /* the operator has none in its account; only a plan knows that */
+    FATE_NO_LOGIN,  /* no operator login for its account; set only in plans */
     FATE_ONLY_SOURCED,
     FATE_RECREATED,
     FATE_ROLLED_BACK,
     FATE_FILTER,
     FATE_START,       /* the mirror has a start sequence or time */
-    FATE_LIMITS,      /* the mirror's are smaller */
+    FATE_LIMITS,      /* the mirror has smaller limits than the origin */
     FATE_GAPS,        /* the mirror lacks messages, and its config does not explain that */
     FATE_TRANSFORM,   /* the mirror stores messages under other subjects */
-    FATE_HAS_SOURCES, /* which the promoted stream does not have */
-    FATE_IS_SOURCE,   /* of a stream that does not follow the promoted one */
+    FATE_HAS_SOURCES, /* it has sources, which the promoted stream will lack */
+    FATE_IS_SOURCE,   /* it is sourced by a stream that will not follow the promoted one */
     FATE_PURGED,
-    FATE_CHOICE,         /* between several mirrors */
+    FATE_CHOICE,         /* there are several mirrors to choose from */
     FATE_VIRTUAL,        /* the regions source one another, and clients continue on `sourcer` */
     FATE_DERIVED,        /* a read stream of virtual streams, with no messages of its own */
     FATE_SOURCE_PARTIAL, /* `sourcer` has a filter or a start position that leaves messages out */
-    FATE_SOURCE_SKIPS,   /* it started over, and `sourcer` skips the sequences that it reuses */
+    FATE_SOURCE_SKIPS,   /* it was reset, and `sourcer` skips the reused sequence numbers */
     FATE_REASONS,
 };
 extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */
 
 enum fate_level {
-    FATE_NOTE,   /* worth knowing */
+    FATE_NOTE,   /* informational */
     FATE_CHANGE, /* a failover needs a waiver, though no message is lost for this reason */
-    FATE_LOSS,   /* it needs one, and loses more than the mirror's lag */
+    FATE_LOSS,   /* a failover needs a waiver, and loses more than the mirror's lag */
 };
 extern const struct name_table names_fate_level;
 
@@ -65,38 +65,39 @@ enum fate_choice {
     CHOICE_ONLY,
     CHOICE_NAMED,    /* by --mirror */
     CHOICE_COMPLETE, /* it has more of the origin's messages */
-    CHOICE_CONFIG,   /* as many, and no filter, transform or smaller limit */
-    CHOICE_NAME,     /* they are equal */
+    CHOICE_CONFIG,   /* as many messages, and no filter, transform or smaller limit */
+    CHOICE_NAME,     /* equally good, so the name decided */
 };
 
 struct stream_fate {
     const char *account, *stream;
-    const char *region; /* NULL: only a mirror's config names the stream */
+    const char *region; /* NULL if the stream is known only from a mirror's config */
     const char *to;
     enum fate_action action;
     uint32_t reasons;               /* 1 << enum fate_reason */
     enum fate_level level;          /* the highest of its reasons */
-    const char *mirror, *runner_up; /* in `to`; NULL none */
+    const char *mirror, *runner_up; /* both in `to`; NULL if none */
     enum fate_choice choice;
-    const char *other_mirror; /* of FATE_NO_MIRROR: one that a failover cannot promote; NULL none */
-    const char *other_region; /* where that one is; NULL: in another account or domain */
-    const char *sources;      /* names, joined by blanks; NULL none */
+    const char *other_mirror; /* FATE_NO_MIRROR: a mirror that cannot be promoted, or NULL */
+    const char *other_region; /* its region; NULL if in another account or domain */
+    const char *sources;      /* space-separated names, or NULL */
     const char *sourcer;      /* a stream in another region that sources it; NULL none */
     int64_t msgs;             /* in the stream; -1 unknown */
-    struct loss_view loss;    /* all that `to` would lack */
+    struct loss_view loss;    /* the messages that `to` would lack */
     bool is_loss_accepted;    /* by objectives.accept_loss */
-    bool has_successor;       /* a mirror of it was promoted in `to`, whatever became of it since */
-    bool is_recent; /* of FATE_LOSE: its mirror may be about to appear, so no alarm is due */
+    bool has_successor;       /* one of its mirrors was promoted in `to` at some time */
+    bool is_recent;           /* FATE_LOSE: too new for an alarm; a mirror may yet appear */
 };
 
 struct fate_options {
-    const char *from, *to; /* regions; NULL: there is none, and no stream has a fate */
+    const char *from, *to; /* regions; if either is NULL, no stream has a fate */
     bool keeps_names;
-    const char *const *mirrors; /* to promote whatever others hold: "NAME" or "ACCOUNT/NAME" */
+    const char *const *mirrors; /* --mirror overrides: "NAME" or "ACCOUNT/NAME" */
     size_t mirror_count;
 };
 
-/* A failover from the primary to the standby. It may look at every mirror: call it once for many streams. */
+/* Options for a failover from the primary to the standby. May scan all mirrors, so reuse the
+ * result. */
 struct fate_options fate_as_configured(const struct model *model);
 
 /*
@@ -106,7 +107,7 @@ struct fate_options fate_as_configured(const struct model *model);
 bool stream_fate(const struct model *model, size_t index, const struct fate_options *options,
                  struct stream_fate *out);
 
-/* The next stream of options->from, from *index on. Afterwards *index is that stream's plus 1. */
+/* Find the next stream of options->from, starting at *index, and advance *index past it. */
 bool fate_next(const struct model *model, const struct fate_options *options, size_t *index,
                struct stream_fate *out);
 
@@ -119,17 +120,17 @@ enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason r
 
 #define FATE_TEXT_BYTES 768
 
-/* One of its reasons, as a sentence that names the stream. */
+/* Explain one reason in a line of text that names the stream. */
 void fate_explain(const struct stream_fate *fate, enum fate_reason reason,
                   char out[FATE_TEXT_BYTES]);
 
-/* What the operator can do about a reason before an outage; "" nothing. */
+/* What the operator can do about a reason before an outage, or "". */
 const char *fate_remedy(enum fate_reason reason);
 
-/* The first reason of the highest level; FATE_REASONS none. */
+/* The first reason of the highest level, or FATE_REASONS if there is no reason. */
 enum fate_reason fate_main_reason(const struct stream_fate *fate);
 
-/* A few words for a table's cell: "no mirror" or "filtered", and "" for FATE_REASONS; "left out". */
+/* Short labels for table cells, such as "no mirror" or "left out". FATE_REASONS gives "". */
 const char *fate_label(enum fate_reason reason);
 const char *fate_action_text(enum fate_action action);
 

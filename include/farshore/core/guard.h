@@ -1,16 +1,15 @@
 /*
- * guard.h - what must hold before a step is made: one table of named guards, judged again and again.
+ * guard.h - the safety checks that must pass before a step of a plan runs.
  *
- * A guard is one descriptor (src/core/guard/guard_impl.h); docs/GUARDS.md is printed from it. Each says
- * GO, WARN or STOP with its evidence and the evidence's age. A WARN may be waived by its id with a
- * reason; a STOP only where the row says so (is_waivable), and never lock, quorum, stale data,
- * hash, or a fresh sign of life.
+ * Each guard is a descriptor (src/core/guard/guard_impl.h), from which docs/GUARDS.md is generated.
+ * A guard reports GO, WARN or STOP, with its evidence and the age of that evidence. The operator
+ * may waive a WARN by giving its id and a reason. A STOP can be waived only if is_waivable is set,
+ * which it never is for the lock, the quorum, stale data, the hash, or a recent sign of life.
  *
- * When: a plan's form and `farshore plan` judge all guards of the verb (GUARD_ALL). The run judges,
- * before step n, those that belong to it, on the live model with facts read a moment ago.
+ * The console's form and `farshore plan` evaluate all guards of the verb (GUARD_ALL). Before each
+ * step, a run evaluates that step's guards again, with the live model and fresh facts.
  *
- * Thread  the model's. guard_evaluate() is pure.
- * Source  GUARDS.md
+ * Call these functions on the model's thread. guard_evaluate() is pure.
  */
 #ifndef FARSHORE_CORE_GUARD_H
 #define FARSHORE_CORE_GUARD_H
@@ -29,14 +28,15 @@ enum guard_state {
 };
 extern const struct name_table names_guard_state;
 
-/* Whether a finding is the result of a check. The state of the other two is GUARD_GO: they stop nothing. */
+/* Whether the check was performed. A finding that was not checked has the state GUARD_GO. */
 enum guard_check {
     GUARD_CHECKED,
     GUARD_NOT_CHECKED,    /* its text says why */
     GUARD_NOT_APPLICABLE, /* only the JSON lists it */
 };
 
-/* When time alone can clear a guard's finding: a run that has sent something then waits for it. */
+/* When a finding may clear by itself. A run that has already sent a change then waits instead of
+ * stopping. */
 enum guard_retry {
     GUARD_RETRY_NEVER,
     GUARD_RETRY_ALWAYS,
@@ -48,29 +48,29 @@ enum guard_retry {
 #define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
 #define GUARD_REMEDY_BYTES 256
 
-/* What identifies a finding among those of its id, whatever numbers and ages its text has. */
+/* Distinguishes findings that share an id, independently of the numbers and ages in their text. */
 struct guard_reason {
-    const char *kind; /* "no-mirror"; journals store it. NULL: the guard has one kind of reason */
-    const char *account; /* of a stream; NULL none */
+    const char *kind;    /* e.g. "no-mirror"; journaled. NULL if the guard has only one kind */
+    const char *account; /* the stream's account, or NULL */
     const char *subject; /* the stream or DNS record; NULL: it is about the whole plan */
 };
 
-/* A guard may give several, with the same id. Texts live as long as the report. */
+/* One result of a guard; several may share an id. The strings live as long as the report. */
 struct guard_finding {
-    char id[GUARD_ID_BYTES]; /* "G4"; "G23:JOBS" where each stream is judged and waived by itself */
-    const char *title;       /* of the table; lives for ever */
+    char id[GUARD_ID_BYTES]; /* "G4", or "G23:JOBS" if streams are waived one by one */
+    const char *title;       /* static string from the guard's descriptor */
     enum guard_state state;
     enum guard_check check;
     struct guard_reason reason;
     enum guard_retry retry;
     bool is_root_cause;
-    bool is_waivable; /* it is no GO, and an operator may accept it */
+    bool is_waivable; /* not GO, and the operator may waive it */
     bool is_waived;   /* facts->waivers names it */
-    bool is_new;      /* its guard is waived, but not for this reason: guard_accepted.h */
-    const char *step; /* before which it is judged next: an id of the plan; NULL none */
+    bool is_new;      /* the guard was waived, but for another reason (guard_accepted.h) */
+    const char *step; /* id of the next step that evaluates this guard, or NULL */
     const char *text; /* the evidence, one line of any length */
     char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */
-    int64_t age_ns;                  /* of the oldest thing it rests on; -1 nothing was seen */
+    int64_t age_ns;                  /* age of the oldest evidence, or -1 if there is none */
 };
 
 struct text_chunk;
@@ -80,26 +80,23 @@ struct guard_report {
     struct guard_finding *rows; /* in the table's order */
     uint32_t count, capacity;
     struct text_chunk *texts;
-    enum guard_state worst; /* of those not waived */
+    enum guard_state worst; /* among the findings that are not waived */
     bool has_failed;        /* memory ran out: worst is STOP */
 };
 
 #define GUARD_ALL SIZE_MAX
 
-/*
- * Judge the guards of a plan, all or those of one step.
- *
- * step    index below plan->step_count, or GUARD_ALL. A step that only reads has few.
- * alloc   of the report's rows; given back by guard_report_end(). The report is filled anew.
- */
+/* Evaluate a plan's guards and overwrite *out. step is an index below plan->step_count, or
+ * GUARD_ALL. Read-only steps have few guards. Free the report with guard_report_end(). */
 void guard_evaluate(const struct model *model, const struct plan_facts *facts,
                     const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                     struct guard_report *out);
-/* For a step that deletes an origin, once it has found the region silent: is that region dead? */
+/* Check that the region is dead. For a step that deletes an origin and got no response from the
+ * origin's region. */
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                           const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                           struct guard_report *out);
-/* Do the guards of such a step read plan_facts.owners of its stream? */
+/* True if the guards of this kind of step need plan_facts.owners for the step's stream. */
 bool guard_needs_owners(enum plan_kind kind);
 
 void guard_report_end(struct guard_report *report);
@@ -107,22 +104,21 @@ void guard_report_end(struct guard_report *report);
 /* The result as people read it: "GO", "WARN", "STOP" or "NOT CHECKED". NULL: the guard does not apply. */
 const char *guard_result_name(const struct guard_finding *finding);
 
-/*
- * Every finding that still stands in the way: no GO, and not waived. NULL when there is none. The
- * worst comes first, then the table's order.
- */
+/* The worst finding that is neither GO nor waived, or NULL. Ties go by the table's order. */
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report);
 
-/* Ids of all waivable WARNs, for the sentence; returns how many. `out` borrows from the report. */
+/* List the ids of all waivable WARNs, for the confirmation phrase, and return their number. `out`
+ * borrows from the report. */
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most);
-/* The same; with GUARD_STOP also the STOPs that can be waived. */
+/* Like guard_waivable(), but if worst is GUARD_STOP, waivable STOPs are listed too. */
 size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
                             struct plan_waiver *out, size_t most);
 
-/* FORMATS.md "Status" for `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 could not be made. */
+/* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a guard stops it, 3 could not be
+ * planned. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);
 
-/* docs/GUARDS.md as the table has it. */
+/* Generate docs/GUARDS.md from the guard table. */
 void guard_print_docs(struct strbuf *out);
 
 #endif

@@ -1,12 +1,11 @@
 /*
  * guard_accepted.h - the reasons that an operator saw and accepted when confirming a run.
  *
- * A waiver names a guard, and a guard can have many reasons. The run remembers the reasons that its
- * waivers covered at the confirmation. One that appears later is not waived, whatever its guard.
+ * A waiver names a guard, but a guard can fire for many reasons. The run records the reasons that
+ * were shown at confirmation. A reason that appears later is not waived, even if its guard is. A
+ * reason is identified by its guard, kind, account key and subject, never by its text.
  *
- * A reason is identified by its guard, kind, account key and subject, never by its text.
- *
- * Thread  any one at a time; functions that take a model run on the model's.
+ * Use from one thread at a time; functions that take a model must run on the model's thread.
  */
 #ifndef FARSHORE_CORE_GUARD_ACCEPTED_H
 #define FARSHORE_CORE_GUARD_ACCEPTED_H
@@ -30,7 +29,7 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
 /* Append the keys, each with a newline, as a journal stores them. */
 void guard_accepted_print(const struct guard_accepted *accepted, struct strbuf *out);
 
-/* Add the keys of such a text. A line that is no key matches no reason. */
+/* Add the keys in a text from guard_accepted_print(). A malformed line matches no reason. */
 void guard_accepted_parse(struct guard_accepted *accepted, const char *text);
 
 /*

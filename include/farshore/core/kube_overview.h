@@ -12,7 +12,7 @@
 
 #define KUBE_REASONS_BYTES 400
 
-/* The first that applies. */
+/* If several apply, the first one is used. */
 enum kube_readiness {
     KUBE_STANDBY_UNKNOWN,       /* its data is missing or stale */
     KUBE_STANDBY_NOT_READY,     /* something that users need is missing or failing */
@@ -32,8 +32,8 @@ enum kube_side {
 
 struct kube_overview {
     struct kube_pair pair;
-    size_t region[KUBE_SIDES];    /* the same, by side */
-    const char *name[KUBE_SIDES]; /* of the region; NULL none */
+    size_t region[KUBE_SIDES];    /* the regions of `pair`, indexed by side */
+    const char *name[KUBE_SIDES]; /* region names; NULL if there is no such region */
     bool has_cluster[KUBE_SIDES];
     struct kube_view cluster[KUBE_SIDES]; /* zeroed without a cluster */
     enum kube_readiness readiness;        /* of the standby */
@@ -44,7 +44,7 @@ struct kube_overview {
 /* False if Kubernetes is not configured. Takes time in proportion to the number of objects. */
 bool kube_overview_read(const struct model *model, struct kube_overview *out);
 
-/* Should it have pods, and has no ready one? False for NULL. */
+/* True if the workload should have pods but none is ready. False for NULL. */
 bool kube_is_down(const struct evt_kube_workload *workload);
 
 /* The parts of view_kube.h, and the controllers. */

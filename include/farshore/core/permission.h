@@ -15,10 +15,8 @@
 /* The inboxes of the operator's logins begin with their prefix and this token. */
 #define OPERATOR_INBOX_TOKEN "farshore"
 
-/*
- * The publish permissions in a reply to USER.INFO: {"allow":[...],"deny":[...]}, or {} for a user without
- * restrictions. The span is empty when the reply is an error, or no such reply.
- */
+/* Extract the publish permissions from a USER.INFO reply: {"allow":[...],"deny":[...]}, or {} for
+ * an unrestricted user. The span is empty if the reply is an error or malformed. */
 struct json_span permission_read(struct json_span user_info);
 
 /* May the user publish to the subject? One with wildcards is allowed if every subject that matches it is. */

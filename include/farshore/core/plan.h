@@ -1,12 +1,12 @@
 /*
- * plan.h - a failover as data: which requests, in which order, for which streams, at which loss.
+ * plan.h - a failover as data: its requests in order, its streams and the expected loss.
  *
- * plan_make() is pure: the same model, facts and request give the same plan. It refuses nothing by
- * itself: what cannot be planned is a lack of the plan, and guards (guard.h) make a STOP of it.
+ * plan_make() is pure: the same model, facts and request give the same plan. It never refuses. If
+ * something cannot be planned, it stores the reason in a `lack` member, and a guard (guard.h) turns
+ * that into a STOP.
  *
- * Owner   the caller of plan_make(); all texts are the plan's own, so that a plan may be handed to
- *         another thread while the model moves on. plan_destroy() frees it.
- * Source  GUARDS.md; docs/GUARDS.md
+ * The caller frees a plan with plan_destroy(). A plan owns all its strings, so it may be passed to
+ * another thread while the model changes.
  */
 #ifndef FARSHORE_CORE_PLAN_H
 #define FARSHORE_CORE_PLAN_H
@@ -31,7 +31,7 @@
 #include "farshore/core/verb.h"
 #include "farshore/core/view_mirror.h"
 
-#define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* after it was made */
+#define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* counted from plan_make() */
 
 #define PLAN_CLUSTERS_MOST 16
 
@@ -44,7 +44,7 @@ enum {
     KUBE_DO_SCALE = 1 << 4,
 };
 
-/* What the model does not know of the `kubernetes` section. */
+/* Settings from the `kubernetes` config section that are not in the model. */
 struct plan_kube_settings {
     unsigned steps;
     int64_t ready_timeout_ns;
@@ -54,99 +54,99 @@ struct plan_kube_settings {
 
 struct plan_request {
     enum plan_verb verb;
-    const char *from,
-        *to; /* regions; NULL: from where the streams are to where their mirrors are */
-    const char *const *streams; /* origins, "NAME" or "ACCOUNT/NAME"; a nudge takes mirrors, too, a
-                                   flip names of records, a Kubernetes verb names of objects; none: all with a mirror in to */
+    const char *from, *to; /* regions; NULL defaults to those of the origins and of their mirrors */
+    /* Origins, as "NAME" or "ACCOUNT/NAME"; if empty, all that have a mirror in `to`. A nudge also
+     * accepts mirrors, a flip takes DNS record names, and a Kubernetes verb takes object names. */
+    const char *const *streams;
     size_t stream_count;
     const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
     size_t mirror_count;
-    bool is_without_dns; /* no record changes behind the streams */
+    bool is_without_dns; /* do not change DNS records after moving the streams */
     bool keeps_names;    /* only for a verb with VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
     enum plan_floors floors;
     struct stream_priority priority;
-    const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
+    const char *options; /* extra shell-quoted options for the run command, or NULL */
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
     const char *backup;         /* --backup; NULL: the newest completed one */
-    struct custom_steps custom; /* of this verb */
+    struct custom_steps custom; /* the custom steps configured for this verb */
     bool is_without_steps;
 };
 
-/* What an earlier run left of a stream's move. All zero for a stream that is planned from the model. */
+/* How far an earlier run got with moving a stream. All zero if the plan is based on the model
+ * alone. */
 struct plan_earlier {
     enum move_stage stage;
-    struct move_side stream, mirror;    /* as they are now */
-    const char *config, *mirror_config; /* that the steps are made from */
+    struct move_side stream, mirror;    /* current state of both streams */
+    const char *config, *mirror_config; /* stored configs from which the steps are built */
 };
 
-/* An origin and what takes its place. */
+/* An origin stream and the stream that replaces it. */
 struct plan_stream {
     const char *account, *account_key, *origin;
-    const char *name;   /* in ids: "AGENTESE", or "APP/AGENTESE" where there are several accounts */
-    const char *mirror; /* in the region `to`; NULL none */
-    const char *successor; /* that takes the writes in the end: mostly the mirror */
-    const char *subjects;  /* that clients write to: a JSON array; NULL unknown */
+    const char *name;      /* used in step ids: "ORDERS", or "APP/ORDERS" with several accounts */
+    const char *mirror;    /* in the region `to`; NULL none */
+    const char *successor; /* the stream that finally accepts the writes; usually the mirror */
+    const char *subjects;  /* JSON array of the subjects that clients publish to; NULL if unknown */
     enum plan_recipe recipe;
     struct loss_view loss;
-    int64_t holes;    /* that the mirror lacks in between, beside its loss; -1 not told */
-    const char *lack; /* why no step can be planned for it, in words; NULL: all is there */
-    const char *note; /* of a nudge: how the mirror is, and why no step is about it; NULL none */
-    const char *retention;   /* "limits"; NULL unknown */
-    int64_t config_age_ns;   /* of what its requests are made from; -1 never seen */
-    int64_t again;           /* messages that the mirror kept and consumers have acknowledged */
-    const char *read_config; /* the mirror's, where facts told it; NULL: by the model, or not */
-    bool is_unread;          /* a promotion needs it, and nobody told it: its server can be asked */
-    const char *readers;     /* the mirror's own consumers, "a, b"; NULL: none, or not a move */
-    bool is_unheard;         /* it moves, and nobody told its consumers yet: they can be asked */
-    bool is_promoted;        /* `mirror` is none any more: it took over before */
+    int64_t holes;         /* messages missing inside the mirror, on top of `loss`; -1 if unknown */
+    const char *lack;      /* why this stream cannot be planned; NULL if it can */
+    const char *note;      /* nudge only: the mirror's state, and why it needs no step; or NULL */
+    const char *retention; /* "limits"; NULL unknown */
+    int64_t config_age_ns; /* age of the config that the requests use; -1 if never seen */
+    int64_t again;         /* acknowledged messages that the mirror still stores */
+    const char *read_config; /* the mirror's config if it came from the facts, else NULL */
+    bool is_unread;          /* the mirror's config is needed and missing, but can be queried */
+    const char *readers;     /* the mirror's own consumers, "a, b"; NULL if none, or not a move */
+    bool is_unheard;         /* a move needs its consumers, which have not been queried yet */
+    bool is_promoted;        /* `mirror` was promoted earlier, and is no longer a mirror */
     bool is_partial;         /* the mirror filters or transforms the subjects of the origin */
-    bool is_left_out;        /* its lack is a reason of its fate, which no waiting will change */
-    bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
-    bool is_detached; /* but its mirror is deleted for that, and created again (plan_relocate.c) */
-    uint32_t rank;    /* the first entry of failover.priority that matches it; else their number */
+    bool is_left_out;        /* `lack` comes from the stream's fate, so waiting will not clear it */
+    bool is_relocated;       /* NATS moves the stream and its mirror; no fence or promotion */
+    bool is_detached;        /* the mirror is deleted for the relocation, and then recreated */
+    uint32_t rank; /* index of the first match in failover.priority, else that list's length */
     struct plan_unseen unseen;
     struct plan_naming naming;
-    const char *record; /* that a run stores before it moves the stream (move.h); NULL none */
+    const char *record; /* the move record (move.h) that a run stores first, or NULL */
     struct plan_earlier earlier;
 };
 
 struct plan {
     const struct fs_alloc *alloc;
     enum plan_verb verb;
-    enum plan_recipe recipe; /* as it was asked for, like the next ones */
+    enum plan_recipe recipe; /* as requested, like the members below */
     enum plan_floors floors;
     const char *from, *to, *options;
-    const char *asked; /* the streams that were named, joined by commas; NULL: all */
-    const char
-        *unmatched; /* entries of failover.priority without a stream, "A/B, A/C"; NULL none */
-    struct plan_stream *streams; /* by rank, account and name */
-    struct plan_step *steps;     /* in the order in which they are made */
-    struct plan_lead *leads;     /* records that lead the users, in the configuration's order */
-    struct stream_fate *fates; /* of a dead region: of all its streams, or the named ones; sorted */
+    const char *asked;           /* comma-separated names of the requested streams; NULL for all */
+    const char *unmatched;       /* failover.priority entries that match no stream, or NULL */
+    struct plan_stream *streams; /* sorted by rank, account and name */
+    struct plan_step *steps;     /* in execution order */
+    struct plan_lead *leads;     /* DNS records, in the order of the configuration */
+    /* failover only: all streams of `from`, or the requested ones; sorted */
+    struct stream_fate *fates;
     uint32_t stream_count, step_count, lead_count, fate_count;
-    int64_t standby_servers;       /* of `to`, with JetStream */
-    struct total_loss_view loss;   /* of its fates, or else of its streams */
-    const char *lack;              /* why there is no plan at all: a region that is not known … */
-    const struct plan_tail *tails; /* of its COPY steps, in their order; not the plan's own */
-    size_t tail_count;             /* 0: nobody asked */
+    int64_t standby_servers;       /* number of JetStream servers in `to` */
+    struct total_loss_view loss;   /* summed over `fates`, or over `streams` if there are none */
+    const char *lack;              /* why nothing can be planned, e.g. an unknown region; or NULL */
+    const struct plan_tail *tails; /* one for each COPY step, in step order; borrowed */
+    size_t tail_count;             /* 0 if not queried */
     int64_t made_mono_ns;          /* on the model's clock */
     int64_t made_ns;               /* UTC */
-    struct text_chunk *chunks;     /* texts */
+    struct text_chunk *chunks;     /* storage for the plan's strings */
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
     struct custom_plan custom;
     bool is_without_dns, is_without_kubernetes, keeps_names;
-    bool
-        is_virtual; /* a failover of virtual streams: `streams` are those that take writes in `to` */
-    bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */
-    bool has_failed;       /* memory ran out: not to be run */
+    bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
+    bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
+    bool has_failed;       /* out of memory; the plan must not be run */
 };
 
-/* Make a plan. NULL when there is no memory even for an empty one. */
+/* Build a plan. Returns NULL if not even an empty plan can be allocated. */
 struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
@@ -154,64 +154,61 @@ void plan_destroy(struct plan *plan);
 /* Does it change DNS records and no stream? */
 bool plan_is_only_dns(const struct plan *plan);
 
-/* Has the plan the steps that give the stream its name back? */
+/* True if the plan restores the stream's original name. */
 bool plan_reclaims(const struct plan_stream *stream);
 
 /* Is the stream planned from the record of an earlier run? */
 bool plan_continues(const struct plan_stream *stream);
-/* Has an earlier run deleted its origin? The old region then plays no part in what remains. */
+/* True if an earlier run deleted the origin. The remaining steps then do not involve the old
+ * region. */
 bool plan_is_past_origin(const struct plan_stream *stream);
-/* The same for all streams of a plan that has some. */
+/* True if the plan has streams, and plan_is_past_origin() holds for all of them. */
 bool plan_is_past_origins(const struct plan *plan);
 
-/* NULL: the plan has no such origin. */
+/* Returns NULL if the plan has no such origin. */
 const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,
                                            const char *origin);
 
-/* Is the step about this stream: the origin, its mirror, or what takes the place of both? */
+/* True if the step acts on this stream's origin, mirror or successor. */
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream);
 
 /*
- * Make its streams those of an interrupted run, as that one's steps name them: no others are judged,
- * and in the middle of it a mirror may be gone that its guards are about. The plan's own steps stay
- * as they are.
+ * For a resumed run: replace the plan's streams by those that the run's steps name. Guards then
+ * evaluate only these streams, including any whose mirror the run has already deleted. The plan's
+ * own steps do not change.
  */
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count);
 
-/* Give steps of a journal that has no account keys those of the plan's streams, which they borrow. */
+/* Fill in the account keys that steps from an older journal lack. The keys are borrowed from the
+ * plan. */
 void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, size_t count);
 
 /* The order of plan_facts.configs: as strcmp(), by account and then by stream. */
 int plan_compare_names(const char *account, const char *stream, const char *other_account,
                        const char *other_stream);
 
-/*
- * Only the leads of a flip of these records to a region, one for each record and in their order: no streams, no steps.
- * NULL without memory; else for plan_destroy().
- */
+/* Build a plan with only `leads`: one for each record, in order, as for a flip to region `to`.
+ * Returns NULL if out of memory. Free it with plan_destroy(). */
 struct plan *plan_make_leads(const struct plan_record *records, size_t count, const char *to,
                              const struct fs_alloc *alloc);
 
 /* The region that the plan points DNS records to. */
 const char *plan_dns_points_to(const struct plan *plan);
 
-/* Keep a copy of what a step sends where that is no subject and body. */
+/* Store a copy of the text to display for a step whose request is not a NATS subject and body. */
 void plan_show_request(struct plan *plan, size_t step, const char *request);
 
-/* The step of that id, or SIZE_MAX. */
+/* The index of the step with this id, or SIZE_MAX. */
 size_t plan_find_step(const struct plan *plan, const char *id);
 
-/*
- * What the hash is made from: verb, regions, streams, and each step's id, subject and body. Ages,
- * loss and named values are not in it.
- */
+/* Append the input of the plan's hash: verb, regions, streams, and each step's id, subject and
+ * body. Ages, loss and named values are excluded. */
 void plan_canonical(const struct plan *plan, struct strbuf *out);
 
 /*
- * The sentence that confirms it: "failover rg2 12 accept-unknown waive G4,G5".
- *
- * waivers  ids, each once; printed in the order of the guards. accept-unknown stands there when a
- *          stream's loss is unknown and the verb promotes, delete-origins when the plan does that.
+ * Append the confirmation phrase, such as "failover rg2 12 accept-unknown waive G4,G5". Waiver ids
+ * are printed once each, in guard order. "accept-unknown" appears if the verb promotes and a
+ * stream's loss is unknown; "delete-origins" appears if the plan deletes origins.
  */
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out);

@@ -30,7 +30,7 @@ enum custom_phase {
 };
 extern const struct name_table names_custom_phase; /* "before-dns" */
 
-/* A configured step, as a plan takes it. */
+/* A configured step, as input to planning. */
 struct custom_step {
     enum plan_kind kind; /* DO_COMMAND, DO_HTTP or DO_APPROVAL */
     enum custom_phase phase;
@@ -42,19 +42,19 @@ struct custom_step {
 struct custom_steps {
     const struct custom_step *rows;
     size_t count;
-    /* Why a program cannot be started on this machine, or NULL; one for each row. NULL: not checked. */
+    /* For each row, why its program cannot be started on this machine, or NULL. The array is NULL
+     * if the programs were not checked. */
     const char *const *problems;
 };
 
-/* What a plan knows of its verb's custom steps beside the steps themselves. */
+/* A plan's summary of the custom steps that are configured for its verb. */
 struct custom_plan {
     size_t configured;
-    const char
-        *left_out; /* why the plan has none of them: "--streams was given"; NULL: it has them */
-    const char *problem; /* the first step that cannot be started, and why; NULL none */
-    bool is_checked;     /* the programs were looked for */
-    bool is_without;     /* --without-steps */
-    bool has_moved;      /* an earlier run has moved streams, and may have run the steps */
+    const char *left_out; /* why they are omitted, e.g. "--streams was given"; or NULL */
+    const char *problem;  /* the first step that cannot be started, and why; NULL none */
+    bool is_checked;      /* the programs were checked for existence */
+    bool is_without;      /* --without-steps */
+    bool has_moved;       /* an earlier run has moved streams, and may have run the steps */
 };
 
 /* Is it a custom step of this phase? */

@@ -1,8 +1,9 @@
 /*
- * plan_facts.h - what plans and guards know beside the model: filled by app and actions, read here.
+ * plan_facts.h - the inputs of plans and guards that are not in the model.
  *
- * All of it may be unknown: a zeroed struct says "nobody asked". Texts are clean and borrowed by
- * whoever reads them; they live as long as the facts. Times are ages: ns, -1 unknown.
+ * src/app and src/actions fill them in. Any part may be unknown: a zeroed struct means "not
+ * queried". Strings are sanitised, and live as long as the facts. Times are ages in ns, or -1 if
+ * unknown.
  */
 #ifndef FARSHORE_CORE_PLAN_FACTS_H
 #define FARSHORE_CORE_PLAN_FACTS_H
@@ -19,60 +20,62 @@
 
 struct plan_lock {
     enum lock_state state;
-    const char *holder, *host, *run; /* of OTHERS and OURS; NULL unknown */
-    const char *why;                 /* of UNASKED, MISSING and SILENT; NULL unknown */
-    const char *region;              /* where its bucket belongs; NULL: the region `to` */
+    const char *holder, *host, *run; /* if the state is OTHERS or OURS; NULL if unknown */
+    const char *why;                 /* explains UNASKED, MISSING and SILENT; NULL if unknown */
+    const char *region;              /* region of the lock bucket; NULL means the region `to` */
     int64_t age_ns;                  /* since the holder's last heartbeat */
-    uint64_t epoch;                  /* its revision; 0 unknown */
-    bool
-        is_changed; /* it was ours at an earlier step and has another epoch now: stolen or expired */
+    uint64_t epoch;                  /* revision of the lock; 0 if unknown */
+    bool is_changed; /* this run held the lock, but its epoch changed: it was stolen or expired */
 };
 
-/* Whether what is done can be written down. */
+/* Whether the run can be journaled and recorded. */
 struct plan_journal {
-    enum tri is_writable; /* tried, fsync included */
-    const char *why;      /* it is not */
-    int64_t free_bytes;   /* of its disk; -1 unknown */
+    enum tri is_writable; /* result of a test write with fsync */
+    const char *why;      /* why the journal is not writable */
+    int64_t free_bytes;   /* on the journal's disk; -1 if unknown */
     enum tri is_recorded; /* session_keeps_record() */
     const char *unrecorded;
 };
 
-/* The last run that this machine or the journal's stream knows. */
+/* The most recent run in the local journal or the journal stream. */
 struct plan_last_run {
     const char *run;       /* NULL none */
-    const char *from, *to; /* as the writes went; NULL unknown */
-    int64_t age_ns;        /* since it ended, or wrote last */
+    const char *from, *to; /* regions that the run moved writes from and to; NULL if unknown */
+    int64_t age_ns;        /* since the run ended or last wrote to its journal */
     bool is_unfinished, is_acknowledged;
     const char *custom_step; /* the id of a command or HTTP step that it may have run; NULL none */
 };
 
-/* A stream's config, as the journal has it from before a fence, or as a server told it now. */
+/*
+ * A stream's config: either the journaled one from before a fence, or one just read from a server.
+ */
 struct plan_original {
     const char *account, *stream, *raw;
 };
 
-/* A durable consumer, as its stream tells it right now. */
+/* A durable consumer, as just read from the server. */
 struct plan_consumer {
     const char *account, *stream;
-    const char *consumer; /* NULL: the row says that the stream was asked, and stands first */
+    const char *consumer; /* NULL in a stream's first row, which marks the stream as queried */
     const char *raw;      /* its config */
     int64_t created_ns;   /* UTC */
 };
 
-/* What STREAM.NAMES said of a subject: a row for each stream that has it, or one without. */
+/* A STREAM.NAMES result: one row for each stream that owns the subject. */
 struct plan_owner {
     const char *account, *subject;
-    const char *stream; /* NULL: nobody */
+    const char *stream; /* NULL in the single row of a subject without an owner */
 };
 
-/* The accounts that the `operator.app` logins are proven to be in; nothing is sent into any other. */
+/* The accounts that the `operator.app` logins were verified to be in. Requests go to no other
+ * account. */
 struct plan_logins {
     bool is_asked;
     const char *const *keys;
     size_t count;
     const char
         *home; /* key of the first login's account, which has farshore's buckets; NULL unknown */
-    const char *unknown; /* why the account of a login is not known; NULL: all are */
+    const char *unknown; /* why a login's account is unknown; NULL if all are known */
     const struct login_permissions *permissions; /* plan_permissions.h */
     size_t permission_count;
 };
@@ -82,14 +85,14 @@ struct plan_usage {
     const char *account, *raw;
 };
 
-/* What the standby has room for; only of plans that keep names. */
+/* The standby's storage capacity. Queried only for plans that keep stream names. */
 struct plan_room {
     const char *servers; /* JSON array with the "data" of each server's JSZ; NULL: not asked */
     const struct plan_usage *usages;
     size_t usage_count;
 };
 
-/* A move that an earlier run has stored and not finished, and its two streams as they are now. */
+/* An unfinished move that an earlier run stored, with the current state of its two streams. */
 struct plan_move {
     struct move_head head;
     const char *record; /* JSON */
@@ -100,7 +103,7 @@ struct plan_moves {
     const struct plan_move *rows;
     size_t count;
     const char
-        *error; /* why they cannot be read, nor new ones be stored; NULL none, or not queried */
+        *error; /* why move records cannot be read or stored; NULL if they can, or not queried */
 };
 
 struct plan_waiver {
@@ -108,42 +111,43 @@ struct plan_waiver {
 };
 
 struct plan_facts {
-    /* Who acts. */
-    bool is_dry; /* nothing will be sent: who would act is asked at the run */
+    /* What the operator supplied. */
+    bool is_dry; /* a dry run: the operator's authorisation is checked only in a real run */
     bool is_armed;
     int64_t armed_left_ns;    /* until the arm expires */
     const char *reason;       /* --reason, or the incident of the arm; NULL none */
-    const char *typed;        /* the sentence, as it was typed or given; NULL not yet */
-    const char *death_reason; /* --assert-death; NULL: nobody asserts it */
+    const char *typed;        /* the confirmation phrase as entered; NULL if not entered yet */
+    const char *death_reason; /* --assert-death; NULL if not given */
     const struct plan_waiver *waivers;
     size_t waiver_count;
-    /* What was asked. */
+    /* Query results. */
     struct plan_lock lock;
     struct plan_journal journal;
     struct plan_last_run last_run;
-    const struct plan_original *originals; /* of the journal */
+    const struct plan_original *originals; /* pre-fence configs from the journal */
     size_t original_count;
-    /* Read right now: they go before what the model keeps. In the order of plan_compare_names(). */
+    /* Fresh configs, which take precedence over the model's. Sorted by plan_compare_names(). */
     const struct plan_original *configs;
     size_t config_count;
-    /* Of streams that move; in the same order, then by name. */
+    /* Consumers of the streams that move. Sorted like `configs`, then by consumer name. */
     const struct plan_consumer *consumers;
     size_t consumer_count;
-    const struct plan_origin *origins; /* in the same order; only where an origin is unseen */
+    /* sorted like `configs`; only origins that the model never saw */
+    const struct plan_origin *origins;
     size_t origin_count;
-    const struct plan_owner *owners; /* of the moment: only for the step that follows */
+    const struct plan_owner *owners; /* valid only for the next step */
     size_t owner_count;
-    const struct plan_record *records; /* all that are configured, read a moment ago */
+    const struct plan_record *records; /* all configured DNS records, freshly read */
     size_t record_count;
     struct plan_logins logins;
     struct plan_room room;
     struct plan_moves moves;
     const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */
-    const struct ready_facts *survey;     /* settled; NULL: no survey was made */
-    const struct ready_report *readiness; /* NULL: not judged */
-    /* The plan that is run, where it was made earlier. */
-    const char *hash, *expected_hash; /* of this plan, and --hash; NULL not given */
-    int64_t plan_age_ns;              /* since it was shown; 0 now */
+    const struct ready_facts *survey;     /* a completed scan of the deployment, or NULL */
+    const struct ready_report *readiness; /* NULL if not evaluated */
+    /* For running a plan that was shown earlier. */
+    const char *hash, *expected_hash; /* this plan's hash, and --hash or NULL */
+    int64_t plan_age_ns;              /* since the plan was shown; 0 for a new plan */
 };
 
 #endif

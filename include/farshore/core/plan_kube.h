@@ -56,11 +56,10 @@ struct kube_step {
     int64_t replicas;                  /* KUBE_SCALE and KUBE_READY */
     char backup[KUBE_STEP_NAME_BYTES]; /* KUBE_RESTORE */
     struct json_span
-        namespaces; /* KUBE_RESTORE: an array, which points into the body; missing: all */
-    char verb[16];  /* KUBE_FREEZE: the value of KUBE_PAUSED_BY */
-    bool
-        is_optional; /* it is in the region that is being left: its failure does not hold back DNS */
-    int64_t timeout_ns; /* for the goal, once the request is accepted */
+        namespaces;     /* KUBE_RESTORE: an array, which points into the body; missing: all */
+    char verb[16];      /* KUBE_FREEZE: the value of KUBE_PAUSED_BY */
+    bool is_optional;   /* in the former primary, so a failure does not block the DNS flip */
+    int64_t timeout_ns; /* to reach the goal after the request is accepted */
 };
 
 /* Decode a step. False: its body is malformed, or a name in it could not be part of a URL. */

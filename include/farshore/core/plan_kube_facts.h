@@ -1,8 +1,8 @@
 /*
- * plan_kube_facts.h - the Kubernetes part of a plan, and what the API servers say about its requests.
+ * plan_kube_facts.h - the Kubernetes part of a plan, and the results of dry runs of its requests.
  *
- * The part is chosen from the model, which the read-only context fills. The operator's context only adds
- * access reviews and dry runs (struct kube_facts), after which the plan is made again.
+ * Actions are chosen from the model, which is filled through the read-only context. The operator's
+ * context adds only access reviews and dry runs (struct kube_facts); the plan is then rebuilt.
  */
 #ifndef FARSHORE_CORE_PLAN_KUBE_FACTS_H
 #define FARSHORE_CORE_PLAN_KUBE_FACTS_H
@@ -10,7 +10,7 @@
 #include "farshore/core/plan.h"
 #include "farshore/core/plan_kube.h"
 
-/* ---- the plan's part; all texts are the plan's own ---- */
+/* ---- the Kubernetes part of a plan; the plan owns all strings ---- */
 
 /* One action on one object. */
 struct kube_action {
@@ -47,41 +47,39 @@ struct kube_note {
 
 struct kube_side {
     const char *region;   /* NULL: the plan has no such side */
-    const char *unusable; /* why nothing is changed there; NULL: it can be */
-    bool is_unresponsive; /* that is because of its API server */
+    const char *unusable; /* why this cluster cannot be changed; NULL if it can */
+    bool is_unresponsive; /* unusable because its API server does not respond */
     bool has_cluster;
 };
 
 struct kube_plan {
     const char *operands;        /* the objects that were named, quoted for a shell; "" all */
     unsigned steps;              /* KUBE_DO_*: what was asked for */
-    struct kube_side target;     /* the region that gets the users */
-    struct kube_side former;     /* the one that loses them; only in a move */
+    struct kube_side target;     /* the region that traffic moves to */
+    struct kube_side former;     /* the region that traffic leaves; set only in a move */
     struct kube_action *actions; /* in the order of their steps */
     struct kube_note *notes;
     uint32_t action_count, action_capacity, note_count, note_capacity;
     uint32_t object_count; /* the number in the confirmation phrase of a Kubernetes verb */
-    const char *backup;    /* that is restored; NULL none */
+    const char *backup;    /* the backup to restore, or NULL */
     int64_t backup_age_ns; /* since it started; -1 unknown */
     bool was_restored;     /* an earlier run's Restore of it exists, and has not failed */
     bool is_unfinished;    /* a workload or a secret of the target is not ready */
-    const char
-        *paused; /* Applications of the target that were paused before and stay so; NULL none */
+    const char *paused; /* target Applications that were already paused and stay paused, or NULL */
 };
 
 /* The actions of one kind that are steps of the plan. */
 uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind);
 
-/* Append which Applications these steps pause and do not resume, and how to resume them. False: none. */
+/* Append the Applications that these steps leave paused, and how to resume them. False if there are
+ * none. */
 bool kube_put_left_paused(const struct plan_step *steps, size_t count, struct strbuf *out);
 
-/*
- * Is a cluster of the plan still due to report, and worth waiting for? A silent one in a region that is
- * being failed over from is waited for only for a moment.
- */
+/* True if planning should keep waiting for a cluster's first report. The wait is short for an
+ * unresponsive cluster in the region that is being failed over. */
 bool kube_plan_is_pending(const struct model *model, const struct plan *plan, int64_t waited_ns);
 
-/* ---- what the operator's context found ---- */
+/* ---- results of probes with the operator's context ---- */
 
 #define KUBE_PROBES_MOST 64
 #define KUBE_PROBE_ID_BYTES 512
@@ -93,18 +91,20 @@ struct kube_probe {
     enum tri is_allowed;          /* TRI_NO also if the operator's context cannot be used at all */
     enum tri is_accepted;
     char text[KUBE_PROBE_TEXT_BYTES]; /* why either is not TRI_YES */
-    bool self_heals;                  /* KUBE_UNFREEZE: the saved policy does */
-    bool was_paused_by_move;          /* KUBE_UNFREEZE: by a failover, switchover or failback */
-    bool is_wrong_cluster;            /* why is_allowed is TRI_NO */
-    bool was_restored;                /* KUBE_RESTORE: as in struct kube_plan */
-    unsigned failed_restores;         /* KUBE_RESTORE: names that earlier attempts have used up */
+    bool self_heals;                  /* KUBE_UNFREEZE: the saved policy has selfHeal */
+    bool was_paused_by_move;  /* KUBE_UNFREEZE: paused by a failover, switchover or failback */
+    bool is_wrong_cluster;    /* is_allowed is TRI_NO because the context reaches another cluster */
+    bool was_restored;        /* KUBE_RESTORE: as in struct kube_plan */
+    unsigned failed_restores; /* KUBE_RESTORE: names that earlier attempts have used up */
 };
 
-/* A large plan has only a sample of its actions probed, from each kind, region and namespace. */
+/* In a large plan only a sample of the actions is probed, from each kind, region and namespace. */
 struct kube_facts {
     struct kube_probe probes[KUBE_PROBES_MOST];
     size_t count;
-    /* Why an operator's context is not known to reach its region's cluster; "" it is known. */
+    /*
+     * Why an operator's context could not be verified to reach its region's cluster; "" if it was.
+     */
     char unverified[KUBE_PROBE_TEXT_BYTES];
     int64_t read_mono_ns;
 };

@@ -1,10 +1,11 @@
 /*
- * plan_naming.h - what a failover means for the applications that name a stream.
+ * plan_naming.h - how a failover affects applications that refer to a stream by name.
  *
- * A promoted mirror has the wrong name. A plan either gives the stream its name back ("reclaims" it),
- * or says what stays down. All zero in plans that neither fail over nor reclaim.
+ * A promoted mirror does not have its origin's name. A plan either restores ("reclaims") the name,
+ * or lists the clients that stop working. The struct is all zero in plans that neither fail over
+ * nor reclaim.
  *
- * Source  docs/OPERATIONS.md "Keeping stream names"
+ * See:   docs/OPERATIONS.md "Keeping stream names"
  */
 #ifndef FARSHORE_CORE_PLAN_NAMING_H
 #define FARSHORE_CORE_PLAN_NAMING_H
@@ -14,7 +15,7 @@
 
 #include "farshore/core/names.h"
 
-/* A dead origin's tail mirror (tail_mirror.h), as it was seen last. */
+/* The last known state of a dead origin's tail mirror (tail_mirror.h). */
 enum plan_tail_state {
     PLAN_TAIL_MISSING,
     PLAN_TAIL_UNKNOWN, /* it exists, and was never sampled */
@@ -28,18 +29,19 @@ extern const struct name_table names_plan_tail_state;
 struct plan_naming {
     bool is_reclaimed;    /* the plan deletes the origin, and gives its name to a new stream */
     bool is_left;         /* a bucket that is neither fenced nor promoted */
-    const char *obstacle; /* why it cannot keep its name, though that was asked for; NULL none */
+    const char *obstacle; /* why the name cannot be kept as requested, or NULL */
 
-    /* If it is not reclaimed; NULL nothing. */
-    const char *stays_down;  /* the clients that do not work after the run */
-    const char *differences; /* of the promoted stream's retention and limits from the origin's */
+    /* Set only if the name is not reclaimed; each may be NULL. */
+    const char *stays_down; /* the clients that do not work after the run */
+    /* how the promoted stream's retention and limits differ from the origin's */
+    const char *differences;
 
-    /* If it is reclaimed. */
+    /* Set only if the name is reclaimed. */
     enum plan_tail_state tail;
-    /* Of the messages that only the origin has, at most; -1 unknown. */
+    /* Upper bounds for the messages that only the origin has; -1 if unknown. */
     int64_t recoverable, unrecoverable;
     const char *ahead; /* another copy that may have more than the promoted one; NULL none */
-    int64_t older;     /* messages of the mirror that the origin had already dropped, at most */
+    int64_t older;     /* upper bound for messages that the mirror has and the origin had dropped */
     bool is_in_memory;
     int64_t replicas;
     int64_t bytes, max_bytes; /* of one replica of the new stream; max_bytes 0: no limit */

@@ -25,7 +25,8 @@ enum plan_floors {
 };
 extern const struct name_table names_plan_floors;
 
-#define PLAN_FLOOR "floor" /* value of a CONSUMER step whose ack floor is unknown: the choice */
+/* step value of a CONSUMER with an unknown ack floor: the plan_floors choice */
+#define PLAN_FLOOR "floor"
 
 /* One --stream-config. */
 struct plan_config_file {
@@ -33,7 +34,7 @@ struct plan_config_file {
     const char *account; /* name or key; NULL: inferred from the stream's name */
     const char *stream;
     const char *raw;     /* the config: the file's own bytes, without white space between tokens */
-    const char *cluster; /* where the file says that the stream is; NULL: it does not say */
+    const char *cluster; /* the cluster named in the file, or NULL */
     const char *servers; /* JSON array of the names of its replicas; "[]" none */
 };
 
@@ -46,18 +47,18 @@ struct plan_origin {
     const char *bad_subject; /* a subject in its --stream-config that the stream does not have */
 };
 
-/* The same in a plan, whose texts these are. All zero for an origin whose config the model has. */
+/* A plan's own copy of that information. All zero for an origin whose config is in the model. */
 struct plan_unseen {
     bool is_unseen;
     enum tri is_assigned;
     bool is_listed;        /* the meta leader listed its config: its servers are flagged offline */
     bool has_file;         /* a --stream-config names it */
-    bool is_from_file;     /* and the plan's requests are made from that file */
+    bool is_from_file;     /* the plan's requests are built from that file */
     const char *consumers; /* as in struct plan_origin */
     uint32_t consumer_count;
 };
 
-/* The parts of a --stream-config file. Initialise each buffer before, and destroy it after. */
+/* The parts of a --stream-config file. The caller initialises and destroys each buffer. */
 struct plan_config_parts {
     struct strbuf stream, raw, cluster, servers;
 };

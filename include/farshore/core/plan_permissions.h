@@ -15,7 +15,7 @@ struct login_permissions {
     const char *region;
     const char *account_key; /* NULL: operator.sys */
     bool is_first;           /* of the region's operator.app logins */
-    const char *publish;     /* as permission_read() has it; NULL: the server did not report it */
+    const char *publish;     /* result of permission_read(); NULL if the server did not report it */
 };
 
 /* One subject that one step needs. */
@@ -35,11 +35,12 @@ struct need_search {
     void *context;
 };
 
-/* Test what every run needs, then each step in turn. Subjects without a connected login are passed over. */
+/* Check the subjects that every run needs, then those of each step. Subjects whose login is not
+ * connected are skipped. */
 void plan_search_needs(const struct need_search *search, const struct plan_step *steps,
                        size_t count);
 
-/* The same for the messages that a step republishes. subjects: of its stream, a JSON array. */
+/* Check the subjects that a step republishes messages to. subjects is the stream's JSON array. */
 void plan_search_republished(const struct need_search *search, const struct plan_step *step,
                              const char *subjects);
 

@@ -1,7 +1,9 @@
 /*
- * plan_record.h - DNS records that a plan leads to another region: what they are, and what they become.
+ * plan_record.h - the DNS records that a plan points to another region, before and after the
+ * change.
  *
- * Values are sets: sorted, each once. What may be written stands in the configuration, and nothing else is.
+ * Value lists are sorted and have no duplicates. Only values from the configuration are ever
+ * written.
  */
 #ifndef FARSHORE_CORE_PLAN_RECORD_H
 #define FARSHORE_CORE_PLAN_RECORD_H
@@ -10,76 +12,77 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Where a record leads to in one region. */
+/* The values that point a record to one region. */
 struct plan_target {
     const char *region;
     const char *const *values;
     size_t value_count;
 };
 
-/* What its provider's own health checks say against leading a record to a target. */
+/* What the DNS provider's own health checks report about a target. */
 struct plan_doubt {
-    bool is_unwell; /* users would get another answer */
-    char text[192]; /* "" nothing */
+    bool is_unwell; /* the provider considers it unhealthy, and would serve other values */
+    char text[192]; /* "" if there is no problem */
 };
 
-/* What a flip to a target brings back of the record set as it was before an earlier flip. */
+/* The parts of a record set that an earlier flip changed, and that a flip back to this target
+ * restores. */
 struct plan_restore {
-    const char *run; /* that flipped it away; NULL: only the values change, and only text counts */
-    const char *const *values; /* the target's, but for those that were parked then */
+    const char *run; /* the earlier flip; if NULL, only values change and only `text` is valid */
+    /* the target's values, except those that were parked before that flip */
+    const char *const *values;
     size_t value_count;
     int64_t ttl_s;
     const char *note, *detail; /* NULL none */
     bool is_warning;
-    char text[320]; /* what is restored, or what is not and why; "": nothing worth saying */
+    char text[320]; /* what is restored, or what is not and why; may be "" */
 };
 
-/* A configured record, as its provider told it a moment ago: a part of the facts. */
+/* A configured DNS record, as just read from its provider. Part of struct plan_facts. */
 struct plan_record {
     const char *name, *type,
-        *provider;                     /* "api.example.org.", "A"; the provider's configured name */
-    bool is_atomic;                    /* all of the provider's records change in one moment */
-    bool is_compared;                  /* by the provider itself, as it changes them */
+        *provider;    /* "api.example.org.", "A"; the provider's configured name */
+    bool is_atomic;   /* the provider changes all of its records atomically */
+    bool is_compared; /* the provider itself checks the old values (compare-and-swap) */
     const struct plan_target *targets; /* the only values that may be written */
     size_t target_count;
     const char *const
-        *lacks;      /* of each target, why its provider cannot write it; NULL: it can. Or NULL */
-    const char *why; /* it was not told; NULL: it was, and the rest counts */
+        *lacks; /* per target, why the provider cannot write it, or NULL; the array may be NULL */
+    const char *why; /* why the read failed; the members below are valid only if NULL */
     const char *const *values;
     size_t value_count; /* 0: there is no such record */
     int64_t ttl_s;
     const char *how; /* "simple", "failover", "switch", "weighted", "alias", "proxied", "pool" */
     bool is_proxied, is_flattened, is_private; /* as in struct record_set */
-    const char *switch_id; /* of the health check that leads it by being inverted; NULL none */
-    const char *detail;    /* a JSON object of the provider's driver; NULL none */
-    const char *status;    /* the same, of what changes without an edit */
-    int64_t age_ns;        /* since it was told */
-    const struct plan_doubt *doubts;     /* one for each target; NULL: nobody was asked */
+    const char *switch_id; /* id of the health check that is inverted to switch it, or NULL */
+    const char *detail;    /* driver-specific JSON object, or NULL */
+    const char *status;    /* like `detail`, for state that changes without an edit */
+    int64_t age_ns;        /* since the record was read */
+    const struct plan_doubt *doubts;     /* one per target; NULL if health was not queried */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
 
-/* Does each DNS answer have only a part of the values of a record of this kind (`how`)? */
+/* True if, given the record's `how`, each DNS answer contains only some of its values. */
 bool plan_record_is_weighted(const struct plan_record *record);
 
-/* The same in a plan, whose texts these are. */
+/* The planned change of one DNS record. The plan owns the strings. */
 struct plan_lead {
     const char *name, *type, *provider;
-    const char *before, *after; /* JSON arrays of texts; NULL unknown */
+    const char *before, *after; /* JSON arrays of strings; NULL if unknown */
     const char *how;
     int64_t ttl_s, age_ns;
-    bool is_there;    /* it leads there already: no step is about it */
-    bool is_compared; /* by its provider */
-    bool is_alias; /* it has no TTL: old answers live as long as those of what it names (alias.h) */
-    bool is_unwell;    /* its provider would answer with something else, and `doubt` says why */
-    const char *doubt; /* NULL: nothing is known against it */
-    const char
-        *restore_run; /* the set becomes what it was before this run; NULL: only values change */
-    const char *restore_text; /* of plan_restore; NULL none */
+    bool is_there;    /* it already points to the target, so it needs no step */
+    bool is_compared; /* as in struct plan_record */
+    bool is_alias;    /* it has no TTL of its own; the alias target's TTL applies (alias.h) */
+    bool is_unwell; /* the provider considers the target unhealthy, and would serve other values */
+    const char *doubt;        /* the provider's health warning, or NULL */
+    const char *restore_run;  /* the record set is restored to its state before this run; or NULL */
+    const char *restore_text; /* plan_restore.text, or NULL */
     bool has_restore_warning;
-    const char *lack; /* why no step can be planned for it, in words; NULL: none */
+    const char *lack; /* why this record cannot be planned; NULL if it can */
 };
 
-/* Is the record's name the host of that URL? The one ends with a dot, the other does not. */
+/* True if the record's name, without its trailing dot, is the host of the URL. */
 bool lead_is_host(const char *url, const char *name);
 
 #endif

@@ -1,50 +1,52 @@
 /*
- * plan_step.h - one step of a plan as data: the exact request, what it needs, what takes it back.
+ * plan_step.h - one step of a plan as data: its exact request, its inputs and how to undo it.
  *
- * Every step reads first and is OK without a request when all is so already; after a request it
- * reads until it is so. What "so" means:
+ * Every step first reads the current state, and succeeds without a request if its goal is already
+ * met. After a request it polls until the goal is met. The goals are:
  *
- *   RESCUE    a meta leader that hears the quorum
- *   ANNOUNCE  sent; not needed (OK, nothing sent) while view_fence() is OPEN or ALWAYS. A fence that
- *             is refused with 10118 all the same comes back to this step once, then goes on
- *   FENCE     STREAM.NAMES: expect owns `body`'s parking subject, and no longer its old ones
- *   UNFENCE   STREAM.NAMES: expect owns the subjects of `body`
- *   PROMOTE, GIVE, OPEN   STREAM.INFO of `stream`: no mirror, subjects of `body`, a leader
- *   RESTORE   STREAM.INFO: the same, and the snapshot's state
- *   SOURCE    STREAM.INFO: as many messages as the mirror
- *   CONSUMER  CONSUMER.INFO: config of `body`, floor
- *   VERIFY    the answer 10071 names `expect`
- *   DRAIN     each replica of `stream` shows the fence in its own config; then two equal reads of
- *             last_seq and count, 500 ms apart, of it and of `expect`
- *   COPY      `stream` has no message that `expect` lacks (docs/OPERATIONS.md "Reconcile")
- *   REMOVE    STREAM.INFO: `stream` is gone, or a mirror by now. Only sent while it holds exactly what
- *             DRAIN or COPY found, and `expect` has each of its durable consumers but those that read
- *             a mirror: where they are is journaled, and each has a CONSUMER behind MIRROR
- *   MIRROR    STREAM.INFO: `stream` mirrors `expect`, and has what that had a moment before
- *   FOLLOW    STREAM.INFO: `stream` lives in the region `expect`, with a leader and all of its replicas;
- *             or there is none, its place is told by tags, or it is in no region that the run is about
- *   HOME      STREAM.INFO: the metadata PLAN_HOME of `stream` is as in `body`, where null means none
- *   DETACH    STREAM.INFO: `stream`, a mirror or tail mirror, is gone
- *   MOVE      STREAM.INFO: `stream` is placed in the region `expect`, and has a leader and no other replicas
- *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region that `body` names
- *   SETUP     the lock bucket exists, and the run holds the lock
- *   HOLD      STREAM.NAMES: the tail mirror `stream` owns the subject of `body`
- *   TRIAL     the servers accepted each config that the new `stream` will have, on a stream of another name
- *   ERASE     STREAM.NAMES: there is no `stream`. Only sent while it has its fence, and either its region
- *             is dead or `expect` has all of its messages
- *   CLONE     STREAM.INFO: `stream` mirrors `expect`, on all replicas; with PLAN_CATCH_UP it has caught up
- *   PRUNE     the chunks of replaced and deleted objects were purged from `stream`
- *   ALIGN     `expect` has the last sequence of `stream`, although the message there has expired
- *   ADOPT     CONSUMER.INFO: it exists with the config of `body`. Without a `consumer`: each of the
- *             interim stream's does
- *   CONFIGURE STREAM.INFO: `stream` has the limits, retention, seal and first_seq of `body`
- *   FLIP      the provider `expect` has the records' `after`, and so have all of its servers
+ *   RESCUE     there is a meta leader in contact with a quorum
+ *   ANNOUNCE   the announcement was sent. It is skipped while view_fence() is OPEN or ALWAYS; a
+ *   fence that is still refused with 10118 repeats this step once
+ *   FENCE      STREAM.NAMES: `expect` owns the parking subject in `body`, and not its old subjects
+ *   UNFENCE    STREAM.NAMES: `expect` owns the subjects in `body`
+ *   PROMOTE, GIVE, OPEN
+ *              STREAM.INFO: `stream` is not a mirror, has the subjects in `body`, and has a leader
+ *   RESTORE    like PROMOTE, and `stream` has the snapshot's state
+ *   SOURCE     STREAM.INFO: `stream` has as many messages as the mirror
+ *   CONSUMER   CONSUMER.INFO: the consumer has the config in `body` and the planned ack floor
+ *   VERIFY     the write probe's error 10071 names `expect`
+ *   DRAIN      each replica of `stream` shows the fence in its own config; then two reads, 500 ms
+ *   apart, give the same last_seq and count for `stream` and `expect`
+ *   COPY       `expect` has every message of `stream` (docs/OPERATIONS.md "Reconcile")
+ *   REMOVE     STREAM.INFO: `stream` is gone or is now a mirror. Sent only while `stream` holds
+ *   exactly what DRAIN or COPY found, and `expect` has all its durable consumers. Consumers that
+ *   read a mirror are exempt: their positions are journaled, and CONSUMER steps recreate them after
+ *   MIRROR
+ *   MIRROR     STREAM.INFO: `stream` mirrors `expect`, and has caught up with a recent read of it
+ *   FOLLOW     STREAM.INFO: `stream` is in region `expect`, with a leader and all replicas. Also
+ *   met if it does not exist, is placed by tags, or is in neither region of the run
+ *   HOME       STREAM.INFO: the PLAN_HOME metadata of `stream` is as in `body` (null: absent)
+ *   DETACH     STREAM.INFO: `stream`, a mirror or tail mirror, is gone
+ *   MOVE       STREAM.INFO: `stream` is in region `expect`, with a leader and no replica elsewhere
+ *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region in `body`
+ *   SETUP      the lock bucket exists, and the run holds the lock
+ *   HOLD       STREAM.NAMES: the tail mirror `stream` owns the subject in `body`
+ *   TRIAL      the servers accepted, on a trial stream, each config that the new `stream` will have
+ *   ERASE      STREAM.NAMES: `stream` is gone. Sent only while `stream` is fenced, and either its
+ *   region is dead or `expect` has all its messages
+ *   CLONE      STREAM.INFO: `stream` mirrors `expect` on all replicas, caught up if PLAN_CATCH_UP
+ *   PRUNE      the chunks of replaced and deleted objects were purged from `stream`
+ *   ALIGN      `expect` has the last sequence of `stream`, although that message has expired
+ *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
+ *   this applies to every consumer of the interim stream
+ *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
+ *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
- * Named values. In a body {name} stands, outside of JSON texts, for one JSON value that is read at
- * its step (or before: `values`) and journaled: {"state":{state}}. Hash and confirmation cover the
- * template, so that a plan stays the same plan while ages and sequences move. So they do the config of
- * a promoted stream: its limits are the mirror's own at that moment (plan_renew()). Those of an origin
- * that lives are its own, too.
+ * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
+ * {"state":{state}}. The value is read when the step runs, or taken from `values`, and is
+ * journaled. The hash and the confirmation cover the template, so they do not change with ages and
+ * sequences. Stream configs are templates too: a promoted mirror or a live origin keeps the limits
+ * that it has when the step runs (plan_renew()).
  */
 #ifndef FARSHORE_CORE_PLAN_STEP_H
 #define FARSHORE_CORE_PLAN_STEP_H
@@ -64,114 +66,109 @@ struct plan_value {
 };
 
 #define PLAN_VALUES_MOST 6
-#define PLAN_READER "reader"      /* the value of a CONSUMER that REMOVE took from its stream */
-#define PLAN_READERS_OF "readers" /* and of that REMOVE: the names of all of them */
-#define PLAN_SUCCESSOR_SEQ                                                                         \
-    "heir_seq" /* of COPY and REMOVE: the last message that the successor had */
-#define PLAN_AWAY                                                                                  \
-    "away_at" /* of a FENCE in a region that lives: UTC in ns, while it was away; 0 unknown */
-#define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */
-#define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
+#define PLAN_READER "reader" /* marks a CONSUMER step that recreates a consumer lost in REMOVE */
+#define PLAN_READERS_OF "readers"     /* REMOVE: the names of those consumers */
+#define PLAN_SUCCESSOR_SEQ "heir_seq" /* COPY, REMOVE: the successor's last sequence */
+#define PLAN_AWAY "away_at"  /* FENCE in a live region: a UTC time in ns during its outage, or 0 */
+#define PLAN_BEFORE "before" /* DRAIN: "true" if it runs before the fence */
+#define PLAN_RESTORED "_RESTORED." /* subject prefix of a restored stream; its name follows */
 
-#define PLAN_NO_ACK "no_ack" /* of a VERIFY that reads the config, as its stream never replies */
-#define PLAN_CONFIGURED_NS "configured_ns" /* UTC: a failover changed the config of the stream */
-#define PLAN_NEEDS_ROOM "needs_room"       /* the copy may exceed the max_bytes of its origin */
-#define PLAN_ALWAYS "always" /* of a WAKE: also if the mirror still seems to be connected */
-#define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
+#define PLAN_NO_ACK "no_ack" /* VERIFY: read the config, because the stream sends no acks */
+/* UTC time at which a failover changed the stream's config */
+#define PLAN_CONFIGURED_NS "configured_ns"
+#define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
+#define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
+#define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
 
 /* The system account's request that cancels a move; the account's key and the stream follow. */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
 
-/* Metadata of a mirror: the placement that its origin had before it left its region, as JSON in a string. */
+/* Metadata key on a mirror: its origin's placement before the origin left its region, as JSON in a
+ * string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048
 
-/* Values of the steps that give a stream its name back. */
-#define PLAN_INTERIM "interim" /* of each step after ERASE: the promoted mirror's name */
-#define PLAN_SAVES_REFUSED "saves_refused" /* of a COPY: what the stream refuses goes to a file */
-#define PLAN_TAIL "tail"         /* of ERASE, and of a COPY that reads it: the tail mirror's name */
-#define PLAN_CATCH_UP "catch_up" /* of a CLONE that waits for all messages: "true" */
-#define PLAN_FIRST_SEQ "first_seq"         /* of a CLONE: earlier messages were consumed */
-#define PLAN_SOLE_CONSUMER "sole_consumer" /* and so were those that this one acknowledged */
-#define PLAN_COMPARES "compares"   /* of a REMOVE whose plan has no drain: it compares by itself */
-#define PLAN_CAN_RESET "can_reset" /* of ADOPT: the servers have CONSUMER.RESET */
+/* Named values of the steps that restore a stream's name. */
+#define PLAN_INTERIM "interim"             /* steps after ERASE: the promoted mirror's name */
+#define PLAN_SAVES_REFUSED "saves_refused" /* COPY: save rejected messages to a file */
+#define PLAN_TAIL "tail"           /* ERASE, and a COPY from the tail mirror: that mirror's name */
+#define PLAN_CATCH_UP "catch_up"   /* CLONE: "true" to wait for all messages */
+#define PLAN_FIRST_SEQ "first_seq" /* CLONE: messages before this one were consumed */
+/* CLONE: messages that this consumer acked were consumed too */
+#define PLAN_SOLE_CONSUMER "sole_consumer"
+#define PLAN_COMPARES "compares"   /* REMOVE without a DRAIN: compare the streams itself */
+#define PLAN_CAN_RESET "can_reset" /* ADOPT: the servers support CONSUMER.RESET */
 
 struct plan_step {
     enum plan_kind kind;
-    bool is_read;        /* changes nothing on any server: needs no permit, no quorum */
-    const char *id;      /* "fence.AGENTESE": once in a plan, the same in every plan that has it */
-    const char *title;   /* "move AGENTESE's subjects aside", one line for people */
-    const char *account; /* whose login sends it; NULL: the system account's */
-    const char *account_key; /* NULL also in a journal that predates it: see plan_step_key() */
-    const char *stream;      /* that it is about; NULL none */
+    bool is_read;            /* read-only, so it needs neither a permit nor a quorum */
+    const char *id;          /* e.g. "fence.ORDERS"; unique in a plan, and stable across plans */
+    const char *title;       /* one line for display */
+    const char *account;     /* the account that sends it; NULL for the system account */
+    const char *account_key; /* also NULL in older journals; use plan_step_key() */
+    const char *stream;      /* the stream that the step acts on, or NULL */
     const char *consumer;
-    const char *region;  /* whose servers are to be asked: the way of its requests */
-    const char *subject; /* of the request; NULL: it sends none of its own */
-    const char *body;    /* its template; NULL empty */
-    const char
-        *request; /* of a flip, as its provider gets it, for people; NULL: see subject and body */
-    const char *expect; /* what is read back: a stream's name, mostly; NULL: see kind */
-    const char *undo;   /* what takes it back, in words; NULL irreversible */
-    const char *undo_subject, *undo_body; /* the request that does; NULL none, or another verb's */
-    struct plan_value values[PLAN_VALUES_MOST]; /* known by now, from samples of what is dead */
+    const char *region;  /* the region whose connection carries the requests */
+    const char *subject; /* request subject; NULL if the step has no fixed request */
+    const char *body;    /* template of the request body; NULL if empty */
+    const char *request; /* FLIP: the provider request, for display; otherwise NULL */
+    const char *expect;  /* what the step verifies, usually a stream name; see above */
+    const char *undo;    /* describes how to undo the step; NULL if irreversible */
+    /* the undo request; NULL if none, or another verb undoes it */
+    const char *undo_subject, *undo_body;
+    /* values known at planning time, from the dead region's last samples */
+    struct plan_value values[PLAN_VALUES_MOST];
     size_t value_count;
 };
 
 /* What identifies the step's account: its key, else its name. NULL: the system account. */
 const char *plan_step_key(const struct plan_step *step);
 
-/* The JSON of a value that the plan gave the step; NULL none. */
+/* The JSON of the step's named value, or NULL. */
 const char *plan_step_value(const struct plan_step *step, const char *name);
 
 /*
- * Append a template with its values filled in.
+ * Append a template (a step's body or undo_body) with its named values filled in. `values` is
+ * searched before `more`. err may be NULL.
  *
- * template  a step's body or undo_body.
- * values    looked through first, then those of more; each json is one value.
- * err       may be NULL.
- *
- * Returns  ST_OK; ST_NOT_FOUND when a value is missing (err names it); ST_INVALID when a value is no
- *          JSON; ST_NO_MEMORY. out is left as it was unless ST_OK.
+ * Returns ST_OK, ST_NOT_FOUND if a value is missing (err names it), ST_INVALID if a value is not
+ * JSON, or ST_NO_MEMORY. On failure, out is unchanged.
  */
 enum fs_status plan_fill(const char *template, const struct plan_value *values, size_t value_count,
                          const struct plan_value *more, size_t more_count, struct strbuf *out,
                          struct err *err);
 
-/*
- * Append a stream's config as the model keeps it: told, the one of a STREAM.INFO, without what that
- * adds of its own. Plans made of either have the same hash. Returns as edit_object().
- */
+/* Append a config from STREAM.INFO without the members that the server adds to that reply. The
+ * result matches the model's copy, so both give the same plan hash. Returns as edit_object(). */
 enum fs_status plan_read_config(const char *reported, size_t reported_bytes, struct strbuf *out,
                                 struct err *err);
 
 /*
- * Append the config of a promoted stream as it is to be by now. Between plan and promotion hours may
- * pass, and somebody may have raised the mirror's limits: old ones would delete messages at once.
- *
- * told    the mirror's, of a STREAM.INFO a moment ago: each byte of it stays but for those members
- *         that a promotion changes.
- * config  of a step's body; these members are taken from it.
- *
- * Returns  as edit_object().
+ * Append the up-to-date config for a promotion: `reported`, the mirror's current config, with only
+ * the members that a promotion changes taken from `config`, the step's body. Hours may pass between
+ * plan and promotion. If the mirror's limits were raised meanwhile, the planned limits would delete
+ * messages at once. Returns as edit_object().
  */
 enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* The same for an origin that is made again as a mirror: what it was right before its end, but for `mirror` and
- * what no mirror has. */
+/* Like plan_renew(), to recreate an origin as a mirror. Keeps the origin's last config, except for
+ * `mirror` and the members that a mirror cannot have. */
 enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, const char *config,
                                  size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* The same for an origin that is fenced, or gets its subjects back: they are all that changes. */
+/* Like plan_renew(), to fence or unfence an origin. Only the subjects change. */
 enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* The same for a mirror that gets or loses PLAN_HOME; and that member of a config's metadata. */
+/* Like plan_renew(), to set or remove a mirror's PLAN_HOME. plan_find_home() returns that metadata
+ * entry. */
 enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err);
 struct json_span plan_find_home(struct json_span config);
 
-/* The same for a stream that moves to another region: only `retention`, or only `placement`, changes. */
+/* Like plan_renew(), to relocate a stream. They change only `retention` and `placement`,
+ * respectively. */
 enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
                                     size_t config_bytes, struct strbuf *out, struct err *err);
 enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,

@@ -1,7 +1,8 @@
 /*
- * plan_tail.h - what a fenced stream has that its successor may lack: counts of both, by subject.
+ * plan_tail.h - per-subject counts of the messages that a fenced stream has and its successor may
+ * lack.
  *
- * Asked of the servers when a plan is shown; no plan depends on it.
+ * The counts are queried only for display. They do not affect the plan.
  */
 #ifndef FARSHORE_CORE_PLAN_TAIL_H
 #define FARSHORE_CORE_PLAN_TAIL_H
@@ -9,22 +10,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PLAN_TAIL_SUBJECTS 1024 /* by name; the messages of others are counted together */
+#define PLAN_TAIL_SUBJECTS 1024 /* subjects listed by name; the rest are summed */
 
 struct plan_tail_subject {
     char *subject;
-    uint64_t messages, there; /* of the stream's tail; that the successor has */
+    uint64_t messages, there; /* messages in the tail, and how many the successor has */
 };
 
 struct plan_tail {
     const char *account, *account_key, *stream, *successor;
     const char *name; /* as in the step's id: with the account where a plan has several */
-    char why[200];    /* why nothing is known; "" it is */
+    char why[200];    /* why the counts are unknown; "" if they are known */
     uint64_t messages, there, missing;
-    uint64_t old;       /* left out: their subjects have newer ones there, and keep the newest */
-    uint64_t by_server; /* left out, and not in messages: the old region's server wrote them */
+    uint64_t old; /* skipped: the successor has newer ones, and keeps only the last per subject */
+    uint64_t by_server; /* skipped, and not in `messages`: written by the old region's server */
     uint64_t others;    /* messages of subjects that are not listed */
-    struct plan_tail_subject *subjects; /* the most messages first */
+    struct plan_tail_subject *subjects; /* sorted by message count, descending */
     size_t subject_count;
 };
 

@@ -1,8 +1,8 @@
 /*
- * return_shown.h - has a server that returned learnt which of its streams moved?
+ * return_shown.h - check whether a restarted server knows which of its streams were failed over.
  *
- * A server begins with the subjects that it knew when it died. Its own list of configs alone tells when
- * that is over.
+ * A server starts with the subjects that it had when it died. Only its own list of stream configs
+ * shows when it has applied the fences.
  */
 #ifndef FARSHORE_CORE_RETURN_SHOWN_H
 #define FARSHORE_CORE_RETURN_SHOWN_H
@@ -11,35 +11,32 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A stream that another one took over. */
+/* A stream that was replaced in a failover. */
 struct return_stream {
     const char *account, *stream;
-    uint32_t replicas; /* 0: not known */
-    bool is_deleted;   /* it kept its name elsewhere: a server must erase it, not fence it */
-    bool is_listed, is_fenced; /* by the server that was read last */
+    uint32_t replicas;         /* 0: not known */
+    bool is_deleted;           /* its name was reclaimed, so the server must delete its copy */
+    bool is_listed, is_fenced; /* according to the last server that was read */
 };
 
 struct return_shown {
     uint32_t fenced;
-    uint32_t open;    /* with their old subjects, or deleted and still listed */
-    uint32_t missing; /* that each server of the region holds, and this one does not list */
-    size_t example;   /* index of an open one, else of a missing one */
+    uint32_t open;    /* streams with their old subjects, or deleted but still listed */
+    uint32_t missing; /* streams that should be on every server, but are not listed */
+    size_t example;   /* index of an open stream, else of a missing one */
 };
 
 /*
- * Count what a server says of the streams.
- *
- * jsz      its JSZ answer with accounts, streams and config.
- * servers  how many the region has: a stream with as many replicas lies on each.
+ * Count the fenced, open and missing streams in a server's JSZ response, which must include
+ * accounts, streams and config. `servers` is the region's size: a stream with that many replicas is
+ * on every server.
  */
 void return_read_shown(const char *jsz, size_t length, struct return_stream *streams, size_t count,
                        uint32_t servers, struct return_shown *out);
 
 /*
- * The path of a server's monitoring port that answers 200 once it is current with the meta group,
- * whether or not its streams have leaders: alone they have none.
- *
- * version  of the server; NULL or anything else that is none: as a new one.
+ * The monitoring path that returns 200 once a server is current with the meta group. It ignores
+ * stream leaders, which a lone server cannot have. A NULL or invalid version is treated as recent.
  */
 const char *return_health_path(const char *version);
 

@@ -1,5 +1,5 @@
 /*
- * return_text.h - how a region whose streams moved is started again: in words, and as commands.
+ * return_text.h - instructions and shell commands for restarting a region after a failover.
  */
 #ifndef FARSHORE_CORE_RETURN_TEXT_H
 #define FARSHORE_CORE_RETURN_TEXT_H
@@ -20,20 +20,20 @@ enum return_host {
 };
 extern const struct name_table names_return_host;
 
-/* Are there commands for this moment? Not where servers run already, nor without a quorum that they need. */
+/* False if the servers are already running, or the quorum that they need is missing. */
 bool return_has_commands(const struct return_view *view);
 
-/*
- * Shell commands that bring its servers back in the safe way, with their names; to be pasted as a
- * whole, each line ending with a line feed.
- */
+/* Append newline-terminated shell commands that restart the region's servers safely, to be pasted
+ * as one block. */
 void return_commands(const struct model *model, size_t region, enum return_host host,
                      struct strbuf *out);
 
-/* One line: what is to be done at this moment. */
+/* Append one line about what to do now. */
 void return_advice(const struct model *model, size_t region, struct strbuf *out);
 
-/* All of it for people: the moment, what each server shows, the steps, the commands. */
+/*
+ * Append the full instructions: the current stage, each server's state, the steps and the commands.
+ */
 void return_text(const struct model *model, size_t region, struct strbuf *out);
 
 #endif

@@ -20,11 +20,12 @@ enum subject_login {
 };
 
 struct step_subject {
-    /* A token in braces is a member of struct subject_names; a wildcard, a name that the server picks. */
+    /* A token in braces names a member of struct subject_names. A wildcard is a name that the
+     * server picks. */
     const char *pattern;
     enum subject_login login;
     bool is_required;    /* the step cannot succeed without it; else only some situations need it */
-    bool is_alternative; /* a step that has a `subject` sends it only if it is that one */
+    bool is_alternative; /* if the step has a `subject`, this is sent only when the two match */
 };
 
 /* What a step's `stream` can be. Its `expect` is then the other stream of the pair. */
@@ -40,21 +41,23 @@ struct step_subjects {
     bool republishes;                /* it publishes messages to the stream's own subjects */
     bool deletes_stream;
 
-    /* For `check`, which has no plan. All three are sets of roles. */
-    unsigned failover;       /* in every failover */
-    unsigned reclaim;        /* further ones, in a failover that keeps names */
-    unsigned any;            /* in any verb; 0: origin and mirror */
-    enum plan_recipe recipe; /* a failover has it only with this one; RECIPE_BY_VERSION: always */
+    /* Sets of subject_role for `check`, which has no plan: the streams that this kind of step acts
+     * on. */
+    unsigned failover; /* in every failover */
+    unsigned reclaim;  /* additionally, in a failover that keeps names */
+    unsigned any;      /* in any verb; 0: origin and mirror */
+    /* a failover uses the step only with this recipe; RECIPE_BY_VERSION: with any */
+    enum plan_recipe recipe;
 };
 
 const struct step_subjects *step_subjects_of(enum plan_kind kind);
 
 /* What every run sends beside its steps: the lock, its state, and the copy of its journal. */
 extern const struct step_subjects step_subjects_of_run;
-/* The reads from which plans are made. Any step may send them, too. */
+/* The read requests used for planning. Any step may also send them. */
 extern const struct step_subjects step_subjects_of_planning;
 
-/* All of the above in turn, for index from 0; NULL after the last. */
+/* Iterate over all the lists above, from index 0. Returns NULL after the last. */
 const struct step_subjects *step_subjects_at(size_t index);
 
 /* Values for a pattern's placeholders. A pattern whose value is NULL is not sent. */

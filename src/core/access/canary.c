@@ -19,7 +19,7 @@ const char *const canary_subjects[] = {CANARY_SUBJECT,
                                        "_RESTORED." CANARY_MIRROR ".>",
                                        NULL};
 
-/* The rest of the text after a prefix; NULL if it has another beginning. */
+/* The text after the prefix, or NULL if the text does not start with it. */
 static const char *after(const char *text, const char *prefix)
 {
     size_t length = strlen(prefix);
