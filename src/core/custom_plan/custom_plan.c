@@ -1,7 +1,8 @@
 /*
- * custom_plan.c - the team's own steps in a plan.
+ * custom_plan.c - add the user-configured (custom) steps to a plan.
  *
- * Rules: as with DNS, a move of only some streams has none of them. The plan always says why they are left out.
+ * Rules: like DNS changes, custom steps are omitted when only some streams move. The plan records
+ *        why.
  * See:   include/farshore/core/plan_custom.h; tests/unit/core/custom_plan/test_custom_plan.c
  */
 #include <string.h>
@@ -67,7 +68,9 @@ static void take_custom(struct plan_ctx *ctx)
     }
 }
 
-/* A text for people. The run's id is not known yet, so {run} stays. */
+/*
+ * Fill in the placeholders of a display text. {run} stays, because the run's id is not known yet.
+ */
 static const char *keep_filled(struct plan *plan, const struct custom_step *row, const char *text)
 {
     const char *verb = name_of(&names_plan_verb, plan->verb), *from = plan->from, *to = plan->to;

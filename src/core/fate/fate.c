@@ -16,7 +16,7 @@
 #include "loss.h"
 #include "sourcing.h"
 
-#define MIRROR_DUE_NS (10 * NS_PER_S) /* a stream is created before its mirror */
+#define MIRROR_DUE_NS (10 * NS_PER_S) /* time allowed for a new stream to get its mirror */
 
 bool fate_has(const struct stream_fate *fate, enum fate_reason reason)
 {
@@ -28,7 +28,7 @@ static void add_if(struct stream_fate *fate, bool holds, enum fate_reason reason
     fate->reasons |= holds ? 1u << reason : 0;
 }
 
-/* The stream that a link of fate_link_copies() points to, if it still exists. */
+/* Resolve a link from fate_link_copies() (row index + 1). NULL if the stream no longer exists. */
 static const struct stream_row *linked(const struct model *model, uint64_t link)
 {
     const struct stream_row *row =
@@ -36,10 +36,10 @@ static const struct stream_row *linked(const struct model *model, uint64_t link)
     return row != NULL && row->account != NULL && row->gone_mono_ns == NEVER ? row : NULL;
 }
 
-/* ---- with a mirror ---- */
+/* ---- streams with a mirror ---- */
 
-static void judge_content(const struct model *model, const struct mirror_row *row,
-                          struct stream_fate *out)
+static void add_content_reasons(const struct model *model, const struct mirror_row *row,
+                                struct stream_fate *out)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
@@ -57,8 +57,8 @@ static void judge_content(const struct model *model, const struct mirror_row *ro
     add_if(out, is_short && missing->limit == NULL && !is_late, FATE_GAPS);
 }
 
-static void judge_mirrored(const struct model *model, const struct mirror_choice *choice,
-                           bool keeps_names, struct stream_fate *out)
+static void evaluate_mirrored(const struct model *model, const struct mirror_choice *choice,
+                              bool keeps_names, struct stream_fate *out)
 {
     const struct mirror_row *row = &model->mirrors[model->streams[choice->best].mirror];
     const struct stream_row *origin = &model->streams[row->origin];
@@ -83,7 +83,7 @@ static void judge_mirrored(const struct model *model, const struct mirror_choice
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
     loss_writes_read(model, &writes);
     loss_of_mirror(model, row, &writes, &out->loss);
-    judge_content(model, row, out);
+    add_content_reasons(model, row, out);
     if (out->action == FATE_PROMOTE) {
         add_if(out, out->sources != NULL, FATE_HAS_SOURCES);
         add_if(out, out->sourcer != NULL && !keeps_name, FATE_IS_SOURCE);
@@ -91,7 +91,7 @@ static void judge_mirrored(const struct model *model, const struct mirror_choice
     }
 }
 
-/* ---- without one ---- */
+/* ---- streams without a mirror ---- */
 
 static void find_other_mirror(const struct model *model, const struct stream_row *row,
                               struct stream_fate *out)
@@ -107,7 +107,8 @@ static void find_other_mirror(const struct model *model, const struct stream_row
     }
 }
 
-/* Lists of streams arrive one by one, and a new stream gets its mirror a moment later. */
+/* True if it is too early to report a missing mirror: stream lists arrive one by one, and a new
+ * stream gets its mirror a moment later. */
 static bool is_recent(const struct model *model, const struct stream_row *row)
 {
     int64_t bare_ns = row->bare_mono_ns != NEVER ? model_age(model, row->bare_mono_ns) : 0;
@@ -116,8 +117,8 @@ static bool is_recent(const struct model *model, const struct stream_row *row)
 }
 
 /* Returns false unless the region `to` sources the stream's messages. */
-static bool judge_sourced(const struct model *model, const struct stream_row *row, uint32_t to,
-                          struct stream_fate *out)
+static bool evaluate_sourced(const struct model *model, const struct stream_row *row, uint32_t to,
+                             struct stream_fate *out)
 {
     if (row->traits.is_aggregate && sourcing_is_virtual(model) &&
         sourcing_is_derived(model, row, to)) {
@@ -132,17 +133,18 @@ static bool judge_sourced(const struct model *model, const struct stream_row *ro
     }
     bool is_virtual = sourcing_is_virtual(model);
     out->sourcer = sourcer->stream;
-    (void)sourcing_loss(model, row, to, &out->loss); /* unknown until the source is reported */
+    /* stays unknown until the source is reported */
+    (void)sourcing_loss(model, row, to, &out->loss);
     add_if(out, true, is_virtual ? FATE_VIRTUAL : FATE_ONLY_SOURCED);
     add_if(out, out->loss.is_partial, FATE_SOURCE_PARTIAL);
     add_if(out, sourcing_is_skipping(model, row, to), FATE_SOURCE_SKIPS);
     return true;
 }
 
-static void judge_unmirrored(const struct model *model, const struct stream_row *row, uint32_t to,
-                             struct stream_fate *out)
+static void evaluate_unmirrored(const struct model *model, const struct stream_row *row,
+                                uint32_t to, struct stream_fate *out)
 {
-    if (judge_sourced(model, row, to, out)) {
+    if (evaluate_sourced(model, row, to, out)) {
         out->action = FATE_SOURCED;
         return;
     }
@@ -159,8 +161,9 @@ static void judge_unmirrored(const struct model *model, const struct stream_row 
 
 /* ---- any stream ---- */
 
-/* Is it an application's stream, or the origin of a mirror in `to` that no server has reported? */
-static bool is_concerned(const struct model *model, const struct stream_row *row, uint32_t to)
+/* True if the stream has a fate: an application's stream outside `to`, or an origin that is known
+ * only from its mirror's config. */
+static bool has_fate(const struct model *model, const struct stream_row *row, uint32_t to)
 {
     if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) || row->region == to ||
         coverage_is_own(row->stream) ||
@@ -171,8 +174,8 @@ static bool is_concerned(const struct model *model, const struct stream_row *row
            (row->first_mirror != ROW_NONE && model->mirrors[row->first_mirror].external == NULL);
 }
 
-static bool judge(const struct model *model, const struct stream_row *row, uint32_t to,
-                  const struct fate_options *options, struct stream_fate *out)
+static bool evaluate_fate(const struct model *model, const struct stream_row *row, uint32_t to,
+                          const struct fate_options *options, struct stream_fate *out)
 {
     uint32_t successor = moved_successor_of(model, row);
     out->has_successor = successor != ROW_NONE && model->streams[successor].region == to;
@@ -185,14 +188,14 @@ static bool judge(const struct model *model, const struct stream_row *row, uint3
     }
     const struct mirror_choice choice = fate_choose_mirror(model, row, to, options);
     if (choice.best != ROW_NONE && model->streams[choice.best].gone_mono_ns == NEVER) {
-        judge_mirrored(model, &choice, options->keeps_names, out);
+        evaluate_mirrored(model, &choice, options->keeps_names, out);
         return true;
     }
     if (row->gone_mono_ns != NEVER || row->mirror != ROW_NONE ||
         (row->region == ROW_NONE && choice.best == ROW_NONE)) {
         return false;
     }
-    judge_unmirrored(model, row, to, out);
+    evaluate_unmirrored(model, row, to, out);
     return true;
 }
 
@@ -228,7 +231,7 @@ bool stream_fate(const struct model *model, size_t index, const struct fate_opti
                  struct stream_fate *out)
 {
     uint32_t to = options->to != NULL ? model_find_region(model, options->to) : ROW_NONE;
-    if (index >= model->stream_count || !is_concerned(model, &model->streams[index], to)) {
+    if (index >= model->stream_count || !has_fate(model, &model->streams[index], to)) {
         return false;
     }
     const struct stream_row *row = &model->streams[index];
@@ -239,7 +242,7 @@ bool stream_fate(const struct model *model, size_t index, const struct fate_opti
     out->sources = row->sources;
     out->sourcer = sourcer != NULL ? sourcer->stream : NULL;
     out->msgs = row->sample_mono_ns != NEVER ? row->msgs : -1;
-    if (!judge(model, row, to, options, out)) {
+    if (!evaluate_fate(model, row, to, options, out)) {
         return false;
     }
     set_level(out);

@@ -1,8 +1,8 @@
 /*
- * fate_choice.c - which of several mirrors a failover promotes: the most complete one.
+ * fate_choice.c - choose the most complete of several mirrors for promotion.
  *
- * While the origin lives, mirrors that have caught up count as equally far, so that the choice and the
- * plan's hash do not change with every message.
+ * While the origin is alive, all caught-up mirrors rank equally, so that the choice and the plan's
+ * hash do not change with every message.
  */
 #include <string.h>
 
@@ -33,7 +33,7 @@ bool fate_is_named(const struct model *model, const char *ref, const struct stre
                               mirror->stream);
 }
 
-/* Only differences between mirrors of one origin mean anything. */
+/* Score a mirror's completeness. Scores are comparable only between mirrors of the same origin. */
 static int64_t rank_messages(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -71,7 +71,7 @@ static struct candidate rank(const struct model *model, const struct mirror_row 
     return out;
 }
 
-/* The first rank in which they differ; RANKS none. */
+/* The first rank in which the candidates differ, or RANKS if they are equal. */
 static enum rank difference(const struct candidate *one, const struct candidate *other)
 {
     enum rank at = RANK_NAMED;

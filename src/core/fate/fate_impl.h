@@ -1,5 +1,5 @@
 /*
- * fate_impl.h - what the rest of core needs of fate.h in terms of the model's rows.
+ * fate_impl.h - fate functions that work on model rows, for use inside core.
  */
 #ifndef FARSHORE_CORE_FATE_IMPL_H
 #define FARSHORE_CORE_FATE_IMPL_H
@@ -8,7 +8,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/fate.h"
 
-/* Streams' rows; ROW_NONE none. */
+/* Indexes of stream rows, or ROW_NONE. */
 struct mirror_choice {
     uint32_t best, runner_up;
     enum fate_choice why;
@@ -18,7 +18,7 @@ struct mirror_choice {
 struct mirror_choice fate_choose_mirror(const struct model *model, const struct stream_row *origin,
                                         uint32_t to, const struct fate_options *options);
 
-/* Does the reference of --mirror name this stream? */
+/* True if this --mirror argument names the stream. */
 bool fate_is_named(const struct model *model, const char *ref, const struct stream_row *mirror);
 
 /* The fate of a stream without a mirror that is not in the model. `to` is for the caller to set. */
@@ -31,7 +31,8 @@ void fate_leave_out(struct stream_fate *fate, enum fate_reason reason);
 /* Add a stream to a total that loss_begin() has started. */
 void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate);
 
-/* Once an interval: link each stream to the copies that are not its mirrors, and note since when it has none. */
+/* Run once per polling interval. Links each stream to its sourcing streams and external mirrors,
+ * and records since when a stream has had no copy. */
 void fate_link_copies(struct model *model);
 
 #endif

@@ -14,7 +14,8 @@
 
 #define PREFIXES 16u
 
-/* API prefixes of external mirrors whose origins are not known; a few serve thousands. */
+/* API prefixes of external mirrors whose origins are unknown. Thousands of mirrors usually share a
+ * few. */
 struct prefixes {
     const char *names[PREFIXES];
     uint32_t count;
@@ -32,7 +33,8 @@ static void note_prefix(struct prefixes *prefixes, const char *prefix)
     }
 }
 
-/* One in the standby replaces one elsewhere. */
+/* Link the sourcer to each of its sources in another region. A sourcer in the standby takes
+ * precedence. */
 static void link_sources(struct model *model, uint32_t sourcer, uint32_t standby)
 {
     const struct stream_row *row = &model->streams[sourcer];
@@ -75,7 +77,8 @@ static void link_copies(struct model *model, uint32_t standby, struct prefixes *
     }
 }
 
-/* A mirror of a stream of this name in another account or domain. Whether it is this one is unknown. */
+/* Link an external mirror whose origin has this stream's name. It may really mirror another stream
+ * of that name. */
 static void link_foreign_mirror(const struct model *model, const struct prefixes *prefixes,
                                 struct stream_row *row)
 {
@@ -87,7 +90,8 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
     }
 }
 
-/* Its mirror was promoted, and it is silent or fenced: nothing is left to mirror. */
+/* True if the stream's mirror was promoted and the stream is fenced or unreachable, so it needs no
+ * mirror. */
 static bool is_replaced(const struct model *model, const struct stream_row *row)
 {
     return row->successor != NULL &&

@@ -1,5 +1,5 @@
 /*
- * fate_text.c - the reasons of a stream's fate: their names, levels, sentences and remedies.
+ * fate_text.c - the name, level, explanation and remedy of each fate reason.
  */
 #include "core/util/line.h"
 #include "farshore/base/array.h"
@@ -9,16 +9,18 @@
     "save what only the mirror has (`nats stream backup MIRROR`), then delete the mirror and "     \
     "create it again"
 
-static const char *const action_words[] = {
+static const char *const action_names[] = {
     [FATE_UNKNOWN] = "unknown",     [FATE_PROMOTE] = "promote", [FATE_PROMOTED] = "promoted",
     [FATE_LEAVE_OUT] = "leave-out", [FATE_SOURCED] = "sourced", [FATE_LOSE] = "lose",
 };
-const struct name_table names_fate_action = {action_words, ARRAY_COUNT(action_words)};
+const struct name_table names_fate_action = {action_names, ARRAY_COUNT(action_names)};
 
-static const char *const level_words[] = {"note", "change", "loss"};
-const struct name_table names_fate_level = {level_words, ARRAY_COUNT(level_words)};
+static const char *const level_names[] = {"note", "change", "loss"};
+const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names)};
 
-/* In a sentence, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail. */
+/*
+ * In an explanation, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail.
+ */
 /* clang-format off */
 #define REASONS(X)                                                                                 \
     X(NO_MIRROR, "no-mirror", LOSS, "no mirror", "{s} has no mirror in {t}{d}",                    \
@@ -84,17 +86,17 @@ const struct name_table names_fate_level = {level_words, ARRAY_COUNT(level_words
       "{s} was recreated or rolled back: {d} skips the messages whose sequences it has seen",      \
       "copy the skipped messages by hand while both regions are up")
 
-#define AS_WORD(id, word, level, label, sentence, remedy) [FATE_##id] = (word),
-#define AS_ROW(id, word, level, label, sentence, remedy)                                           \
-    [FATE_##id] = {FATE_##level, (label), (sentence), (remedy)},
+#define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
+#define AS_ROW(id, word, level, label, explanation, remedy)                                           \
+    [FATE_##id] = {FATE_##level, (label), (explanation), (remedy)},
 /* clang-format on */
 
-static const char *const reason_words[FATE_REASONS] = {REASONS(AS_WORD)};
-const struct name_table names_fate_reason = {reason_words, FATE_REASONS};
+static const char *const reason_names[FATE_REASONS] = {REASONS(AS_NAME)};
+const struct name_table names_fate_reason = {reason_names, FATE_REASONS};
 
 static const struct {
     enum fate_level level;
-    const char *label, *sentence, *remedy;
+    const char *label, *explanation, *remedy;
 } reasons[FATE_REASONS] = {REASONS(AS_ROW)};
 
 enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason reason)
@@ -200,7 +202,7 @@ void fate_explain(const struct stream_fate *fate, enum fate_reason reason,
                   char out[FATE_TEXT_BYTES])
 {
     out[0] = '\0';
-    for (const char *at = reasons[reason].sentence; *at != '\0'; at += *at == '{' ? 3 : 1) {
+    for (const char *at = reasons[reason].explanation; *at != '\0'; at += *at == '{' ? 3 : 1) {
         if (*at != '{') {
             LINE_ADD(out, FATE_TEXT_BYTES, (const char[]){*at, '\0'});
         } else if (at[1] == 'd') {

@@ -1,5 +1,5 @@
 /*
- * fate_total.c - what a failover would lose of all streams together.
+ * fate_total.c - sum the failover loss of all streams.
  */
 #include "fate_impl.h"
 #include "loss.h"
@@ -8,7 +8,7 @@ void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate
 {
     bool is_unmirrored = fate->action == FATE_LOSE || fate->action == FATE_UNKNOWN;
     if (fate->action == FATE_PROMOTE || fate_has(fate, FATE_VIRTUAL) ||
-        fate_has(fate, FATE_EXTERNAL)) { /* that one can be promoted by hand */
+        fate_has(fate, FATE_EXTERNAL)) { /* an external mirror can be promoted by hand */
         loss_add(total, &fate->loss);
     } else if (fate->action != FATE_PROMOTED && !(is_unmirrored && fate->is_loss_accepted)) {
         loss_add_unpromoted(total, &fate->loss);
@@ -18,7 +18,8 @@ void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate
     }
 }
 
-/* Of a stream outside the primary: the standby if that has a mirror of it, else any region that has. */
+/* The failover target of a stream outside the primary: the standby if it has a mirror of the
+ * stream, else any other region that has one. */
 static const char *find_target(const struct model *model, const struct stream_row *row,
                                uint32_t standby)
 {
@@ -46,7 +47,7 @@ void view_total_loss(const struct model *model, size_t origin_region, struct tot
     loss_begin(out);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        /* An origin that was never seen may be of any region: it counts everywhere. */
+        /* An origin that was never seen may be in any region, so it counts for each. */
         if (row->account == NULL || (origin_region != SIZE_MAX && row->region != ROW_NONE &&
                                      row->region != origin_region)) {
             continue;

@@ -1,16 +1,15 @@
 /*
- * loss.c - what a promotion of a mirror would lose, as a range that holds the truth.
+ * loss.c - estimate the messages that promoting a mirror would lose, as a range.
  *
- * Why:   the servers cannot tell: an origin that died takes its numbers along.
- * Rules: ARCHITECTURE.md. low = the last sequence seen of the origin - the mirror's now; high = that
- *        difference + the highest rate of the last 60 s (at least 1 a second) x the time from the
- *        origin's sample to the last sign of life, beyond which it may have lived until the next
- *        answer was due. Never sampled: unknown, not 0. Where the samples are not of now, both
- *        ends give way: a mirror that still hears its origin has taken more since it was asked
- *        (low falls by its own climb), and an answer describes the moment when the server wrote it
- *        (high rises by its round trip). RPO is the same range in time: how old, at the end of
- *        that time, the first message was that the mirror lacks.
- * See:   tests/unit/core/health/test_loss.c
+ * Why:   a dead origin cannot report its last sequence, so the loss is estimated from samples.
+ * How:   low = the origin's last sampled sequence - the mirror's current sequence.
+ *        high = that difference + the peak rate of the last 60 s (at least 1/s) x the time from the
+ *        origin's last sample until the first missed poll after its last sign of life.
+ *        Stale samples widen the range. `low` drops by what a connected mirror may have copied
+ *        since it was polled, and `high` grows by the writes of one round trip.
+ *        The RPO is the age, at the end of that time, of the first message that the mirror lacks.
+ * Rules: the loss of an origin that was never sampled is unknown, not 0.
+ * See:   docs/ARCHITECTURE.md; tests/unit/core/health/test_loss.c
  */
 #include "loss.h"
 
@@ -23,8 +22,8 @@
 #include "shortfall.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
-#define DELAY_MOST_NS (2 * NS_PER_S) /* longer ones are no round trips: asks end after it */
-#define ACK_NS (5 * NS_PER_MS)       /* from a store to its ack, at rest */
+#define DELAY_MOST_NS (2 * NS_PER_S) /* requests time out after this */
+#define ACK_NS (5 * NS_PER_MS)       /* from storing a message to its ack, when idle */
 #define LATE_WINDOW_NS (10 * NS_PER_S)
 
 void loss_writes_read(const struct model *model, struct loss_writes *out)
@@ -37,14 +36,14 @@ void loss_writes_read(const struct model *model, struct loss_writes *out)
     }
 }
 
-/* When a write probe last found the origin taking writes; NEVER. */
-static int64_t last_taken(const struct model *model, const struct loss_writes *writes,
-                          const struct stream_row *origin)
+/* When a write probe last succeeded on the origin, or NEVER. */
+static int64_t last_probe_success(const struct model *model, const struct loss_writes *writes,
+                                  const struct stream_row *origin)
 {
     int64_t last = NEVER;
     for (uint32_t i = 0; i < writes->count; i++) {
         const struct write_row *row = &model->writes[writes->rows[i]];
-        /* Elsewhere a stream of the same name is another account's. */
+        /* A stream of the same name in another region belongs to another account. */
         bool is_here = row->owner_region == ROW_NONE || row->owner_region == origin->region;
         if (row->mono_ns > last && is_here && text_equal(row->stream, origin->stream) &&
             (row->account_key == NULL ||
@@ -56,8 +55,9 @@ static int64_t last_taken(const struct model *model, const struct loss_writes *w
 }
 
 /*
- * Until when may the origin have taken writes that nobody has seen? Any witness' sign of life
- * counts, and the time in which we could not have heard one; but see note_quiet().
+ * The latest time at which the origin may have accepted writes. Signs of life from any signal
+ * count, and so does any period in which farshore could not have observed one. See also
+ * note_quiet().
  */
 static int64_t end_of_life(const struct model *model, const struct stream_row *origin,
                            int64_t taken_ns)
@@ -67,17 +67,20 @@ static int64_t end_of_life(const struct model *model, const struct stream_row *o
     if (origin->region != ROW_NONE) {
         const struct region_row *row = &model->regions[origin->region];
         life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
-        bool is_doubtful = row->watch_mono_ns > row->quiet_mono_ns; /* nobody told of it yet */
-        int64_t unseen_ns = is_doubtful ? row->watch_mono_ns : row->unseen_mono_ns;
+        bool is_unconfirmed =
+            row->watch_mono_ns > row->quiet_mono_ns; /* silence not confirmed yet */
+        int64_t unseen_ns = is_unconfirmed ? row->watch_mono_ns : row->unseen_mono_ns;
         sign = wide_later(sign, wide_later(life_ns, unseen_ns));
-        /* Cut off from the others while it lived, it goes on with its clients whoever loses sight of it. */
+        /* A region that was partitioned while alive may still serve its clients, even if it is not
+         * visible. */
         sign = row->was_apart ? wide_later(sign, model->mono_ns) : sign;
     }
     sign = wide_add(sign, judge_streams_interval(model, origin->region));
     return life_ns == NEVER ? wide_add(sign, model->hold_ns) : sign;
 }
 
-/* How far answers of the origin's region lag behind: a round trip, and our own lateness. */
+/* How stale responses from the origin's region are: a round trip, plus farshore's own scheduling
+ * delay. */
 static int64_t delay_of(const struct model *model, const struct stream_row *origin)
 {
     bool is_placed = origin->sample_server != ROW_NONE;
@@ -87,10 +90,8 @@ static int64_t delay_of(const struct model *model, const struct stream_row *orig
     return rtt_ns + (is_late ? wide_clamp(model->late_ns, 0, DELAY_MOST_NS) : 0);
 }
 
-/*
- * Stored, but perhaps never acknowledged: what an origin wrote right before its last answer, when
- * nothing of it was heard after that. Its writers send it again: it is not lost.
- */
+/* Estimate the messages that the origin stored just before its last response, and may have died
+ * before acknowledging. Publishers retry these, so they do not count as lost. */
 static int64_t unacknowledged(const struct model *model, const struct stream_row *origin,
                               int64_t peak, int64_t delay_ns)
 {
@@ -102,7 +103,8 @@ static int64_t unacknowledged(const struct model *model, const struct stream_row
                                     (uint64_t)NS_PER_S, (uint64_t)NS_PER_S / 2));
 }
 
-/* What the mirror may have taken since it was asked, as long as it heard its origin then. */
+/* How many messages the mirror may have copied since its last sample. 0 if it was disconnected
+ * then. */
 static int64_t arrived_since(const struct model *model, const struct mirror_row *row, int64_t peak)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -117,7 +119,7 @@ static int64_t arrived_since(const struct model *model, const struct mirror_row 
     }
     uint64_t span_ns = has_climb ? (uint64_t)(mirror->sample_mono_ns - mirror->prev_mono_ns) : 1;
     uint64_t climb = has_climb ? mirror->last_seq - mirror->prev_seq : 0;
-    /* Rounded up: what is on its way arrives at once. A second's worth may come in one burst. */
+    /* Round up, and allow for a burst of one second's messages: those in flight arrive together. */
     int64_t burst_ns = wide_later(age_ns, NS_PER_S);
     int64_t by_climb = wide_signed(wide_mul_div(climb, (uint64_t)age_ns, span_ns, span_ns - 1));
     int64_t by_peak = wide_signed(wide_mul_div((uint64_t)peak, (uint64_t)burst_ns,
@@ -130,7 +132,8 @@ static int64_t sub_floor(int64_t a, int64_t b)
     return a > b ? a - b : 0;
 }
 
-/* A recreated origin. A mirror that it has overtaken holds an unknown number of its messages. */
+/* The loss of a recreated origin. If its sequence has passed the mirror's, the mirror holds an
+ * unknown number of its messages. */
 static void lose_all(const struct stream_row *origin, const struct stream_row *mirror,
                      int64_t unseen, struct loss_view *out)
 {
@@ -147,7 +150,7 @@ static int64_t unseen_writes(const struct model *model, const struct stream_row 
                              int64_t peak, int64_t end_ns)
 {
     int64_t delay_ns = delay_of(model, origin);
-    /* A second is always granted: writers come in bursts. */
+    /* Always allow about one more second, because publishers write in bursts. */
     int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
     int64_t unseen_ns = wide_add(sub_floor(end_ns, origin->sample_mono_ns), blur_ns);
     return origin->traits.is_sealed ? 0 : wide_scale(peak, unseen_ns, NS_PER_S);
@@ -156,7 +159,7 @@ static int64_t unseen_writes(const struct model *model, const struct stream_row 
 static void time_loss(const struct model *model, const struct stream_row *origin,
                       const struct stream_row *mirror, int64_t end_ns, struct loss_view *out)
 {
-    int64_t passed_ns = origin->sample_mono_ns; /* it has all that was seen by then */
+    int64_t passed_ns = origin->sample_mono_ns; /* if the mirror has all sampled messages */
     if (mirror->last_seq < origin->last_seq) {
         passed_ns = history_time_of(&origin->history, mirror->last_seq, &out->is_rpo_at_least);
         passed_ns = origin->history.count > 0 ? passed_ns : origin->sample_mono_ns;
@@ -165,7 +168,7 @@ static void time_loss(const struct model *model, const struct stream_row *origin
     out->rpo_ns = sub_floor(until_ns, passed_ns);
     bool has_stamps = origin->last_ts_ns > 0 && mirror->last_ts_ns > 0;
     if (out->is_rpo_at_least && has_stamps) {
-        /* Both stamps are the origin's own: the mirror keeps them. */
+        /* Both timestamps are from the origin's clock, because a mirror preserves them. */
         int64_t apart_ns = sub_floor(origin->last_ts_ns, mirror->last_ts_ns);
         int64_t rest_ns = sub_floor(until_ns, origin->sample_mono_ns);
         int64_t stamped_ns = wide_add(apart_ns, rest_ns);
@@ -201,7 +204,7 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     }
     out->sample_age_ns = model->mono_ns - origin->sample_mono_ns;
     if (mirror->sample_mono_ns == NEVER || mirror->gone_mono_ns != NEVER) {
-        return; /* a deleted one cannot be promoted */
+        return; /* a deleted mirror cannot be promoted */
     }
     enum origin_break broken = origin_break_of(model, row);
     if (broken < ORIGIN_THROWN_BACK) {
@@ -210,13 +213,13 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     }
     if (row->is_partial) {
         out->is_partial = true;
-        return; /* counts give no upper bound for what it passes over */
+        return; /* counts give no upper bound for filtered-out messages */
     }
     if (!history_has_rate(&origin->history)) {
-        return; /* one sample does not tell how fast it grew */
+        return; /* one sample gives no write rate */
     }
     out->is_known = true;
-    int64_t taken_ns = last_taken(model, writes, origin);
+    int64_t taken_ns = last_probe_success(model, writes, origin);
     int64_t end_ns = end_of_life(model, origin, taken_ns);
     int64_t peak = origin->peak_per_s < 1 ? 1 : origin->peak_per_s;
     int64_t delay_ns = delay_of(model, origin);
@@ -230,7 +233,8 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     if (broken == ORIGIN_RECREATED) {
         lose_all(origin, mirror, unseen, out);
     } else if (broken == ORIGIN_THROWN_BACK) {
-        /* What it wrote since under sequences that the mirror holds other messages of. */
+        /* Add the messages that the origin wrote after its rollback, under sequences that the
+         * mirror already has. */
         int64_t again = origin_rewritten(origin, row);
         int64_t before_seen =
             wide_scale(peak, judge_streams_interval(model, origin->region), NS_PER_S);
@@ -269,7 +273,7 @@ void loss_of_whole(const struct model *model, const struct stream_row *row, stru
     }
 }
 
-/* ---- all together ---- */
+/* ---- totals ---- */
 
 void loss_begin(struct total_loss_view *out)
 {

@@ -8,7 +8,7 @@
 #include "core/model/rows_stream.h"
 #include "farshore/core/advice.h"
 
-/* The write probes that found a stream taking writes: read once for however many mirrors. */
+/* The write probes that succeeded. Collected once, then reused for all mirrors. */
 struct loss_writes {
     uint32_t count;
     uint32_t rows[WRITES_MOST];
@@ -19,13 +19,13 @@ void loss_writes_read(const struct model *model, struct loss_writes *out);
 void loss_of_mirror(const struct model *model, const struct mirror_row *row,
                     const struct loss_writes *writes, struct loss_view *out);
 
-/* Messages that a mirror lacks in between, at least; -1: that cannot be told by counts. */
+/* A lower bound for the gaps inside a mirror, or -1 if message counts cannot give one. */
 int64_t loss_of_holes(const struct model *model, const struct mirror_row *row);
 
 /* What a stream without a copy would lose: all of its messages. */
 void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out);
 
-/* Sum them up; what is unknown is counted and never 0. */
+/* Sum losses. An unknown loss is counted as unknown, never as 0. */
 void loss_begin(struct total_loss_view *out);
 void loss_add(struct total_loss_view *out, const struct loss_view *loss);
 void loss_add_unpromoted(struct total_loss_view *out, const struct loss_view *loss);

@@ -1,10 +1,12 @@
 /*
- * shortfall.c - messages of an origin that its mirror has passed, and yet does not hold.
+ * shortfall.c - the origin's messages that a mirror lacks, although its last sequence is beyond
+ * them.
  *
- * holes.c bounds them by counts. This file removes from those bounds what only looks missing: the two
- * samples are of different moments, and the origin has dropped by the same rules what the mirror has.
+ * holes.c computes bounds from message counts. This file subtracts the messages that only appear to
+ * be missing: the two samples were taken at different times, and the origin may since have dropped
+ * the same messages as the mirror.
  *
- * See: tests/unit/core/fate/test_fate.c, test_fate_property.c
+ * See:   tests/unit/core/fate/test_fate.c, test_fate_property.c
  */
 #include "shortfall.h"
 
@@ -31,7 +33,7 @@ static bool displaces(const struct stream_traits *traits)
            traits->has_rollups;
 }
 
-/* Are gaps between its messages normal? */
+/* True if sequence gaps are normal for a stream with these traits. */
 static bool makes_gaps(const struct stream_traits *traits)
 {
     return !traits->is_known || traits->max_per_subject > 0 || traits->has_rollups ||
@@ -81,7 +83,7 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     int64_t head = is_dropped ? 0 : holes.head;
     int64_t displaced = displaces(&origin->traits) ? above(mirror->last_seq, origin->last_seq) : 0;
     int64_t head_low = minus(head, wide_add(holes_inner(&side), displaced));
-    /* The origin does have its first message. */
+    /* The origin's first message exists, so the mirror lacks at least that one. */
     head_low = head_low == 0 && head > 0 && displaced == 0 ? 1 : head_low;
     bool expires = mirror->traits.has_ttls && origin->traits.has_ttls && !has_cause;
     out.low = wide_add(head_low, expires ? 0 : holes.low);

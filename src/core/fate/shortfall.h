@@ -1,12 +1,15 @@
 /*
- * shortfall.h - messages of an origin that its mirror has passed, and yet does not hold.
+ * shortfall.h - the origin's messages that a mirror lacks, although its last sequence is beyond
+ * them.
  */
 #ifndef FARSHORE_CORE_SHORTFALL_H
 #define FARSHORE_CORE_SHORTFALL_H
 
 #include "core/model/rows_stream.h"
 
-/* Both streams must have been sampled, and have the same history. */
+/*
+ * Both streams must have been sampled, and the origin must not have been recreated or rolled back.
+ */
 struct shortfall shortfall_of(const struct model *model, const struct mirror_row *row);
 
 #endif

@@ -1,10 +1,12 @@
 /*
- * sourcing.c - streams that source one another: how far they are, and what has not arrived.
+ * sourcing.c - the lag and potential loss of streams that source other streams.
  *
- * Why:   sourced messages get new sequences, and no server reports where a source is in its origin. Its `lag`
- *        is that of the last message received: 0 while the link is cut or the origin is dead.
- * How:   source_sourcing.c keeps two samples of the origin: everything up to `reached` has arrived, and nothing
- *        after `cut`. The upper bound counts from the first, the lower bound from the second.
+ * Why:   sourced messages get new sequences, and no server reports a source's position in its
+ *        origin. The reported `lag` dates from the last received message, so it stays 0 while the
+ *        link or origin is down.
+ * How:   source_sourcing.c keeps two samples of the origin: everything up to `reached` has arrived,
+ *        and nothing after `cut`. The upper bound counts from the first, the lower bound from the
+ *        second.
  * See:   docs/TOPOLOGIES.md "Virtual streams"; tests/unit/core/fate/test_sourcing.c
  */
 #include "sourcing.h"
@@ -19,7 +21,7 @@
 #include "loss.h"
 
 #define PATTERN_BYTES 256
-#define LAG_HIDES 2 /* a lag of 0 leaves out the message being stored, and one more */
+#define LAG_HIDES 2 /* up to 2 messages may be missing when the reported lag is 0 */
 
 /* ---- one source ---- */
 
@@ -74,7 +76,7 @@ static bool is_filtered(const struct sourcing_row *row)
     return !filter_covers(row->filter, ">");
 }
 
-/* With a filter, sequences do not tell how many of the origin's messages match. */
+/* With a filter only the reported lag counts: sequences do not show how many messages match. */
 int64_t sourcing_lag(const struct model *model, const struct sourcing_row *row)
 {
     const struct stream_row *origin = sourcing_origin(model, row);
@@ -102,7 +104,7 @@ void sourcing_backlog(const struct model *model, const struct sourcing_row *row,
     bool has_reached = row->reached.mono_ns != NEVER && row->reached.seq <= origin->last_seq;
     if (!whole.is_known ||
         (!has_reached && !row->is_origin_replaced && row->has_contact && row->lag == 0)) {
-        return; /* a few more samples will tell */
+        return; /* unknown until there are more samples */
     }
     out->is_known = true;
     out->high = whole.high;
@@ -132,7 +134,8 @@ static bool group_covers(struct group group, const char *subject)
     return false;
 }
 
-/* What the origin has sourced itself is counted with the streams that it came from. */
+/* Do the group's filters cover the origin's own subjects? Messages that the origin sourced from
+ * other streams are counted with those streams. */
 static enum tri covers_subjects(struct group group, const struct stream_row *origin)
 {
     char subject[PATTERN_BYTES], from[PATTERN_BYTES] = "";
@@ -176,7 +179,8 @@ static enum tri starts_at_beginning(const struct stream_row *stream,
     return stream->raw_config != NULL ? TRI_YES : TRI_UNKNOWN;
 }
 
-/* Each bound of a source counts all of the origin's sequences, so the highest one holds for all. */
+/* Each source's upper bound counts all of the origin's sequences, so the group takes the maximum,
+ * not the sum. */
 static void loss_of_group(const struct model *model, struct group group,
                           const struct stream_row *stream, const struct stream_row *origin,
                           struct loss_view *out)
@@ -224,7 +228,7 @@ bool sourcing_loss(const struct model *model, const struct stream_row *origin, u
             *out = one;
         }
     }
-    out->low = found > 1 ? 0 : out->low; /* another one may have what this one lacks */
+    out->low = found > 1 ? 0 : out->low; /* one sourcing stream may have what another lacks */
     return found > 0;
 }
 

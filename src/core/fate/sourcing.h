@@ -1,5 +1,5 @@
 /*
- * sourcing.h - streams that source one another: how far they are, and what has not arrived.
+ * sourcing.h - the lag and potential loss of streams that source other streams.
  *
  * All functions are pure. Regions are row numbers.
  */
@@ -9,23 +9,21 @@
 #include "core/health/sourcing_rows.h"
 #include "farshore/core/view_mirror.h"
 
-/* A report without lag is taken to prove that what the origin stored so long before has arrived. */
+/* If a source reports no lag, messages that the origin stored at least this long before are assumed
+ * to have arrived. */
 #define SOURCING_TRANSIT_NS (2 * INT64_C(1000000000))
 
 /*
- * The messages of a stream that no stream of the region `to` has sourced yet.
- *
- * out      is_known: the range contains the truth. Otherwise only `low` holds; is_partial says that filters or a
- *          start position leave out messages for good.
- * Returns  false, with an unknown loss, if no stream of `to` is known to source it.
+ * Estimate the origin's messages that no stream in region `to` has sourced yet. If out->is_known,
+ * both bounds are valid; otherwise only `low` is. is_partial means that a filter or start position
+ * permanently excludes messages. Returns false, with an unknown loss, if no stream in `to` is known
+ * to source the origin.
  */
 bool sourcing_loss(const struct model *model, const struct stream_row *origin, uint32_t to,
                    struct loss_view *out);
 
-/*
- * Is this a stream without subjects, whose origins are all in `to` or sourced there? Such a read stream holds
- * nothing of its own: sourcing_loss() of its origins counts what `to` lacks.
- */
+/* True if the stream has no subjects, and all its sources are in `to` or are sourced there. Such a
+ * read stream has no messages of its own; sourcing_loss() of its sources covers what `to` lacks. */
 bool sourcing_is_derived(const struct model *model, const struct stream_row *stream, uint32_t to);
 
 /* A stream of the region `to` that sources this one; NULL none. */

@@ -1,10 +1,11 @@
 /*
- * guard.c - judging a plan's guards: all of the verb, or those of one step.
+ * guard.c - evaluate a plan's guards: all of the verb's, or those of one step.
  *
- * Why:   what held when the operator looked may be wrong when the request leaves.
- * How:   each guard is a function of model, facts and plan that reports its findings.
- * Rules: a finding that is waived stays in the report. What an operator may waive follows from the
- *        table alone, never from what a guard says.
+ * Why:   a condition that held when the operator reviewed the plan may not hold when a request is
+ *        sent.
+ * How:   each guard is a function of the model, the facts and the plan, and reports findings.
+ * Rules: a waived finding stays in the report. Only the guard's descriptor decides what can be
+ *        waived.
  * See:   guard_impl.h; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
  */
 #include "farshore/core/guard.h"
@@ -42,7 +43,8 @@ static bool is_waivable(const struct guard *guard, enum guard_state state)
            (state == GUARD_STOP && guard->waiver == WAIVE_STOP);
 }
 
-/* Has the step one of the traits, as far as the present guard is concerned? */
+/* True if the step has one of the traits. A guard about origins ignores steps after the origin's
+ * deletion. */
 static bool step_has(const struct guard_ctx *ctx, size_t index, unsigned traits)
 {
     const struct plan_step *step = &ctx->plan->steps[index];
@@ -50,7 +52,7 @@ static bool step_has(const struct guard_ctx *ctx, size_t index, unsigned traits)
            !(ctx->guard->is_about_origins && plan_step_value(step, PLAN_INTERIM) != NULL);
 }
 
-/* Before which of the plan's steps it is judged next. */
+/* The id of the next step before which the current guard is evaluated, or NULL. */
 static const char *next_step(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -69,7 +71,7 @@ static void fail(struct guard_report *report)
     report->worst = GUARD_STOP;
 }
 
-static const char *keep(struct guard_report *report, const char *text)
+static const char *store_text(struct guard_report *report, const char *text)
 {
     if (text == NULL) {
         return NULL;
@@ -81,7 +83,7 @@ static const char *keep(struct guard_report *report, const char *text)
     return copy != NULL ? copy : "";
 }
 
-static const char *keep_parts(struct guard_report *report, const char *const *parts)
+static const char *store_parts(struct guard_report *report, const char *const *parts)
 {
     struct strbuf text;
     strbuf_init(&text, report->alloc);
@@ -89,12 +91,14 @@ static const char *keep_parts(struct guard_report *report, const char *const *pa
     if (text.has_failed) {
         fail(report);
     }
-    const char *copy = keep(report, text.text);
+    const char *copy = store_text(report, text.text);
     strbuf_destroy(&text);
     return copy;
 }
 
-/* stream: what follows the guard's id where each stream is waived by itself. */
+/*
+ * If stream is not NULL, it is appended to the finding's id, so that it can be waived separately.
+ */
 static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_reason reason,
                         enum guard_state state, int64_t age_ns, const char *const *parts)
 {
@@ -114,13 +118,13 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->retry = ctx->guard->retry;
     row->is_root_cause = ctx->guard->is_root_cause;
     row->state = state;
-    row->reason = (struct guard_reason){reason.kind, keep(report, reason.account),
-                                        keep(report, reason.subject)};
+    row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
+                                        store_text(report, reason.subject)};
     row->is_waivable = is_waivable(ctx->guard, state);
     row->is_waived = row->is_waivable && is_waived(ctx, row->id);
     row->step = ctx->next_step;
     row->age_ns = age_ns;
-    row->text = keep_parts(report, parts);
+    row->text = store_parts(report, parts);
     line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO ? ctx->guard->remedy : "");
     if (!row->is_waived && state > report->worst) {
         report->worst = state;
@@ -173,7 +177,7 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
     }
 }
 
-/* ---- what is judged ---- */
+/* ---- queries about the steps being checked ---- */
 
 bool guard_has_step(const struct guard_ctx *ctx, unsigned traits)
 {
@@ -214,10 +218,9 @@ bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *strea
     return step->stream == NULL || plan_is_about(step, stream);
 }
 
-/* ---- judging ---- */
+/* ---- evaluation ---- */
 
-/* When anyone last saw the region alive, and what the verdict rests on. */
-static void look_at_region(struct guard_ctx *ctx)
+static void read_region_health(struct guard_ctx *ctx)
 {
     view_verdict(ctx->model, ctx->from, &ctx->verdict);
     ctx->life_age_ns = hold_life_age_ns(ctx->model, ctx->from);
@@ -228,7 +231,8 @@ bool guard_applies_to(const struct guard *guard, enum plan_verb verb)
     return (guard->verbs == 0 || verb_has(verb, guard->verbs)) && !verb_has(verb, guard->except);
 }
 
-/* A failover of virtual streams has the guards of a flip, and those of the region's death, the loss and Kubernetes. */
+/* A failover of virtual streams gets the guards of a flip, plus those for region death, loss and
+ * Kubernetes. */
 static bool applies_to_plan(const struct guard *guard, const struct plan *plan)
 {
     if (!plan->is_virtual) {
@@ -257,9 +261,9 @@ static bool is_due(const struct guard_ctx *ctx)
                : ctx->step == GUARD_ALL || step_has(ctx, ctx->step, ctx->guard->before);
 }
 
-static void judge(const struct model *model, const struct plan_facts *facts,
-                  const struct plan *plan, size_t step, bool needs_death,
-                  const struct fs_alloc *alloc, struct guard_report *out)
+static void evaluate(const struct model *model, const struct plan_facts *facts,
+                     const struct plan *plan, size_t step, bool needs_death,
+                     const struct fs_alloc *alloc, struct guard_report *out)
 {
     struct guard_ctx ctx = {.model = model,
                             .facts = facts,
@@ -273,10 +277,10 @@ static void judge(const struct model *model, const struct plan_facts *facts,
     memset(out, 0, sizeof(*out));
     out->alloc = alloc;
     if (ctx.from == ROW_NONE || ctx.to == ROW_NONE || plan->lack != NULL || plan->has_failed) {
-        out->worst = GUARD_STOP; /* there is no plan to judge */
+        out->worst = GUARD_STOP; /* there is no valid plan */
         return;
     }
-    look_at_region(&ctx);
+    read_region_health(&ctx);
     for (size_t i = 0; i < guard_count; i++) {
         ctx.guard = guard_table[i];
         if (is_due(&ctx)) {
@@ -291,14 +295,14 @@ void guard_evaluate(const struct model *model, const struct plan_facts *facts,
                     const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                     struct guard_report *out)
 {
-    judge(model, facts, plan, step, false, alloc, out);
+    evaluate(model, facts, plan, step, false, alloc, out);
 }
 
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                           const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                           struct guard_report *out)
 {
-    judge(model, facts, plan, step, true, alloc, out);
+    evaluate(model, facts, plan, step, true, alloc, out);
 }
 
 void guard_report_end(struct guard_report *report)
@@ -310,7 +314,7 @@ void guard_report_end(struct guard_report *report)
     memset(report, 0, sizeof(*report));
 }
 
-/* ---- what follows ---- */
+/* ---- reading a report ---- */
 
 const char *guard_result_name(const struct guard_finding *finding)
 {
@@ -330,8 +334,8 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
     const struct guard_finding *worst = NULL;
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
-        bool is_in_way = row->state != GUARD_GO && !row->is_waived;
-        if (is_in_way &&
+        bool is_blocking = row->state != GUARD_GO && !row->is_waived;
+        if (is_blocking &&
             (worst == NULL || row->state > worst->state ||
              (row->state == worst->state && row->is_root_cause && !worst->is_root_cause))) {
             worst = row;

@@ -12,9 +12,10 @@
 #include "farshore/base/array.h"
 #include "farshore/core/view_account.h"
 
-/* The stream in an id such as "G23:JOBS" is left out: its spelling depends on the plan's other streams. */
-static void make_key(const struct model *model, const struct guard_finding *finding,
-                     struct strbuf *out)
+/* The key omits the stream suffix of an id such as "G23:JOBS", because its spelling depends on the
+ * plan's other streams. */
+static void build_key(const struct model *model, const struct guard_finding *finding,
+                      struct strbuf *out)
 {
     const struct guard_reason *reason = &finding->reason;
     const char *const parts[] = {reason->kind, view_account_key(model, reason->account),
@@ -82,7 +83,7 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
     strbuf_init(&key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         if (report->rows[i].is_waived) {
-            make_key(model, &report->rows[i], &key);
+            build_key(model, &report->rows[i], &key);
             accepted->has_failed = accepted->has_failed || key.has_failed;
             append_key(accepted, key.text, key.length);
         }
@@ -120,7 +121,7 @@ uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struc
         if (!row->is_waived) {
             continue;
         }
-        make_key(model, row, &key);
+        build_key(model, row, &key);
         if (key.has_failed || !has_key(accepted, key.text)) {
             row->is_waived = false;
             row->is_new = true;

@@ -30,7 +30,8 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     }
 }
 
-/* Can the run go on with the other streams? A stream that was named, or its file, must be corrected. */
+/* True if the run may continue without this stream. It may not if the operator named the stream or
+ * gave its config file. */
 static bool may_leave_out(const struct plan *plan, const struct plan_stream *stream,
                           bool has_others)
 {
@@ -40,20 +41,20 @@ static bool may_leave_out(const struct plan *plan, const struct plan_stream *str
 
 static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
 {
-    bool may_go_on = may_leave_out(ctx->plan, stream, has_others);
+    bool may_continue = may_leave_out(ctx->plan, stream, has_others);
     FIND_REASON(ctx, stream->is_left_out ? "cannot-move" : "no-steps", stream->account,
-                stream->origin, may_go_on ? GUARD_WARN : GUARD_STOP, stream->config_age_ns,
+                stream->origin, may_continue ? GUARD_WARN : GUARD_STOP, stream->config_age_ns,
                 stream->is_left_out ? "" : stream->origin,
                 stream->is_left_out ? ""
-                : may_go_on         ? " is left out: "
+                : may_continue      ? " is left out: "
                                     : ": ",
                 stream->lack);
-    if (may_go_on) {
+    if (may_continue) {
         SET_REMEDY(ctx, "Continue without the stream with --waive G7. It stays in ",
                    ctx->plan->from, ".");
     }
     if (!stream->is_left_out) {
-        remedy_config(ctx, stream, may_go_on ? " Or continue without it: --waive G7." : "");
+        remedy_config(ctx, stream, may_continue ? " Or continue without it: --waive G7." : "");
     }
 }
 

@@ -10,8 +10,8 @@
 
 struct tally {
     int64_t streams, created, age_ns;
-    int64_t renamed; /* consumers whose stream gets another name, and they another deliver policy */
-    bool is_whole;   /* all are known, and each continues where it was */
+    int64_t renamed; /* consumers on renamed streams, whose deliver policy changes */
+    bool is_all_ok;  /* all consumers are known, and keep their positions */
 };
 
 /* ---- consumers that are not known ---- */
@@ -44,7 +44,8 @@ static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream 
                              "processed before the outage are missed.");
 }
 
-/* A WARN where the stream counted more consumers than are known, or where unknown ones would be deleted. */
+/* Report unsampled consumers. This is a WARN if the stream counted more consumers than are known,
+ * or if unknown consumers would be deleted. */
 static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stream,
                            const char *server, uint32_t known)
 {
@@ -66,8 +67,9 @@ static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stre
     }
 }
 
-/* Report what is unknown of the stream's consumers. Returns whether everything is known. */
-static bool judge_knowledge(struct guard_ctx *ctx, const struct plan_stream *stream, uint32_t known)
+/* Report missing information about the stream's consumers. Returns true if nothing is missing. */
+static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_stream *stream,
+                                  uint32_t known)
 {
     const char *server = NULL;
     if (!stream->unseen.is_unseen) {
@@ -87,7 +89,7 @@ static bool judge_knowledge(struct guard_ctx *ctx, const struct plan_stream *str
 
 /* ---- consumers that do not fit ---- */
 
-/* Returns whether there is a WARN. */
+/* Report the consumers that have this issue. Returns true if that is a WARN. */
 static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
                        const struct consumer_set *set, enum consumer_issue issue)
 {
@@ -108,16 +110,17 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     return is_warning;
 }
 
-static void judge_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
+static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
                          struct tally *tally)
 {
     struct consumer_set set;
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
-    tally->is_whole = judge_knowledge(ctx, stream, set.count) && tally->is_whole;
+    tally->is_all_ok = check_consumers_known(ctx, stream, set.count) && tally->is_all_ok;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
-        /* Every consumer of a renamed stream has this one: the summary says it once. */
+        /* CONSUMER_POLICY affects the consumers of all renamed streams, so it is reported once, in
+         * the summary. */
         if (issue != CONSUMER_POLICY || stream->naming.is_reclaimed) {
-            tally->is_whole = !find_issue(ctx, stream, &set, issue) && tally->is_whole;
+            tally->is_all_ok = !find_issue(ctx, stream, &set, issue) && tally->is_all_ok;
         }
     }
     for (uint32_t i = 0; i < set.count && !stream->naming.is_reclaimed; i++) {
@@ -129,7 +132,8 @@ static void judge_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     consumer_set_end(&set);
 }
 
-/* They were judged when the earlier run was confirmed. */
+/* Only count the consumers in an earlier run's record: they were checked when that run was
+ * confirmed. */
 static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stream,
                            struct tally *tally)
 {
@@ -143,18 +147,18 @@ static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stre
 static void check_consumers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    struct tally tally = {.age_ns = -1, .is_whole = true};
+    struct tally tally = {.age_ns = -1, .is_all_ok = true};
     struct ready_number number;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_takes_over(&plan->streams[i])) {
             tally.streams++;
             (plan_continues(&plan->streams[i]) ? count_recorded
-                                               : judge_stream)(ctx, &plan->streams[i], &tally);
+                                               : check_stream)(ctx, &plan->streams[i], &tally);
         }
     }
     if (tally.streams == 0) {
         NOT_APPLICABLE(ctx, "no stream is failed over");
-    } else if (tally.is_whole) {
+    } else if (tally.is_all_ok) {
         FIND(ctx, GUARD_GO, tally.age_ns, ready_print(&number, tally.created),
              tally.created == 1 ? " consumer is recreated" : " consumers are recreated");
     }

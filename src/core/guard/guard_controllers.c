@@ -8,7 +8,7 @@
 #include "farshore/core/view_kube.h"
 #include "guard_impl.h"
 
-/* Is the name among the words? A DNS name may end with a dot on either side. */
+/* True if the space-separated list contains the name. Trailing dots of DNS names are ignored. */
 static bool is_listed(const char *words, const char *name)
 {
     size_t wanted = name != NULL ? strlen(name) : 0;

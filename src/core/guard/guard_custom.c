@@ -1,5 +1,5 @@
 /*
- * guard_custom.c - the guards of the team's own steps.
+ * guard_custom.c - G46 and G47, the guards of user-configured (custom) steps.
  *
  * Rules: without configured steps, neither guard reports anything.
  * See:   include/farshore/core/plan_custom.h; tests/unit/core/custom_plan/test_custom_plan.c

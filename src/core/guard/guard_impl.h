@@ -1,10 +1,12 @@
 /*
- * guard_impl.h - the descriptor of a guard, the list of guards, and one evaluation in progress.
+ * guard_impl.h - guard descriptors, the list of guards, and the context of an evaluation.
  *
- * A guard is one line of GUARD_LIST and one struct guard beside its function, which reports a finding for
- * each of its reasons. It selects verbs and steps by their traits (verb.h, step_kind.h).
+ * To add a guard, add a line to GUARD_LIST and define a struct guard next to its function. The
+ * function reports one finding per reason. The descriptor selects verbs and steps by their traits
+ * (verb.h, step_kind.h).
  *
- * What is unknown is never GO: it is a WARN, a STOP, or NOT_CHECKED() with the cause.
+ * A guard must never report GO for something unknown. It reports WARN, STOP, or NOT_CHECKED() with
+ * the cause.
  */
 #ifndef FARSHORE_CORE_GUARD_IMPL_H
 #define FARSHORE_CORE_GUARD_IMPL_H
@@ -17,8 +19,8 @@
 
 enum guard_waiver {
     WAIVE_NEVER,
-    WAIVE_WARN, /* a WARN by its id */
-    WAIVE_STOP, /* a STOP too */
+    WAIVE_WARN, /* a WARN can be waived */
+    WAIVE_STOP, /* a WARN or a STOP can be waived */
 };
 
 struct guard_ctx;
@@ -27,17 +29,19 @@ struct guard {
     const char *id; /* stored in journals and typed in waivers: never change or reuse one */
     const char *title;
     void (*judge)(struct guard_ctx *ctx);
-    unsigned verbs;  /* it applies to the verbs with any of these traits; 0: to all */
-    unsigned except; /* but not to those with any of these */
-    unsigned before; /* it is judged again before each step with any of these traits */
+    unsigned verbs;  /* applies to verbs with any of these traits; 0 for all verbs */
+    unsigned except; /* does not apply to verbs with any of these traits */
+    unsigned before; /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
     enum guard_retry retry;
-    bool is_about_origins; /* it ends with them: steps with PLAN_INTERIM are not its concern */
+    bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
     bool is_root_cause;    /* reported before other findings of the same state */
-    /* Whole sentences, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() replaces it for one finding. */
+    /* The default advice to the operator, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides
+     * it for one finding. */
     const char *remedy;
     const char *go, *warn, *stop,
-        *not_checked; /* for the manual: when it has that result; NULL never */
+        /* For docs/GUARDS.md: when the guard gives each result. NULL if it never does. */
+        *not_checked;
 };
 
 /* GUARD(name): the descriptor is guard_NAME. Findings appear in this order. G19 (a second person) is reserved. */
@@ -52,7 +56,7 @@ struct guard {
     GUARD(writers)                                                                                 \
     GUARD(arm)                                                                                     \
     GUARD(waivers)                                                                                 \
-    GUARD(sentence)                                                                                \
+    GUARD(phrase)                                                                                  \
     GUARD(hash)                                                                                    \
     GUARD(cooldown)                                                                                \
     GUARD(readiness)                                                                               \
@@ -102,29 +106,31 @@ struct guard_ctx {
     const struct model *model;
     const struct plan_facts *facts;
     const struct plan *plan;
-    size_t step;       /* GUARD_ALL: all of the verb */
-    bool needs_death;  /* the step has found the region silent, and asks whether it is dead */
-    uint32_t from, to; /* regions; ROW_NONE: the plan has none */
+    size_t step;       /* index of the step to check, or GUARD_ALL */
+    bool needs_death;  /* the step got no response from the region, which must therefore be dead */
+    uint32_t from, to; /* region rows, or ROW_NONE */
     struct verdict_view verdict;
-    int64_t life_age_ns; /* of the region's last sign of life that anyone saw; -1 never */
+    int64_t life_age_ns; /* age of the region's last sign of life from any source, or -1 */
     struct guard_report *report;
-    const struct guard *guard; /* the present one */
-    uint32_t first_finding;    /* index of its first one in the report */
-    const char *next_step;     /* id of the next step that it protects; NULL none */
+    const struct guard *guard; /* the guard being evaluated */
+    uint32_t first_finding;    /* index of that guard's first finding in the report */
+    const char *next_step;     /* id of the next step that the guard protects, or NULL */
 };
 
-/* One finding of the present guard; parts of its text end with NULL. */
+/*
+ * Add a finding for the current guard. parts is a NULL-terminated list of strings to concatenate.
+ */
 void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                        const char *const *parts);
 #define FIND(ctx, state, age_ns, ...)                                                              \
     guard_add_finding((ctx), (state), (age_ns), TEXT_PARTS(__VA_ARGS__))
 
 /*
- * One of several findings of the present guard: call it for each kind of reason and each stream or record.
- * A waiver covers only the reasons that were shown when the run was confirmed.
+ * Add a finding with a reason. Call it once for each kind of reason and each stream or record,
+ * because a waiver covers only the reasons that were shown at confirmation.
  *
- * kind     a literal such as "no-mirror". Journals store it: never change one.
- * account, subject  the stream; or NULL and a DNS record; or NULL and NULL. They are copied.
+ * kind is a literal such as "no-mirror". Journals store it, so never change one. account and
+ * subject name a stream, or are NULL and a DNS record, or are both NULL. Both are copied.
  */
 void guard_add_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
                       int64_t age_ns, const char *const *parts);
@@ -132,7 +138,7 @@ void guard_add_reason(struct guard_ctx *ctx, struct guard_reason reason, enum gu
     guard_add_reason((ctx), (struct guard_reason){(kind), (account), (subject)}, (state),          \
                      (age_ns), TEXT_PARTS(__VA_ARGS__))
 
-/* Mark the last finding, a GO, as not being the result of a check. */
+/* Mark the last finding, which must be a GO, as not checked or not applicable. */
 void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
 /* The guard could not check, or does not apply to this plan. The text says why. Neither stops a run. */
 #define NOT_CHECKED(ctx, ...)                                                                      \
@@ -140,27 +146,27 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
 #define NOT_APPLICABLE(ctx, ...)                                                                   \
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
 
-/* A finding about one stream, which is waived by itself: "G23:JOBS". */
+/* Add a finding that is waived separately for its stream, with an id such as "G23:JOBS". */
 void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
                               const struct plan_stream *stream, enum guard_state state,
                               const char *const *parts);
 #define FIND_BY_STREAM(ctx, kind, stream, state, ...)                                              \
     guard_add_stream_finding((ctx), (kind), (stream), (state), TEXT_PARTS(__VA_ARGS__))
 
-/* Has the present guard reported anything yet? */
+/* True if the current guard has added a finding. */
 bool guard_has_found(const struct guard_ctx *ctx);
 
 /* Replace the remedy of the last finding. */
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts);
 #define SET_REMEDY(ctx, ...) guard_set_remedy((ctx), TEXT_PARTS(__VA_ARGS__))
 
-/* Does the present step, or with GUARD_ALL any step, have one of these traits? */
+/* True if the current step (with GUARD_ALL, any step) has one of these traits. */
 bool guard_has_step(const struct guard_ctx *ctx, unsigned traits);
-/* Is such a step still to come, the present one included? */
+/* True if the current step or a later one has one of these traits. */
 bool guard_will(const struct guard_ctx *ctx, unsigned traits);
-/* Does the plan only reclaim names, from a region that is back? */
+/* True if the old region is up again, and the plan only restores the names of promoted streams. */
 bool guard_is_returned(const struct guard_ctx *ctx);
-/* Is the stream one that the present judging is about? */
+/* True if the step being checked concerns this stream. Always true with GUARD_ALL. */
 bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * guard_loss.c - G4: what a failover loses, and what it changes besides.
+ * guard_loss.c - G4: the data loss and other side effects of a failover.
  */
 #include "guard_impl.h"
 
-/* G7 reports the streams that are left out for these. */
+/* Streams that are left out for these reasons are reported by G7 instead. */
 static bool is_left_to_g7(enum fate_reason reason)
 {
     return reason == FATE_ORIGIN_DELETED || reason == FATE_SEALED || reason == FATE_AGGREGATE ||

@@ -1,8 +1,10 @@
 /*
- * guard_names.c - guards of plans that delete origins, so that streams keep their names.
+ * guard_names.c - guards for plans that delete origins or mirrors so that streams keep their names.
  *
- * Rules: they report nothing about a plan that does not keep names, unless it would do nothing at all.
- * See:   guard_impl.h; include/farshore/core/plan_naming.h; tests/unit/core/plan/test_plan_reclaim.c
+ * Rules: if a plan does not keep names, these guards stay silent, except that G36 warns if nothing
+ *        would be promoted.
+ * See:   guard_impl.h; include/farshore/core/plan_naming.h;
+ *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include <string.h>
 
@@ -13,7 +15,7 @@
 #include "farshore/core/account_tier.h"
 #include "guard_impl.h"
 
-static bool is_judged(const struct guard_ctx *ctx, const struct plan_stream *stream)
+static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     return stream->naming.is_reclaimed && !plan_is_past_origin(stream) &&
            guard_is_about(ctx, stream);
@@ -28,7 +30,7 @@ static int64_t count_reclaimed(const struct plan *plan)
     return count;
 }
 
-/* ---- tails ---- */
+/* ---- tail mirrors ---- */
 
 static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -51,7 +53,8 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted");
 }
 
-/* The tail mirror is healthy, so a standing waiver of G33:STREAM for its lag must not cover this. */
+/* Report gaps in the mirror under the plain id G33, so that a routine G33:STREAM waiver for tail
+ * mirror lag does not cover them. */
 static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_naming *naming = &stream->naming;
@@ -79,7 +82,7 @@ static void check_tails(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (is_judged(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
+        if (needs_tail_check(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
             (stream->naming.tail == PLAN_TAIL_GAPS ? find_skipped : find_unrecoverable)(ctx,
                                                                                         stream);
         }
@@ -107,17 +110,18 @@ const struct guard guard_tails = {
             "for example because its origin restarted its sequences; that is waived as G33.",
 };
 
-/* ---- room ---- */
+/* ---- storage space ---- */
 
 struct need {
-    int64_t stored;   /* by all replicas */
-    int64_t reserved; /* the same, where max_bytes counts in full */
-    int64_t largest;  /* one replica */
+    int64_t stored;   /* bytes stored by all replicas */
+    int64_t reserved; /* like `stored`, but counting max_bytes in full */
+    int64_t largest;  /* bytes reserved by the largest single replica */
 };
 
-/* account, replicas: of the streams that count; NULL and 0: all. */
-static struct need need_of(const struct plan *plan, bool is_in_memory, const char *account,
-                           int64_t replicas)
+/* Sum the space that reclaimed streams need. account and replicas filter the streams; NULL and 0
+ * match all. */
+static struct need space_needed(const struct plan *plan, bool is_in_memory, const char *account,
+                                int64_t replicas)
 {
     struct need need = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -158,7 +162,7 @@ static void find_over_limit(struct guard_ctx *ctx, const char *account, struct j
     for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
         int64_t left = tier.free_bytes[is_in_memory];
         int64_t needed =
-            need_of(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0).stored;
+            space_needed(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0).stored;
         if (left >= 0 && needed > 0) {
             (void)find_shortage(ctx, "account ", account, needed, left);
         }
@@ -177,10 +181,12 @@ static void find_full_accounts(struct guard_ctx *ctx)
     }
 }
 
-/* Returns how many servers reported. */
+/*
+ * Report a STOP if the standby's servers lack space. Returns the number of servers that responded.
+ */
 static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
-    const struct need need = need_of(ctx->plan, is_in_memory, NULL, 0);
+    const struct need need = space_needed(ctx->plan, is_in_memory, NULL, 0);
     int64_t all = 0, most = 0, count = 0;
     for (struct json_list servers = json_list(json_span_text(ctx->facts->room.servers), "");
          json_list_object(&servers); count++) {
@@ -281,8 +287,8 @@ static void check_second_copy(struct guard_ctx *ctx)
                     "space of the servers is not available without the system account");
         return;
     }
-    int64_t bytes =
-        wide_add(need_of(plan, false, NULL, 0).stored, need_of(plan, true, NULL, 0).stored);
+    int64_t bytes = wide_add(space_needed(plan, false, NULL, 0).stored,
+                             space_needed(plan, true, NULL, 0).stored);
     FIND(ctx, GUARD_GO, 0, "the second copies need ", ready_print_bytes(&need, bytes),
          ", and the servers and accounts have enough space");
 }

@@ -1,7 +1,8 @@
 /*
- * guard_operator.c - who acts, on which plan, and is it written down?
+ * guard_operator.c - guards for the lock, arming, waivers, confirmation, earlier runs and the
+ * journal.
  *
- * Rules: pure: all of it was asked before and stands in the facts, with its age.
+ * Rules: these guards do no I/O. Their inputs were queried earlier, and are in the facts.
  * See:   guard_impl.h; include/farshore/core/plan_facts.h
  */
 #include <string.h>
@@ -10,21 +11,23 @@
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
-#define CALM_NS (3600 * NS_PER_S)      /* between a failover and one that goes back */
-#define ROOM_BYTES (INT64_C(64) << 20) /* for journal and recording */
+#define COOLDOWN_NS (3600 * NS_PER_S) /* reversing a run sooner than this needs a waiver */
+#define MIN_FREE_BYTES                                                                             \
+    (INT64_C(64) << 20) /* free disk space needed for the journal and recording */
 
 static const char *or_unknown(const char *text)
 {
     return text != NULL ? text : "?";
 }
 
-static void judge_holder(struct guard_ctx *ctx)
+static void check_lock_holder(struct guard_ctx *ctx)
 {
     const struct plan_lock *lock = &ctx->facts->lock;
     struct ready_number age;
     switch (lock->state) {
     case LOCK_UNASKED:
-        /* Before a step a run has asked; who only looks may not be able to. */
+        /* A run always queries the lock before a step. A preview may lack the credentials to, so it
+         * only warns. */
         FIND(ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
              "the lock was not queried: ",
              lock->why != NULL ? lock->why : "a run acquires it first");
@@ -61,7 +64,7 @@ static void check_lock(struct guard_ctx *ctx)
     const struct plan_lock *lock = &ctx->facts->lock;
     if (lock->state != LOCK_MISSING || ctx->step != GUARD_ALL ||
         plan_find_step(ctx->plan, "setup") == SIZE_MAX) {
-        judge_holder(ctx);
+        check_lock_holder(ctx);
         return;
     }
     const char *name = ctx->plan->steps[0].region;
@@ -137,7 +140,9 @@ static const struct guard *find_guard(const char *id)
     return NULL;
 }
 
-/* Report a waiver whose bare name fits streams of several accounts. Returns whether it does. */
+/*
+ * Report a waiver whose stream name matches streams in several accounts. Returns true if it does.
+ */
 static bool find_ambiguous(struct guard_ctx *ctx, const char *id, const char *clean)
 {
     struct strbuf candidates;
@@ -191,30 +196,30 @@ const struct guard guard_waivers = {
     .stop = "A waiver names no guard, or one that cannot be waived.",
 };
 
-static void check_sentence(struct guard_ctx *ctx)
+static void check_phrase(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
-    struct strbuf sentence;
+    struct strbuf phrase;
     if (facts->is_dry) {
         NOT_APPLICABLE(ctx, "only a run requires the confirmation phrase");
         return;
     }
-    strbuf_init(&sentence, ctx->report->alloc);
-    plan_phrase(ctx->plan, facts->waivers, facts->waiver_count, &sentence);
-    bool is_typed = !sentence.has_failed && text_equal(facts->typed, sentence.text);
-    bool has_words = facts->typed != NULL && strstr(facts->typed, " waive ") != NULL;
+    strbuf_init(&phrase, ctx->report->alloc);
+    plan_phrase(ctx->plan, facts->waivers, facts->waiver_count, &phrase);
+    bool is_typed = !phrase.has_failed && text_equal(facts->typed, phrase.text);
+    bool mentions_waivers = facts->typed != NULL && strstr(facts->typed, " waive ") != NULL;
     FIND(ctx, is_typed ? GUARD_GO : GUARD_STOP, 0,
-         is_typed ? "confirmed with: " : "the confirmation phrase must be: ", sentence.text,
-         !is_typed && has_words && facts->waiver_count == 0
+         is_typed ? "confirmed with: " : "the confirmation phrase must be: ", phrase.text,
+         !is_typed && mentions_waivers && facts->waiver_count == 0
              ? "; each waiver in the phrase also needs --waive"
              : "");
-    strbuf_destroy(&sentence);
+    strbuf_destroy(&phrase);
 }
 
-const struct guard guard_sentence = {
+const struct guard guard_phrase = {
     .id = "G11",
     .title = "Confirmation phrase",
-    .judge = check_sentence,
+    .judge = check_phrase,
     .remedy =
         "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
     .go = "The confirmation phrase matches the plan's exactly.",
@@ -266,7 +271,7 @@ const struct guard guard_expiry = {
     .stop = "The plan or the arming has expired.",
 };
 
-/* ---- what was, and where we are ---- */
+/* ---- earlier runs, readiness and the journal ---- */
 
 static void check_cooldown(struct guard_ctx *ctx)
 {
@@ -276,10 +281,10 @@ static void check_cooldown(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, -1, "no earlier run is known");
         return;
     }
-    /* A failback is the way home behind a failover, and no second thought. */
-    bool is_back = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) && last->to != NULL &&
-                   text_equal(last->to, ctx->plan->from) && last->age_ns >= 0 &&
-                   last->age_ns < CALM_NS;
+    /* A failback is the normal sequel to a failover, so it does not count as a reversal. */
+    bool is_reversal = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) && last->to != NULL &&
+                       text_equal(last->to, ctx->plan->from) && last->age_ns >= 0 &&
+                       last->age_ns < COOLDOWN_NS;
     const char *ago = last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?";
     enum guard_state state = last->is_acknowledged ? GUARD_GO : GUARD_WARN;
     if (last->is_unfinished) {
@@ -287,7 +292,7 @@ static void check_cooldown(struct guard_ctx *ctx)
                     " is unfinished (last active ", ago,
                     " ago): continue it with farshore run --resume");
     }
-    if (is_back) {
+    if (is_reversal) {
         FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
                     " went in the opposite direction ", ago, " ago");
         SET_REMEDY(ctx, "If you mean to reverse it, accept that with --waive G13.");
@@ -343,7 +348,9 @@ const struct guard guard_readiness = {
     .warn = "One of these checks did not pass.",
 };
 
-/* Without the record of its move, no step deletes an origin or a mirror to keep a name. */
+/*
+ * Warn if move records cannot be stored: a step that needs one would refuse to delete its stream.
+ */
 static void find_no_store(struct guard_ctx *ctx)
 {
     const char *error = ctx->facts->moves.error;
@@ -362,7 +369,7 @@ static void check_journal(struct guard_ctx *ctx)
     const struct plan_journal *journal = &ctx->facts->journal;
     struct ready_number room;
     bool is_known = journal->is_writable == TRI_YES;
-    if (!is_known || (journal->free_bytes >= 0 && journal->free_bytes < ROOM_BYTES)) {
+    if (!is_known || (journal->free_bytes >= 0 && journal->free_bytes < MIN_FREE_BYTES)) {
         FIND(ctx, GUARD_STOP, 0, "the journal cannot be written: ",
              is_known               ? "its disk is full"
              : journal->why != NULL ? journal->why
@@ -370,7 +377,8 @@ static void check_journal(struct guard_ctx *ctx)
              is_known ? ", free space " : "",
              is_known ? ready_print_bytes(&room, journal->free_bytes) : "");
     } else if (journal->is_recorded == TRI_NO && !ctx->facts->is_dry &&
-               ctx->step == GUARD_ALL) { /* half a failover is worse than one without a film */
+               /* not checked mid-run: an unrecorded failover beats a half-finished one */
+               ctx->step == GUARD_ALL) {
         FIND(ctx, GUARD_WARN, 0, "the journal is writable, but the session is not recorded: ",
              or_unknown(journal->unrecorded));
     } else {

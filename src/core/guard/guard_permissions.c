@@ -11,12 +11,13 @@
 struct findings {
     struct guard_ctx *ctx;
     bool wants_required; /* STOPs are reported first, and hide a WARN about the same subject */
-    uint64_t *hashes;    /* of account and subject of each finding */
+    uint64_t *hashes;    /* hash of account and subject for each finding, to skip duplicates */
     uint32_t count, capacity;
     const struct login_permissions *unreported;
 };
 
-/* Several steps may need the same subject. */
+/* True the first time that an account and subject are seen. Several steps may need the same
+ * subject. */
 static bool is_new(struct findings *findings, const struct step_need *need)
 {
     const char *key = need->login->account_key;

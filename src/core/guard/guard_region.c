@@ -1,10 +1,10 @@
 /*
- * guard_region.c - is the old region dead, and can the new one take over?
+ * guard_region.c - guards for region health: is the old region dead, and can the new one take over?
  *
- * Rules: GUARDS.md. Death may be asserted only where nothing is known for certain; a sign of life
- *        is never argued away. A region whose streams were promoted may be fenced while it lives:
- *        that ends a split brain.
- * See:   guard_impl.h; tests/unit/core/guard/test_guard.c
+ * Rules: --assert-death applies only while the verdict is uncertain, and never overrides a sign of
+ *        life. A live region may be fenced if its streams were already promoted, because that ends
+ *        a split brain.
+ * See:   guard_impl.h; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
@@ -26,8 +26,10 @@ static enum verdict verdict_of(const struct guard_ctx *ctx)
     return ctx->model->regions[ctx->from].verdict;
 }
 
-/* Is all that the plan fences an origin whose place was taken? */
-static bool ends_a_split(const struct guard_ctx *ctx)
+/*
+ * True if the plan only fences, and all its origins have already been replaced by promoted mirrors.
+ */
+static bool ends_split_brain(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     bool is_all = plan->stream_count > 0 && verb_has(plan->verb, VERB_ONLY_FENCES);
@@ -37,13 +39,13 @@ static bool ends_a_split(const struct guard_ctx *ctx)
     return is_all;
 }
 
-static bool say_split(struct guard_ctx *ctx)
+static bool report_already_failed_over(struct guard_ctx *ctx)
 {
     if (guard_is_returned(ctx)) {
         FIND(ctx, GUARD_GO, 0, from_name(ctx), " is back, and its streams are already failed over");
         return true;
     }
-    if (!ends_a_split(ctx)) {
+    if (!ends_split_brain(ctx)) {
         return false;
     }
     FIND(ctx, GUARD_GO, 0, "the streams of ", from_name(ctx),
@@ -51,10 +53,10 @@ static bool say_split(struct guard_ctx *ctx)
     return true;
 }
 
-/* For G2 and G3, which are about a region that has to be dead. */
+/* G2 and G3 require a dead region. They do not apply if its streams are already failed over. */
 static bool skip_for_split(struct guard_ctx *ctx)
 {
-    bool is_split = say_split(ctx);
+    bool is_split = report_already_failed_over(ctx);
     if (is_split) {
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);
     }
@@ -85,12 +87,12 @@ static bool is_asserted(const struct guard_ctx *ctx)
     return reason != NULL && reason[0] != '\0' && may_assert(verdict_of(ctx));
 }
 
-static bool is_served(const struct guard_ctx *ctx)
+static bool has_hold_elapsed(const struct guard_ctx *ctx)
 {
     return hold_is_served(ctx->model, ctx->from, ctx->step != GUARD_ALL);
 }
 
-static const char *why_not(enum verdict verdict)
+static const char *explain_not_dead(enum verdict verdict)
 {
     switch (verdict) {
     case VERDICT_PARTITION:
@@ -128,7 +130,8 @@ static void remedy_life(struct guard_ctx *ctx)
     }
 }
 
-/* Neither a failover nor a switchover takes it as it is. */
+/* True if some servers are up, but no majority. Such a region allows neither a failover nor a
+ * switchover. */
 static bool has_lost_most(const struct guard_ctx *ctx)
 {
     struct region_view view;
@@ -139,36 +142,36 @@ static bool has_lost_most(const struct guard_ctx *ctx)
 
 static void check_death(struct guard_ctx *ctx)
 {
-    const struct verdict_view *said = &ctx->verdict;
+    const struct verdict_view *view = &ctx->verdict;
     enum verdict verdict = verdict_of(ctx);
-    const char *word = name_of(&names_verdict, verdict);
+    const char *verdict_name = name_of(&names_verdict, verdict);
     struct ready_number agree;
     struct ready_number of;
-    if (say_split(ctx)) {
+    if (report_already_failed_over(ctx)) {
         return;
     }
     if (is_asserted(ctx)) {
-        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word,
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", verdict_name,
              ", and the operator asserts that it is dead: ", ctx->facts->death_reason);
         return;
     }
-    if (is_served(ctx)) {
-        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word, ", ", ready_print(&agree, said->agree),
-             " of ", ready_print(&of, said->of),
+    if (has_hold_elapsed(ctx)) {
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", verdict_name, ", ",
+             ready_print(&agree, view->agree), " of ", ready_print(&of, view->of),
              " signals agree, and the meta leader has had no contact with it for the whole hold");
         return;
     }
     if (verdict != VERDICT_DOWN) {
-        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", word,
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", verdict_name,
              has_lost_most(ctx) ? ": most of its servers are down, and its streams have no quorum. "
                                   "Stop the remaining servers, then fail over after the hold"
-                                : why_not(verdict));
+                                : explain_not_dead(verdict));
         remedy_life(ctx);
         return;
     }
-    FIND(ctx, GUARD_GO, 0, from_name(ctx), " is DOWN, ", ready_print(&agree, said->agree), " of ",
-         ready_print(&of, said->of), " signals agree",
-         said->dissent[0] != '\0' ? "; disagreeing: " : "", said->dissent);
+    FIND(ctx, GUARD_GO, 0, from_name(ctx), " is DOWN, ", ready_print(&agree, view->agree), " of ",
+         ready_print(&of, view->of), " signals agree",
+         view->dissent[0] != '\0' ? "; disagreeing: " : "", view->dissent);
 }
 
 const struct guard guard_death = {
@@ -191,7 +194,7 @@ const struct guard guard_death = {
 
 static void check_hold(struct guard_ctx *ctx)
 {
-    const struct verdict_view *said = &ctx->verdict;
+    const struct verdict_view *view = &ctx->verdict;
     enum verdict verdict = verdict_of(ctx);
     struct ready_number time;
     struct ready_number hold;
@@ -203,16 +206,16 @@ static void check_hold(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, 0, "the hold is skipped: the operator asserts that the region is dead");
         guard_set_check(ctx, GUARD_NOT_CHECKED);
     } else if (verdict == VERDICT_DOWN) {
-        bool is_known = said->silent_ns >= 0;
+        bool is_known = view->silent_ns >= 0;
         FIND(ctx, GUARD_GO, 0, from_name(ctx), " has been silent for ",
-             is_known ? ready_print_time(&time, said->silent_ns)
+             is_known ? ready_print_time(&time, view->silent_ns)
                       : "longer than farshore has observed",
              "; the hold is ", hold.text);
-    } else if (is_served(ctx)) {
+    } else if (has_hold_elapsed(ctx)) {
         FIND(ctx, GUARD_GO, 0, "the meta leader has had no contact with ", from_name(ctx),
              " for the hold of ", hold.text);
-    } else if (said->hold_left_ns >= 0) {
-        FIND(ctx, GUARD_STOP, 0, ready_print_time(&time, said->hold_left_ns),
+    } else if (view->hold_left_ns >= 0) {
+        FIND(ctx, GUARD_STOP, 0, ready_print_time(&time, view->hold_left_ns),
              " of the hold left: ", from_name(ctx), " may still recover");
     } else {
         FIND(ctx, GUARD_STOP, 0, "the hold of ", hold.text, " has not elapsed: ", from_name(ctx),
@@ -238,8 +241,10 @@ const struct guard guard_hold = {
     .stop = "The hold is still running, or the region is flapping.",
 };
 
-/* How long we have looked without a stand-still of our own. */
-static int64_t looked_ns(const struct model *model)
+/*
+ * How long farshore has been observing since it started, or since this process was last suspended.
+ */
+static int64_t observed_ns(const struct model *model)
 {
     int64_t since_ns = wide_later(model->begun_mono_ns, model->refill_mono_ns);
     return since_ns == NEVER ? 0 : wide_count(model->mono_ns - since_ns);
@@ -256,9 +261,9 @@ static void check_life(struct guard_ctx *ctx)
         return;
     }
     bool is_fresh = age_ns >= 0 && age_ns < fresh_ns;
-    if (!is_fresh && verdict_of(ctx) != VERDICT_DOWN && looked_ns(ctx->model) < fresh_ns) {
+    if (!is_fresh && verdict_of(ctx) != VERDICT_DOWN && observed_ns(ctx->model) < fresh_ns) {
         FIND(ctx, GUARD_STOP, age_ns, from_name(ctx), " has been observed for only ",
-             ready_print_time(&age, looked_ns(ctx->model)), "; it must show no sign of life for ",
+             ready_print_time(&age, observed_ns(ctx->model)), "; it must show no sign of life for ",
              ready_print_time(&least, fresh_ns));
         return;
     }
@@ -288,22 +293,22 @@ const struct guard guard_life = {
             "live region needs a switchover.",
 };
 
-/* ---- its return ---- */
+/* ---- the old region's return ---- */
 
-/* Has it told its config since it came back? */
-static bool has_told(const struct guard_ctx *ctx, const struct stream_row *origin)
+/* True if the origin has reported its config since its region came back. */
+static bool has_fresh_config(const struct guard_ctx *ctx, const struct stream_row *origin)
 {
     int64_t back_ns = ctx->model->regions[ctx->from].back_mono_ns;
     return origin->config_mono_ns != NEVER && origin->config_mono_ns > back_ns;
 }
 
 /*
- * A run that stopped long ago may be gone on with when all of it is over: the streams are home, and
- * what is made on their mirrors stands in the way of the next failover. The plan may be older than its own
- * promotions, so that both streams are judged as they are now.
+ * Stop an old run that is resumed after the streams were failed back: its changes to the mirrors
+ * would obstruct the next failover. The plan may predate its own promotions, so both streams are
+ * read from the live model. Returns true if it reported a STOP.
  */
-static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
-                     const struct stream_row *origin)
+static bool find_obsolete_run(struct guard_ctx *ctx, const struct plan_stream *stream,
+                              const struct stream_row *origin)
 {
     const struct model *model = ctx->model;
     uint32_t copy = stream->mirror != NULL
@@ -311,7 +316,7 @@ static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
                         : ROW_NONE;
     bool is_copy = copy != ROW_NONE && model->streams[copy].mirror != ROW_NONE;
     if (ctx->step == GUARD_ALL || !guard_is_about(ctx, stream) || !is_copy ||
-        !has_told(ctx, origin) || config_is_parked(origin->raw_config)) {
+        !has_fresh_config(ctx, origin) || config_is_parked(origin->raw_config)) {
         return false;
     }
     FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and ", stream->origin,
@@ -319,14 +324,15 @@ static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
     return true;
 }
 
-/* Returns whether the origin takes writes beside its promoted mirror, or may. */
-static bool find_rival(struct guard_ctx *ctx, const struct plan_stream *stream,
-                       const struct stream_row *origin)
+/* Report a STOP if the origin accepts writes, or might, although its mirror is promoted. Returns
+ * true if so. */
+static bool find_split_brain(struct guard_ctx *ctx, const struct plan_stream *stream,
+                             const struct stream_row *origin)
 {
     if (!stream->is_promoted) {
         return false;
     }
-    if (!has_told(ctx, origin)) {
+    if (!has_fresh_config(ctx, origin)) {
         FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not reported whether ",
              stream->origin, " is fenced");
         return true;
@@ -352,8 +358,8 @@ static void check_return(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->origin);
         if (row != ROW_NONE && !plan_is_past_origin(stream) &&
-            (say_home(ctx, stream, &model->streams[row]) ||
-             find_rival(ctx, stream, &model->streams[row]))) {
+            (find_obsolete_run(ctx, stream, &model->streams[row]) ||
+             find_split_brain(ctx, stream, &model->streams[row]))) {
             is_found = true;
         }
     }
@@ -376,9 +382,10 @@ const struct guard guard_return = {
     .stop = "The old primary is back, and an origin has the same subjects as its promoted stream.",
 };
 
-/* ---- who takes over ---- */
+/* ---- meta quorum and standby ---- */
 
-/* A leader that has just lost its quorum still responds for some seconds. */
+/* Without the system account, a response proves little: a leader responds for seconds after losing
+ * quorum. */
 static void check_meta_leader(struct guard_ctx *ctx)
 {
     if (ctx->model->meta.has_quorum == TRI_YES) {
@@ -391,13 +398,15 @@ static void check_meta_leader(struct guard_ctx *ctx)
                "servers to restore the quorum: a rescue needs the system account.");
 }
 
-/* Without the system account, a region's streams show whether enough of its servers run. */
+/* Without the system account, stream leaders are the only evidence that enough of a region's
+ * servers are up. */
 static void check_stream_leaders(struct guard_ctx *ctx, uint32_t region)
 {
     const struct reach_row *poll = model_find_reach(ctx->model, region, ROW_NONE);
     const char *name = ctx->model->regions[region].name;
     struct ready_number led, all;
-    /* A run creates and moves streams, which then elect their leaders. */
+    /* During a run, new and moved streams are briefly leaderless, so this is checked only
+     * beforehand. */
     if (ctx->step != GUARD_ALL || poll == NULL || poll->responses >= poll->requests) {
         NOT_CHECKED(ctx, name, " responds, but its servers are " NO_SYSTEM_ACCOUNT_TEXT);
         return;
@@ -431,7 +440,7 @@ static void check_quorum(struct guard_ctx *ctx)
     }
     struct quorum_advice advice;
     view_quorum_advice(ctx->model, &advice);
-    bool is_final = meta.has_quorum != TRI_NO && /* else the advice says it */
+    bool is_final = meta.has_quorum != TRI_NO && /* otherwise the advice text covers it */
                     versions_all_from(ctx->model, ctx->from, 2, 15, 0) == TRI_NO;
     FIND(ctx, GUARD_STOP, meta.leader_age_ns,
          advice.text[0] != '\0' ? advice.text : "no meta leader is known yet",
@@ -458,7 +467,7 @@ const struct guard guard_quorum = {
 static void check_standby(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
-    /* Who takes its own subjects back needs nobody else. */
+    /* An unfence needs only the fenced region, so check that region instead of the standby. */
     uint32_t region = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) ? ctx->from : ctx->to;
     const struct region_row *row = &model->regions[region];
     struct region_view view;
@@ -466,7 +475,8 @@ static void check_standby(struct guard_ctx *ctx)
     struct ready_number all;
     struct ready_number age;
     view_region(model, region, &view);
-    /* A stand-still of our own counts: what was true before it may be true no more. */
+    /* Time during which this process was suspended counts too, because the data may have gone stale
+     * meanwhile. */
     int64_t age_ns = row->last_mono_ns == NEVER ? -1 : model->mono_ns - row->last_mono_ns;
     if (age_ns < 0 || age_ns > FRESH_NS || !view_region_responds(model, region)) {
         FIND(ctx, GUARD_STOP, age_ns, view.name, age_ns < 0 ? " has " : " last responded ",
@@ -504,7 +514,7 @@ const struct guard guard_standby = {
     .stop = "At most half of these servers respond, or none did in the last 5 s.",
 };
 
-/* ---- both live ---- */
+/* ---- plans that need both regions ---- */
 
 static void check_both(struct guard_ctx *ctx)
 {
@@ -517,7 +527,9 @@ static void check_both(struct guard_ctx *ctx)
              name_of(&names_verdict, view.verdict), ": this plan needs both regions to be healthy");
         return;
     }
-    /* Not in its middle, when it is better to go on. */
+    /*
+     * Wait for verdict.clear only before the run starts. Once it has started, finishing is safer.
+     */
     bool is_home = ctx->step == GUARD_ALL && verb_has(ctx->plan->verb, VERB_DEMOTES);
     if (is_home && ctx->verdict.clear_left_ns >= 0) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name,
@@ -544,7 +556,7 @@ const struct guard guard_both = {
     .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,
     .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,
     .waiver = WAIVE_WARN,
-    .is_root_cause = true, /* of unknown configs, consumers and mirrors */
+    .is_root_cause = true, /* explains unknown configs, consumers and mirrors */
     .remedy =
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "
         "plan failover`. While most of its servers respond, you can accept it with --waive G26.",

@@ -1,10 +1,10 @@
 /*
- * guard_streams.c - who writes, and what hangs on the streams.
+ * guard_streams.c - guards for fences, subject ownership, retention, disk space and mirrors.
  *
- * How:   with GUARD_ALL all streams of the plan are judged; before a step the one that it is about,
- *        by what STREAM.NAMES said a moment ago.
- * Rules: no server checks the subjects of a restored stream, so nobody else may have them: what was
- *        not told is a STOP before a step.
+ * How:   GUARD_ALL checks all of the plan's streams. Before a step, only that step's stream is
+ *        checked, against a fresh STREAM.NAMES response.
+ * Rules: servers do not check a restored stream's subjects for overlap, so farshore must. Before a
+ *        step, an unknown owner of a subject is a STOP.
  * See:   guard_impl.h; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
@@ -15,14 +15,14 @@
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
 
-/* ---- who has the subjects ---- */
+/* ---- subject ownership ---- */
 
-/* What was told of one stream's subjects. */
+/* What STREAM.NAMES reported about one stream's subjects. */
 struct owners {
-    bool is_reported;    /* of each of them */
-    const char *other;   /* who has one and may not; NULL nobody */
-    const char *subject; /* that one */
-    bool is_origin;      /* the origin has one still */
+    bool is_reported;    /* there was a response for every subject */
+    const char *other;   /* an unexpected stream that owns one of the subjects, or NULL */
+    const char *subject; /* the subject that `other` owns */
+    bool is_origin;      /* the origin still owns one of the subjects */
 };
 
 static bool is_allowed(const struct guard_ctx *ctx, const struct plan_stream *stream,
@@ -78,7 +78,8 @@ static void find_unneeded(struct guard_ctx *ctx)
 
 /* ---- the fence ---- */
 
-/* Report an unseen origin whose servers refuse the fence. Returns whether there is one. */
+/* Report a STOP if an unseen origin's servers are flagged offline, and so refuse the fence. Returns
+ * true if so. */
 static bool find_unopened(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -100,7 +101,8 @@ static bool find_unopened(struct guard_ctx *ctx)
     return true;
 }
 
-/* Without the system account nothing can reopen the window. Returns whether that matters now. */
+/* Without the system account, a closed fence window cannot be reopened. Returns true if that caused
+ * a finding. */
 static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
 {
     if (window == FENCE_CLOSED) {
@@ -119,7 +121,7 @@ static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
     return true;
 }
 
-static void judge_window(struct guard_ctx *ctx)
+static void check_fence_window(struct guard_ctx *ctx)
 {
     const char *verb =
         ctx->plan->verb == VERB_FENCE ? ": `farshore plan reopen` reopens the fence window" : "";
@@ -174,7 +176,7 @@ static void check_fence(struct guard_ctx *ctx)
     const struct plan *plan = ctx->plan;
     uint32_t count = 0;
     if (guard_has_step(ctx, STEP_FENCES)) {
-        judge_window(ctx);
+        check_fence_window(ctx);
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -222,8 +224,8 @@ const struct guard guard_fence = {
 
 /* ---- exactly one writer ---- */
 
-/* Another stream of the survey that would capture the same; NULL none. */
-static const char *find_rival(const struct guard_ctx *ctx, const struct plan_stream *stream)
+/* The name of another scanned stream whose subjects overlap with this stream's, or NULL. */
+static const char *find_overlap(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct ready_facts *survey = ctx->facts->survey;
     if (survey == NULL || stream->subjects == NULL) {
@@ -245,11 +247,12 @@ static const char *find_rival(const struct guard_ctx *ctx, const struct plan_str
     return NULL;
 }
 
-/* Returns whether the servers reported who has the stream's subjects. */
-static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream)
+/* Check that no other stream owns the subjects. Returns true if the servers reported all their
+ * owners. */
+static bool check_writer(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct owners owners = owners_of(ctx, stream);
-    const char *rival = owners.other == NULL ? find_rival(ctx, stream) : NULL;
+    const char *rival = owners.other == NULL ? find_overlap(ctx, stream) : NULL;
     if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted) {
         FIND_REASON(ctx, "promoted", stream->account, stream->origin, GUARD_STOP, 0, stream->mirror,
                     " has replaced ", stream->origin,
@@ -276,7 +279,7 @@ static void check_writers(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->lack == NULL && !stream->is_relocated && guard_is_about(ctx, stream)) {
             count++;
-            unknown += judge_writer(ctx, stream) ? 0 : 1;
+            unknown += check_writer(ctx, stream) ? 0 : 1;
         }
     }
     if (guard_has_found(ctx)) {
@@ -307,9 +310,9 @@ const struct guard guard_writers = {
         "The subjects were not queried for the plan. A run queries them before each step.",
 };
 
-/* ---- what hangs on them ---- */
+/* ---- retention, disk space, probes and mirrors ---- */
 
-/* Of the last finding, whose id names the stream. */
+/* Set the last finding's remedy to one that quotes its id, which includes the stream name. */
 static void remedy_retention(struct guard_ctx *ctx)
 {
     const struct guard_report *report = ctx->report;
@@ -335,8 +338,9 @@ static bool is_any_relocated(const struct plan *plan)
     return at < plan->stream_count;
 }
 
-/* Every message up to this one was acknowledged. From 2.14 on, a mirror keeps some in the origin. */
-static uint64_t last_finished(const struct model *model, const struct stream_row *origin)
+/* The highest sequence up to which all messages were acknowledged. It can exceed first_seq, because
+ * from 2.14 on a mirror holds back the deletion of some acknowledged messages. */
+static uint64_t last_acked_seq(const struct model *model, const struct stream_row *origin)
 {
     uint64_t floor = origin->first_consumer != ROW_NONE ? UINT64_MAX : 0;
     for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
@@ -345,7 +349,8 @@ static uint64_t last_finished(const struct model *model, const struct stream_row
     return floor >= origin->first_seq ? floor : origin->first_seq - 1;
 }
 
-/* It keeps its retention, and its consumers their ack floors as they were sampled last. */
+/* Report redeliveries for a reclaimed stream, whose consumers restart at their last sampled ack
+ * floors. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
@@ -355,7 +360,7 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     int64_t count = mirror != ROW_NONE ? model->streams[mirror].msgs : 0;
     if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
         int64_t after = wide_signed(model->streams[mirror].last_seq) -
-                        wide_signed(last_finished(model, &model->streams[origin]));
+                        wide_signed(last_acked_seq(model, &model->streams[origin]));
         count = wide_clamp(after, 0, count);
         if (after <= 0) {
             FIND(ctx, GUARD_GO, 0, stream->origin, " keeps its retention ", stream->retention, ": ",
@@ -428,7 +433,8 @@ static int64_t bytes_of(const struct guard_ctx *ctx, const char *account, const 
     return row != ROW_NONE ? ctx->model->streams[row].bytes : 0;
 }
 
-/* What the plan saves of it on this disk: an old origin that is deleted, a mirror that is restored. */
+/* Local disk space for this stream's snapshots: of an origin before deletion, and of a mirror to be
+ * restored. */
 static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     enum plan_verb verb = ctx->plan->verb;
@@ -481,7 +487,8 @@ const struct guard guard_room = {
     .stop = "There is less free space than that.",
 };
 
-/* A moved stream's subjects do not change hands, and a reclaimed bucket's config is read back. */
+/* Relocated streams keep their subjects, and reclaimed buckets are verified by their config, so
+ * neither is probed. */
 static bool needs_no_probe(const struct plan *plan, const struct plan_step *step)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -498,7 +505,7 @@ static void check_verify(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number count;
-    int64_t asked = 0;
+    int64_t probed = 0;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step) &&
@@ -507,12 +514,12 @@ static void check_verify(struct guard_ctx *ctx)
                         "cannot send a write probe to ", step->stream,
                         ": its first subject is not a plain subject");
         }
-        asked += step->kind == DO_VERIFY && step->subject != NULL ? 1 : 0;
+        probed += step->kind == DO_VERIFY && step->subject != NULL ? 1 : 0;
     }
     if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, ready_print(&count, asked),
-             asked == 1 ? " stream gets" : " streams get", " a write probe to verify the result");
-        guard_set_check(ctx, asked > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, probed),
+             probed == 1 ? " stream gets" : " streams get", " a write probe to verify the result");
+        guard_set_check(ctx, probed > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
     }
 }
 

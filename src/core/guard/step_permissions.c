@@ -1,8 +1,8 @@
 /*
- * step_permissions.c - hold the subjects that steps declare against the permissions of their logins.
+ * step_permissions.c - check the subjects that steps declare against their logins' permissions.
  *
- * How:   most logins allow a request for every stream. That is tested once for each kind and login, so
- *        that a plan with thousands of steps does not read the allow lists thousands of times.
+ * How:   most logins allow a request for every stream. That is tested once for each kind and login,
+ *        so that a plan with thousands of steps does not read the allow lists thousands of times.
  * See:   tests/unit/core/access/test_guard_permissions.c
  */
 #include "farshore/core/plan_permissions.h"
@@ -14,7 +14,7 @@
 #define LOGIN_KINDS (SUBJECT_BY_SYS + 1)
 #define NAME_BYTES 256
 
-/* As the API chooses a connection: the region's own, else another region's. */
+/* Choose the login that the API layer would use: the region's own, else another region's. */
 static const struct login_permissions *find_login(const struct need_search *search,
                                                   enum subject_login by, const char *region,
                                                   const char *key)
@@ -79,7 +79,8 @@ static void test_step(const struct need_search *search, const struct plan_step *
                                         .interim = read_name(step, PLAN_INTERIM, interim),
                                         .tail = read_name(step, PLAN_TAIL, tail),
                                         .trial = trial};
-    /* A step that only waits for the effect of another one, or for consumers that nobody knows yet. */
+    /* Nothing is required of a step that only waits for another step's effect, or that adopts
+     * consumers not yet known. */
     bool may_send_nothing = (step->is_read && step_kind_has(step->kind, STEP_SENDS)) ||
                             (step->kind == DO_ADOPT && step->consumer == NULL);
     for (const struct step_subject *entry = step_subjects_of(step->kind)->list;

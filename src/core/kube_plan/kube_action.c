@@ -122,7 +122,8 @@ static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
     return plan_keep_end(ctx->plan, &text);
 }
 
-/* For people, with placeholders for what the step reads. NULL: it sends nothing. */
+/* Format the request for display, with placeholders for values read at run time. NULL if the step
+ * sends nothing. */
 static const char *print_request(struct plan *plan, const struct plan_step *step)
 {
     static const struct kube_step_input input = {
@@ -142,7 +143,7 @@ static const char *print_request(struct plan *plan, const struct plan_step *step
     return request;
 }
 
-/* "kube-scale.rg2/shop/api", and "kube-scale.rg2/shop/statefulset/cache". */
+/* Build a step id such as "kube-scale.rg2/shop/api" or "kube-scale.rg2/shop/statefulset/cache". */
 static const char *print_id(struct plan *plan, const char *region, enum plan_kind kind,
                             const struct kube_object *object)
 {

@@ -44,7 +44,7 @@ bool kube_step_is_name(const char *text)
     return is_name_part(text, strlen(text));
 }
 
-/* "apps/v1" */
+/* True for a group and version such as "apps/v1". */
 static bool is_api(const char *text)
 {
     size_t length = strcspn(text, "/");
@@ -139,8 +139,8 @@ static void put_operation(const struct kube_step_input *input, struct json_out *
     json_close(out, ']');
     json_raw(out, "sync", "{\"prune\":false,\"syncStrategy\":{\"hook\":{}}}");
     json_close(out, '}');
-    /* Argo CD merges the operation into the last one's state, and later sync waves would use that
-     * one's resources and revision. Its own API server clears the state in the same way. */
+    /* Clear the previous operation's state, as Argo CD's API server does. Otherwise Argo CD merges
+     * the two, and later sync waves use the previous resources and revision. */
     json_raw(out, "status", "{\"operationState\":null}");
 }
 

@@ -10,7 +10,7 @@
 #include "kube_plan_impl.h"
 
 #define API "velero.io/v1"
-#define BACKUP_PART_BYTES 200 /* of a Restore's name, which has 253 at most */
+#define BACKUP_PART_BYTES 200 /* the backup's share of a Restore's name (at most 253 bytes) */
 
 void kube_restore_name(const char *backup, unsigned failed, char out[KUBE_STEP_NAME_BYTES])
 {
@@ -29,7 +29,7 @@ void kube_restore_name(const char *backup, unsigned failed, char out[KUBE_STEP_N
     }
 }
 
-/* NULL: there is none to restore, which is noted. */
+/* Returns NULL, and adds a note with the reason, if there is no backup to restore. */
 static const struct evt_kube_backup *choose_backup(struct kube_ctx *ctx)
 {
     const char *name = ctx->request->backup;
@@ -85,7 +85,8 @@ static void note_age(struct kube_ctx *ctx, const struct evt_kube_backup *backup)
     }
 }
 
-/* While it is read-only, Velero neither writes nor expires a backup there during the restore. */
+/* Make the backup's storage location read-only, so that Velero cannot write or expire backups there
+ * during the restore. */
 static void take_location(struct kube_ctx *ctx, const struct evt_kube_backup *backup)
 {
     const struct kube_side *side = &ctx->kube->target;

@@ -1,10 +1,11 @@
 /*
- * plan.c - a failover as data: make a plan from the model, facts and a verb.
+ * plan.c - build a plan from the model, the facts and a verb.
  *
- * Why:   what is shown, confirmed and hashed must be what is sent.
- * How:   regions first; then the verb's descriptor (verb.h) selects the streams and adds the steps.
- * Rules: same model, same plan. What is old or lost changes no step, so that a plan stays the same
- *        plan while an operator reads it.
+ * Why:   the requests that are shown, confirmed and hashed must be the ones that are sent.
+ * How:   choose the regions; then the verb's descriptor (verb.h) selects the streams and adds the
+ *        steps.
+ * Rules: the same model gives the same plan. Ages and loss estimates affect no step, so the plan
+ *        does not change while an operator reads it.
  * See:   include/farshore/core/plan.h; tests/unit/core/plan/test_plan.c
  */
 #include "farshore/core/plan.h"
@@ -118,11 +119,11 @@ void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait)
     }
 }
 
-/* Create farshore's own streams. Its requests leave before the lock can exist, so the caller of the
- * executor sends them; the step itself only reads the result back. */
+/* Create farshore's own streams. The lock cannot exist before they do, so the executor's caller
+ * sends the requests, and the step only verifies the result. */
 DEFINE_STEP_KIND(setup, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
-/* Only where the meta leader has said that there is no lock bucket. */
+/* Add the setup step, but only if the meta leader reported that the lock bucket does not exist. */
 static void add_setup(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -174,11 +175,13 @@ size_t plan_find_step(const struct plan *plan, const char *id)
 
 /* ---- the plan ---- */
 
-/* A second failover would only find what the first one left, and be one more run that may stop. */
-static void find_all_moved(struct plan *plan)
+/* Refuse to repeat a failover that has nothing left to do: it would only add a run that might stop
+ * halfway. */
+static void refuse_if_already_failed_over(struct plan *plan)
 {
     bool is_left = plan->kube != NULL && plan->kube->is_unfinished, is_any_moved = false;
-    /* Only the operator knows whether custom steps are left: a guard asks. */
+    /* Only the operator knows whether custom steps still have to run, so assume that they do; G47
+     * warns. */
     is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
@@ -231,7 +234,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan_take_leads(&ctx);
         plan_part_kube.take(&ctx);
         plan_part_custom.take(&ctx);
-        find_all_moved(plan);
+        refuse_if_already_failed_over(plan);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
     }

@@ -1,9 +1,11 @@
 /*
- * plan_accounts.c - the accounts of a plan: their keys, and whether the operator has a login in each.
+ * plan_accounts.c - the accounts of a plan: their keys, and whether the operator has a login in
+ * each.
  *
- * Why:   a request acts in the account of its connection, whatever stream was meant.
- * Rules: accounts are compared by key. Streams are left out of a plan only when every login's account is
- *        known and none is theirs; while one is unknown they stay in it, and stop it.
+ * Why:   a request acts in its connection's account, so the wrong login could change another stream
+ *        of the same name.
+ * Rules: accounts are compared by key. A stream is left out only if every login's account is known
+ *        and none matches. While any is unknown, the stream stays in the plan and blocks it.
  * See:   tests/unit/core/plan/test_plan_accounts.c
  */
 #include "plan_accounts.h"
@@ -61,7 +63,9 @@ const char *plan_home_account(const struct plan_ctx *ctx)
     return name != NULL ? plan_keep(ctx->plan, name) : NULL;
 }
 
-/* Streams and steps come in runs of one account, which share one copy of its key. */
+/*
+ * Caches the last account's key, so that consecutive streams and steps of one account share a copy.
+ */
 struct last_key {
     const char *account, *key;
 };

@@ -9,7 +9,7 @@
 /* Is it certain that no `operator.app` login is in the account with this display name? */
 bool plan_is_foreign(const struct plan_ctx *ctx, const char *account);
 
-/* Why no request can be sent in the account; NULL when one can, or when the logins were not asked. */
+/* Why no request can be sent in the account. NULL if one can, or if the logins were not queried. */
 const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account);
 
 /* The display name of the account that has farshore's buckets; NULL unknown. */

@@ -1,8 +1,9 @@
 /*
- * plan_config.c - configs that were read right now, and what becomes of them when a step is made.
+ * plan_config.c - merge a step's planned changes into a freshly read stream config.
  *
- * Facts: STREAM.INFO adds to `metadata` which version and API level answers, from 2.11 on; JSZ, where the
- *        model has its configs from, does not. Without both members the two are the same text.
+ * Facts: from 2.11 on, STREAM.INFO adds the server's version and API level to `metadata`. JSZ, the
+ *        model's source of configs, does not. Apart from those two members the configs are
+ *        identical.
  * See:   include/farshore/core/plan_step.h; tests/unit/core/plan/test_plan_config.c
  */
 #include <string.h>
@@ -13,7 +14,7 @@
 #include "farshore/core/json.h"
 #include "plan_impl.h"
 
-#define MEMBERS_MOST 20 /* that a plan changes */
+#define MEMBERS_MOST 20 /* the most config members that one step changes */
 
 bool plan_is_set(const char *config, size_t config_bytes, const char *name)
 {
@@ -34,7 +35,9 @@ static bool is_empty(const char *object)
     return json_next(&in) == JSON_OBJECT && !json_key(&in) && !in.has_failed;
 }
 
-/* Append a config with some members of its metadata changed; an empty one is left out. */
+/*
+ * Append the config with its metadata edited. The `metadata` member is omitted if it ends up empty.
+ */
 static enum fs_status edit_metadata(const char *config, size_t config_bytes,
                                     const struct edit *edits, size_t count, struct strbuf *out,
                                     struct err *err)
@@ -81,9 +84,11 @@ const char *plan_edit_metadata(struct plan *plan, const char *config, const char
     return plan_keep_end(plan, &text);
 }
 
-/* What a server told, without what it adds, and with the mark that the plan's config has. */
-static enum fs_status read_told(const char *reported, size_t reported_bytes, const char *config,
-                                size_t config_bytes, struct strbuf *out, struct err *err)
+/* Append the reported config without the server-added metadata, and with the planned config's
+ * PLAN_READERS. */
+static enum fs_status normalise_reported(const char *reported, size_t reported_bytes,
+                                         const char *config, size_t config_bytes,
+                                         struct strbuf *out, struct err *err)
 {
     struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_READERS, NULL}};
     struct json_span value = plan_find_mark(json_span(config, config_bytes));
@@ -100,7 +105,7 @@ static enum fs_status read_told(const char *reported, size_t reported_bytes, con
     return status;
 }
 
-/* What was told, with these members as the plan's config has them. */
+/* Append the reported config, with the members named in `edits` taken from the planned config. */
 static enum fs_status renew(const char *reported, size_t reported_bytes, const char *config,
                             size_t config_bytes, struct edit *edits, size_t edit_count,
                             struct strbuf *out, struct err *err)
@@ -119,9 +124,9 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
         }
     }
     strbuf_init(&fresh, out->alloc);
-    enum fs_status status =
-        has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                   : read_told(reported, reported_bytes, config, config_bytes, &fresh, err);
+    enum fs_status status = has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                       : normalise_reported(reported, reported_bytes, config,
+                                                            config_bytes, &fresh, err);
     if (status == ST_OK) {
         status = edit_object(fresh.text, fresh.length, edits, edit_count, out, err);
     }
@@ -159,7 +164,7 @@ size_t plan_mirror_edits(struct edit edits[PLAN_MIRROR_EDITS])
         edits[i] = (struct edit){
             is_common ? members[i] : plan_primary_members[i - ARRAY_COUNT(members)], NULL};
     }
-    return PLAN_MIRROR_EDITS - PLAN_SHARED_MEMBERS; /* those stand at the end */
+    return PLAN_MIRROR_EDITS - PLAN_SHARED_MEMBERS; /* the shared members come last */
 }
 
 enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, const char *config,

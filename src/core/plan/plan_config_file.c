@@ -22,7 +22,7 @@ static enum fs_status invalid(struct err *err, const char *text)
     return err_set(err, ST_INVALID, "%s", text);
 }
 
-/* The text is valid JSON. */
+/* Append the JSON, which must be valid, without white space between tokens. */
 static void put_compact(struct strbuf *out, struct json_span json)
 {
     bool is_in_string = false, is_escaped = false;
@@ -89,7 +89,7 @@ static const char *check_config(struct json_span config)
     if (config_is_fenced(config.text, config.length)) {
         return "this is the config of a fenced stream: give a config from before the fence";
     }
-    /* A fence replaces the whole config: defaults must not stand in for what was left out. */
+    /* A fence replaces the whole config, so server defaults would overwrite any omitted member. */
     if (json_type(config, "retention") != JSON_STRING ||
         json_type(config, "storage") != JSON_STRING || !json_has(config, "num_replicas")) {
         return "the config lacks \"retention\", \"storage\" or \"num_replicas\": give the whole "
@@ -114,7 +114,8 @@ static enum fs_status take_parts(struct json_span file, struct plan_config_parts
     if (!text_is_clean(config.text, config.length)) {
         return invalid(err, "the config contains control characters or invalid UTF-8");
     }
-    /* STREAM.LIST names the meta leader's cluster for a stream that is offline. */
+    /* Trust cluster.name only if there is a leader: for an offline stream, STREAM.LIST gives the
+     * meta leader's cluster. */
     if (!put_name(&out->cluster, json_get(config, "placement.cluster")) &&
         json_has(cluster, "leader")) {
         (void)put_name(&out->cluster, json_get(cluster, "name"));

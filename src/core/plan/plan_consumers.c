@@ -1,10 +1,10 @@
 /*
- * plan_consumers.c - steps that create a consumer again on the stream that replaces its own.
+ * plan_consumers.c - steps that recreate consumers on the stream that replaces their origin.
  *
- * consumer_fit() decides which consumers are created, and what changes in their configs. This file adds
- * where each one starts.
+ * consumer_fit() decides which consumers are created, and how their configs change. This file adds
+ * their start positions.
  *
- * See: core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
+ * See:   core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
  */
 #include <string.h>
 
@@ -20,7 +20,8 @@ static const char *create_body(struct plan *plan, const char *target, const char
                 ",\"action\":\"create\"}");
 }
 
-/* All that it was, but for where it begins. */
+/* A create request with the consumer's own config, changed only to start at the named value
+ * start_seq. */
 static const char *resuming_body(struct plan *plan, const char *target, const char *raw)
 {
     struct edit edits[] = {{"opt_start_time", NULL},
@@ -76,7 +77,7 @@ const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *se
                              : row->config;
 }
 
-/* "; changed to fit: num_replicas 1", or "". */
+/* A title suffix such as "; changed to fit: num_replicas 1", or "" if the config is unchanged. */
 static const char *describe_adapted(struct plan *plan, const struct consumer_set *set,
                                     const struct consumer_fit *row)
 {
@@ -96,7 +97,7 @@ void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
     step->title = JOIN(plan, step->title, describe_adapted(plan, set, row));
 }
 
-/* ---- a dead origin's ---- */
+/* ---- consumers of a dead origin ---- */
 
 static bool has_policy(const char *config, const char *policy)
 {
@@ -104,8 +105,9 @@ static bool has_policy(const char *config, const char *policy)
 }
 
 /*
- * For one whose ack floor is unknown: its own config. "new" and "last" would be evaluated again, now, and
- * skip what the lost consumer had not processed; a start sequence means nothing in a renumbered stream.
+ * A create request for a consumer whose ack floor is unknown. It keeps its deliver policy if that
+ * is safe, else gets "all": "new" and "last" would skip unprocessed messages, and a start sequence
+ * is meaningless in a renumbered stream.
  */
 static const char *redelivering_body(struct plan *plan, const struct plan_stream *stream,
                                      const char *config)
@@ -116,10 +118,8 @@ static const char *redelivering_body(struct plan *plan, const struct plan_stream
     return (is_kept ? create_body : deliver_all_body)(plan, stream->successor, config);
 }
 
-/*
- * What it acknowledged beyond the mirror's end is lost, and those sequences will be those of new
- * messages, which must be delivered. done_seq UINT64_MAX: it is done with all that the mirror has.
- */
+/* Set the start position, capped at the mirror's last sequence: new messages reuse the higher
+ * sequences, and must be delivered. done_seq UINT64_MAX skips everything that the mirror has. */
 static void add_position(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct consumer_target *target, uint64_t done_seq,
                          struct plan_step *step)
@@ -207,7 +207,8 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
         if (consumer_is_left_out(row)) {
             continue;
         }
-        /* Later sequences are those of new messages now, which must be delivered. */
+        /* Cap the ack floor at `replicated`: higher sequences now belong to new messages, which
+         * must be delivered. */
         uint64_t done_seq = done_seq_of(plan, row);
         json_open(out, NULL, '{');
         json_text(out, "name", row->name);

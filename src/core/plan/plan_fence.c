@@ -1,12 +1,14 @@
 /*
- * plan_fence.c -  steps that keep two regions from writing: rescue, reopen, fence, unfence, keeper.
+ * plan_fence.c - steps that prevent split brain: rescue, reopen, fence, unfence and the fence
+ * watchdog.
  *
- * Facts: servers from 2.11.4 on refuse to update a stream all of whose peers they have flagged
- *        offline. They believe in a peer again when its last STATSZ comes with the next number;
- *        without its `jetstream` nothing can be placed there meanwhile. Its own goodbye takes that
- *        back. Measured on 2.12.15 and 2.15.2.
- * Rules: whether the window is open by now changes no step, so that a plan made before it closed is
- *        the same plan after: the step finds out by itself whether it is needed.
+ * Facts: from 2.11.4 on, servers refuse to update a stream whose peers are all flagged offline.
+ *        They consider a peer online again if its last STATSZ is republished with the next sequence
+ *        number. Removing `jetstream` from that message prevents new placements on the peer, and
+ *        publishing the peer's SHUTDOWN event marks it offline again. Measured on 2.12.15 and
+ *        2.15.2.
+ * Rules: the steps do not depend on whether the fence window is still open, so a plan stays valid
+ *        after it closes. The announce step decides at run time whether it is needed.
  * See:   plan.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
@@ -21,7 +23,7 @@
 /* ---- rescue ---- */
 
 struct peers {
-    int64_t all, elsewhere, answering; /* elsewhere: neither in the region that is lost, nor lost */
+    int64_t all, elsewhere, answering; /* elsewhere: outside the dead region, and not down */
 };
 
 static struct peers count_peers(const struct plan_ctx *ctx)
@@ -42,14 +44,16 @@ static struct peers count_peers(const struct plan_ctx *ctx)
     return peers;
 }
 
-/* By the numbers of peers, not by the moment: a leader is believed in for 17 s after its death. */
+/*
+ * Decide by peer counts, not by the current meta state: a dead leader is still reported for 17 s.
+ */
 static bool needs_rescue(const struct plan_ctx *ctx, const struct peers *peers)
 {
     return peers->elsewhere <= peers->all / 2 &&
            versions_all_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES;
 }
 
-/* META.RESCUE in the system account, until there is a meta leader. */
+/* Send META.RESCUE in the system account, and wait for a meta leader. */
 DEFINE_STEP_KIND(rescue, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
                  .traits = STEP_ASSUMES_DEATH);
 
@@ -91,8 +95,9 @@ static bool may_hold_streams(const struct plan_ctx *ctx, const struct server_row
     return row->name != NULL && row->region == ctx->from && row->has_jetstream;
 }
 
-/* The last push of a server of the region, the first by name behind that one. */
-static const char *find_push(const struct plan_ctx *ctx, const char **server)
+/* Find the old region's next server after *server, by name, that has a recorded STATSZ. Updates
+ * *server, and returns that STATSZ or NULL. */
+static const char *find_next_statsz(const struct plan_ctx *ctx, const char **server)
 {
     const char *raw = NULL;
     const char *after = *server;
@@ -108,8 +113,9 @@ static const char *find_push(const struct plan_ctx *ctx, const char **server)
 }
 
 /*
- * Servers take a fence once they believe one of the stream's own servers to be there. Which those are
- * is not told: one server is enough only where it has every stream.
+ * Servers accept a fence once any of the stream's own servers appears online. Which servers hold a
+ * stream is unknown, so announcing one is enough only if every stream has a replica on every
+ * server.
  */
 static bool is_one_enough(struct plan_ctx *ctx)
 {
@@ -122,36 +128,38 @@ static bool is_one_enough(struct plan_ctx *ctx)
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         uint64_t replicas = 0;
         bool is_reported = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
-        bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING; /* one replica */
+        /* a tail mirror has one replica */
+        bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING;
         is_enough = is_enough && (!is_reported || replicas >= servers) && !has_tail;
     }
     return is_enough;
 }
 
-/* What is announced, and for whom. */
-struct push {
-    const char *name, *id;       /* name: "" before the first */
-    const char *server, *statsz; /* JSON: with the next number; without jetstream */
+/* The announcement of one dead server. */
+struct announcement {
+    const char *name, *id;       /* name is "" before the first server is found */
+    const char *server, *statsz; /* JSON; `server` has seq + 1, and `statsz` lacks `jetstream` */
 };
 
-static bool read_push(struct plan_ctx *ctx, const char *raw, struct push *push)
+static bool build_announcement(struct plan_ctx *ctx, const char *raw,
+                               struct announcement *announcement)
 {
     struct plan *plan = ctx->plan;
-    struct json_span push_json = json_span_text(raw), id = json_get(push_json, "server.id");
-    const char *server = plan_keep_json(plan, json_get(push_json, "server"));
-    const char *statsz = plan_keep_json(plan, json_get(push_json, "statsz"));
+    struct json_span event = json_span_text(raw), id = json_get(event, "server.id");
+    const char *server = plan_keep_json(plan, json_get(event, "server"));
+    const char *statsz = plan_keep_json(plan, json_get(event, "statsz"));
     uint64_t number = 0;
     char next[NUMBER_TEXT_BYTES];
     if (server == NULL || statsz == NULL || statsz[0] != '{' || id.length < 3 ||
-        id.text[0] != '"' || !json_get_u64(push_json, "server.seq", &number) ||
-        number == UINT64_MAX) {
+        id.text[0] != '"' || !json_get_u64(event, "server.seq", &number) || number == UINT64_MAX) {
         return false;
     }
     number_print_u64(next, number + 1);
     struct edit edits[] = {{"seq", next}, {"jetstream", NULL}};
-    push->id = plan_keep_json(plan, json_span(id.text + 1, id.length - 2)); /* without its quotes */
-    push->server = plan_edit(plan, server, edits, 1);
-    push->statsz = plan_edit(plan, statsz, edits + 1, 1);
+    announcement->id =
+        plan_keep_json(plan, json_span(id.text + 1, id.length - 2)); /* without its quotes */
+    announcement->server = plan_edit(plan, server, edits, 1);
+    announcement->statsz = plan_edit(plan, statsz, edits + 1, 1);
     return !plan->has_failed;
 }
 
@@ -159,61 +167,64 @@ static bool read_push(struct plan_ctx *ctx, const char *raw, struct push *push)
 DEFINE_STEP_KIND(announce, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
                  .traits = STEP_ANNOUNCES | STEP_ASSUMES_DEATH, .non_stream_prefix = "announce.");
 
-/* Publish its SHUTDOWN, which undoes the announcement. */
+/* Publish the server's SHUTDOWN event, which undoes the announcement. */
 DEFINE_STEP_KIND(withdraw, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_ANNOUNCES,
                  .non_stream_prefix = "withdraw.");
 
-static void add_announcement(struct plan_ctx *ctx, const struct push *push, bool is_back,
-                             bool is_only)
+static void add_announcement(struct plan_ctx *ctx, const struct announcement *announcement,
+                             bool is_undo, bool is_only)
 {
     struct plan *plan = ctx->plan;
     const char *dot = is_only ? "" : ".";
-    const char *name = is_only ? "" : push->name;
-    const char *announce = JOIN(plan, "$SYS.SERVER.", push->id, ".STATSZ");
-    const char *withdraw = JOIN(plan, "$SYS.SERVER.", push->id, ".SHUTDOWN");
+    const char *name = is_only ? "" : announcement->name;
+    const char *announce = JOIN(plan, "$SYS.SERVER.", announcement->id, ".STATSZ");
+    const char *withdraw = JOIN(plan, "$SYS.SERVER.", announcement->id, ".SHUTDOWN");
     struct plan_step *step =
-        is_back ? plan_add_step(ctx, DO_WITHDRAW, JOIN(plan, "withdraw", dot, name),
-                                JOIN(plan, "mark ", push->name, " as offline again"))
+        is_undo ? plan_add_step(ctx, DO_WITHDRAW, JOIN(plan, "withdraw", dot, name),
+                                JOIN(plan, "mark ", announcement->name, " as offline again"))
                 : plan_add_step(ctx, DO_ANNOUNCE, JOIN(plan, "announce", dot, name),
-                                JOIN(plan, "if the servers refuse the fence, announce ", push->name,
-                                     " as online"));
+                                JOIN(plan, "if the servers refuse the fence, announce ",
+                                     announcement->name, " as online"));
     step->region = plan->to;
-    step->subject = is_back ? withdraw : announce;
-    step->body = is_back ? "{server}" : "{\"server\":{server},\"statsz\":{statsz}}";
-    step->values[0] = (struct plan_value){"server", push->server};
-    step->values[1] = (struct plan_value){"statsz", push->statsz};
-    step->value_count = is_back ? 1 : 2;
-    step->undo = is_back ? "not needed: the server is offline" : "the withdraw step reverts this";
-    step->undo_subject = is_back ? NULL : withdraw;
-    step->undo_body = is_back ? NULL : "{server}";
+    step->subject = is_undo ? withdraw : announce;
+    step->body = is_undo ? "{server}" : "{\"server\":{server},\"statsz\":{statsz}}";
+    step->values[0] = (struct plan_value){"server", announcement->server};
+    step->values[1] = (struct plan_value){"statsz", announcement->statsz};
+    step->value_count = is_undo ? 1 : 2;
+    step->undo = is_undo ? "not needed: the server is offline" : "the withdraw step reverts this";
+    step->undo_subject = is_undo ? NULL : withdraw;
+    step->undo_body = is_undo ? NULL : "{server}";
 }
 
-/* For a server without a recorded STATSZ: servers find a peer by its name, and take any ID. */
+/* Announce a server that has no recorded STATSZ. Servers identify a peer by name, and accept any
+ * ID. */
 static void add_announcement_by_name(struct plan_ctx *ctx, const char *name, uint64_t index,
-                                     bool is_back)
+                                     bool is_undo)
 {
     struct plan *plan = ctx->plan;
     char number[NUMBER_TEXT_BYTES];
     number_print_u64(number, index);
-    struct push push = {.name = name, .id = JOIN(plan, "FARSHORE", number), .statsz = "{}"};
-    push.server =
-        JOIN(plan, "{\"name\":", plan_quote(plan, name), ",\"id\":\"", push.id,
+    struct announcement announcement = {
+        .name = name, .id = JOIN(plan, "FARSHORE", number), .statsz = "{}"};
+    announcement.server =
+        JOIN(plan, "{\"name\":", plan_quote(plan, name), ",\"id\":\"", announcement.id,
              "\",\"cluster\":", plan_quote(plan, plan->from), ",\"jetstream\":true,\"seq\":1}");
-    add_announcement(ctx, &push, is_back, false);
+    add_announcement(ctx, &announcement, is_undo, false);
 }
 
-/* The region was never seen. Which silent meta peers hold the streams is unknown: all are announced. */
-static void add_silent_peers(struct plan_ctx *ctx, bool is_back)
+/* For a region that was never seen: announce all unresponsive meta peers, because any of them may
+ * hold the streams. */
+static void add_silent_peers(struct plan_ctx *ctx, bool is_undo)
 {
     const char *name = plan_next_silent_peer(ctx, "");
     for (uint64_t i = 1; name != NULL && !ctx->plan->has_failed; i++) {
-        add_announcement_by_name(ctx, name, i, is_back);
+        add_announcement_by_name(ctx, name, i, is_undo);
         name = plan_next_silent_peer(ctx, name);
     }
 }
 
-/* The region died before each of its servers had sent a STATSZ. */
-static void add_unrecorded_servers(struct plan_ctx *ctx, bool is_back)
+/* Announce the servers that died before farshore received a STATSZ from them. */
+static void add_unrecorded_servers(struct plan_ctx *ctx, bool is_undo)
 {
     const char *last = "";
     for (uint64_t index = 1; !ctx->plan->has_failed; index++) {
@@ -228,7 +239,7 @@ static void add_unrecorded_servers(struct plan_ctx *ctx, bool is_back)
         if (next == NULL) {
             return;
         }
-        add_announcement_by_name(ctx, next, index, is_back);
+        add_announcement_by_name(ctx, next, index, is_undo);
         last = next;
     }
 }
@@ -243,19 +254,20 @@ static bool has_unseen_origin(const struct plan *plan)
     return false;
 }
 
-static void add_announcements(struct plan_ctx *ctx, bool is_back)
+static void add_announcements(struct plan_ctx *ctx, bool is_undo)
 {
-    struct push push = {.name = ""};
+    struct announcement announcement = {.name = ""};
     bool is_only = is_one_enough(ctx);
-    const char *raw = find_push(ctx, &push.name);
+    const char *raw = find_next_statsz(ctx, &announcement.name);
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
-        add_silent_peers(ctx, is_back);
+        add_silent_peers(ctx, is_undo);
     } else if (raw == NULL || !is_only) {
-        add_unrecorded_servers(ctx, is_back);
+        add_unrecorded_servers(ctx, is_undo);
     }
-    for (bool is_over = false; raw != NULL && !is_over; raw = find_push(ctx, &push.name)) {
-        if (read_push(ctx, raw, &push)) {
-            add_announcement(ctx, &push, is_back, is_only);
+    for (bool is_over = false; raw != NULL && !is_over;
+         raw = find_next_statsz(ctx, &announcement.name)) {
+        if (build_announcement(ctx, raw, &announcement)) {
+            add_announcement(ctx, &announcement, is_undo, is_only);
             is_over = is_only;
         }
     }
@@ -279,22 +291,23 @@ static const char *parking(struct plan *plan, const char *stream)
     return JOIN(plan, "[", plan_quote(plan, JOIN(plan, "_FENCED.", stream, ".>")), "]");
 }
 
-/* When was the region away that lives now? 0: it was not, or nobody knows. */
-static uint64_t away_of(const struct model *model, const struct plan_stream *stream)
+/* A UTC time during the outage of the origin's region, which has since returned. 0 if there was
+ * none, or it is unknown. */
+static uint64_t outage_time_of(const struct model *model, const struct plan_stream *stream)
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     const struct stream_row *row = origin != ROW_NONE ? &model->streams[origin] : NULL;
     return row != NULL && row->successor != NULL ? (uint64_t)wide_count(row->end.away_at_ns) : 0;
 }
 
-/* STREAM.UPDATE of the origin: only a parking subject. */
+/* STREAM.UPDATE that replaces the origin's subjects with an unused parking subject. */
 DEFINE_STEP_KIND(fence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_FENCES | STEP_UPDATES_DEAD);
 
-/* STREAM.UPDATE of the origin: its own subjects. */
+/* STREAM.UPDATE that restores the origin's subjects. */
 DEFINE_STEP_KIND(unfence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_UNFENCES);
 
-void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_back)
+void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_undo)
 {
     struct plan *plan = ctx->plan;
     struct plan_raws raws = plan_raws_of(ctx, stream);
@@ -302,7 +315,7 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     const char *fenced = with_subjects(plan, raws.now, parking(plan, stream->origin));
     const char *own = with_subjects(plan, raws.now, stream->subjects);
     struct plan_step *step =
-        is_back ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
+        is_undo ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
                                 JOIN(plan, "unfence ", name, ": restore its subjects"))
                 : plan_add_step(ctx, DO_FENCE, JOIN(plan, "fence.", name),
                                 JOIN(plan, "fence ", name, ": remove its subjects"));
@@ -310,13 +323,13 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     step->stream = stream->origin;
     step->region = ctx->way;
     step->subject = update_subject(plan, stream->origin);
-    step->body = is_back ? own : fenced;
+    step->body = is_undo ? own : fenced;
     step->expect = stream->origin;
-    step->undo = is_back ? "fence the stream again" : "unfence restores the stream's subjects";
+    step->undo = is_undo ? "fence the stream again" : "unfence restores the stream's subjects";
     step->undo_subject = step->subject;
-    step->undo_body = is_back ? fenced : own;
-    if (!is_back && judge_answers(ctx->model, ctx->from)) {
-        plan_add_number(plan, step, PLAN_AWAY, away_of(ctx->model, stream));
+    step->undo_body = is_undo ? fenced : own;
+    if (!is_undo && judge_answers(ctx->model, ctx->from)) {
+        plan_add_number(plan, step, PLAN_AWAY, outage_time_of(ctx->model, stream));
     }
 }
 
@@ -325,10 +338,10 @@ static bool may_be_refused(const struct plan_ctx *ctx)
     return versions_any_from(ctx->model, ctx->from, 2, 11, 4) != TRI_NO;
 }
 
-/* Start `farshore keep`. */
+/* Start the fence watchdog, `farshore keep`. */
 DEFINE_STEP_KIND(keep, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
-static void add_keeper(struct plan_ctx *ctx)
+static void add_watchdog(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step(
@@ -339,7 +352,8 @@ static void add_keeper(struct plan_ctx *ctx)
     step->undo = "the watchdog exits when it is done, or after an unfence";
 }
 
-/* What `reclaim` finds promoted was fenced before that, and so was what an earlier run has left. */
+/* A promoted stream's origin is already fenced if this is a `reclaim`, or the plan continues an
+ * earlier run. */
 static bool needs_fence(const struct plan *plan, const struct plan_stream *stream)
 {
     return plan_takes_over(stream) &&
@@ -351,14 +365,14 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
 {
     struct plan *plan = ctx->plan;
     bool is_any = false,
-         has_tails = false; /* holding a tail mirror may need the announcement, too */
+         has_tails = false; /* the HOLD step of a tail mirror may also need an announcement */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_any = is_any || needs_fence(plan, stream);
         has_tails = has_tails || (plan_reclaims(stream) && !plan_is_past_origin(stream) &&
                                   stream->naming.tail != PLAN_TAIL_MISSING);
     }
-    /* Announcements, and the keeper's view of each server, need the system account. */
+    /* Announcements and the fence watchdog's per-server checks need the system account. */
     bool has_system = model_has_system_account(ctx->model);
     bool is_reopened = has_system && may_reopen && may_be_refused(ctx) &&
                        (is_any || (has_tails && !judge_answers(ctx->model, ctx->from)));
@@ -375,9 +389,9 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
     if (is_reopened && wave.end == plan->stream_count) {
         add_announcements(ctx, true);
     }
-    /* A keeper that runs takes up later fences from the journal. */
+    /* One watchdog is enough: it picks up later fences from the journal. */
     if (has_fenced && has_system && plan_find_step(plan, "keep") == SIZE_MAX) {
-        add_keeper(ctx);
+        add_watchdog(ctx);
     }
 }
 

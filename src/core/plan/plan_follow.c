@@ -1,11 +1,11 @@
 /*
- * plan_follow.c - steps that bring farshore's own streams to the region that stands by from now on.
+ * plan_follow.c - steps that move farshore's own streams to the new standby region.
  *
- * Why:   the next disaster is that of the region which has the streams now. Without the lock no run
- *        starts, and what an observer knows of the dead must not have died with them.
- * How:   they are moved last, and the lock behind the others: their servers copy them while they are in
- *        use. The step finds out whether there is one, and whether it is anything to these regions.
- * Rules: where a part of the streams stays behind, so do these: the region that stood by still does (roles.c).
+ * Why:   the lock and the observer's data must survive the loss of the new primary. No run can
+ *        start without the lock.
+ * How:   these streams move last, and the lock bucket last of all. The servers copy them while they
+ *        are in use. Each step skips a stream that does not exist or is in neither region.
+ * Rules: after a partial switchover they do not move, because the standby keeps its role (roles.c).
  * See:   step_follow.c; docs/OPERATIONS.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
  */
 #include "farshore/base/array.h"
@@ -25,8 +25,8 @@ static bool is_moved(const struct plan *plan, const struct stream_row *origin)
     return false;
 }
 
-/* Has a stream of the old region still its mirror in the new one? */
-static bool is_one_left(const struct plan_ctx *ctx)
+/* True if the plan leaves a stream in the old region that has a mirror in the new one. */
+static bool is_partial_move(const struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
     for (uint32_t i = 0; i < model->mirror_count; i++) {
@@ -41,7 +41,7 @@ static bool is_one_left(const struct plan_ctx *ctx)
     return false;
 }
 
-/* STREAM.UPDATE of one of farshore's own streams: another placement. */
+/* STREAM.UPDATE that changes the placement of one of farshore's own streams. */
 DEFINE_STEP_KIND(follow, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_AFTER_STREAMS);
 
@@ -71,13 +71,14 @@ void plan_add_follows(struct plan_ctx *ctx)
     static const char *const streams[] = {"KV_FARSHORE_STATE", "FARSHORE_JOURNAL",
                                           "KV_FARSHORE_LOCK"};
     const struct plan *plan = ctx->plan;
-    bool is_home = verb_has(plan->verb, VERB_RETURNS_HOME); /* there and back again */
+    /* after a failback, `to` is the standby */
+    bool is_home = verb_has(plan->verb, VERB_RETURNS_HOME);
     const char *account = NULL;
     for (uint32_t i = 0; i < plan->stream_count && account == NULL; i++) {
         account = plan->streams[i].lack == NULL ? plan->streams[i].account : NULL;
     }
     if (account == NULL || canary_is_stream(plan->streams[0].origin) ||
-        (plan->verb == VERB_SWITCHOVER && is_one_left(ctx))) {
+        (plan->verb == VERB_SWITCHOVER && is_partial_move(ctx))) {
         return;
     }
     const char *home = plan_home_account(ctx);

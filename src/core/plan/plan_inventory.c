@@ -17,7 +17,7 @@
 
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream)
 {
-    /* A bucket that --streams names is promoted, whatever becomes of its name. */
+    /* A bucket that --streams names is promoted even if it does not keep its name. */
     bool is_named_bucket = ctx->request->stream_count > 0 && stream_is_bucket(stream);
     return (struct fate_options){.from = ctx->plan->from,
                                  .to = ctx->plan->to,
@@ -27,8 +27,9 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
 }
 
 /*
- * What only the plan knows. The meta leader or a file may have the config of a stream that the model has
- * never seen. A sealed stream that cannot get its name back would not be sealed again.
+ * Refine a fate with what only the plan knows: the config of an unseen origin, from the meta leader
+ * or a file, and whether a sealed stream can keep its name. If it cannot, it would lose its seal,
+ * so it is left out.
  */
 static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stream *stream,
                               struct stream_fate *fate)
@@ -69,7 +70,7 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
     return NULL;
 }
 
-/* Why the plan promotes no stream of that name. */
+/* Explain why a --mirror argument matches none of the plan's mirrors. */
 static const char *why_not_chosen(const struct plan_ctx *ctx, const char *ref)
 {
     const char *why = "no stream has that name; `farshore status` lists the mirrors";
@@ -86,7 +87,7 @@ static const char *why_not_chosen(const struct plan_ctx *ctx, const char *ref)
     return why;
 }
 
-/* NULL: the plan promotes it. */
+/* Why the mirror that a --mirror argument names is not promoted, or NULL if it is. */
 static const char *why_not_promoted(const struct plan_ctx *ctx, const char *ref)
 {
     const struct plan_stream *found = NULL;
@@ -136,7 +137,7 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
     copy->to = plan->to;
 }
 
-/* Streams without a mirror that only the meta leader knows. */
+/* Add fates for the unmirrored streams that only the meta leader has listed. */
 static void add_listed(struct plan_ctx *ctx)
 {
     for (size_t i = 0; i < ctx->facts->origin_count; i++) {

@@ -1,13 +1,15 @@
 /*
- * plan_leader.c - steps that only change who leads: a mirror that sleeps, the meta group.
+ * plan_leader.c - leader step-downs: `nudge` for mirrors in back-off, and `leader` for the meta
+ * group.
  *
- * Facts: a mirror that lost its origin tries again after a time that grows with its absence, up to
- *        44 s after the return. A new leader tries at once. One replica has nobody to step down for:
- *        the server says yes, and nothing happens.
- * How:   all that sleep are stepped down first, and only then is looked whether they wake: each alone
- *        takes a second.
- * Rules: which mirrors sleep changes by itself while somebody reads. So a nudge is about all mirrors
- *        of the region, in its sentence and its hash, and has steps for those alone that need one.
+ * Facts: a mirror that lost its origin retries with a growing back-off, and may reconnect up to 44
+ *        s after the origin returns. A new leader retries at once. A mirror with one replica cannot
+ *        change leader: the server reports success, and nothing happens.
+ * How:   all leaders are stepped down first, and the reconnects are checked afterwards, because
+ *        each takes a second.
+ * Rules: the set of mirrors in back-off changes while the operator reads the plan. So the
+ *        confirmation phrase and the hash cover all mirrors of the region, and only those in
+ *        back-off get steps.
  * See:   plan.c; docs/OPERATIONS.md "Nudge and leader"; tests/unit/core/plan/test_plan_leader.c
  */
 #include <string.h>
@@ -19,17 +21,17 @@
 #include "plan_impl.h"
 #include "plan_select.h"
 
-static const char follows[] = "the mirror is connected to its origin";
+static const char connected_note[] = "the mirror is connected to its origin";
 
 /* ---- mirrors ---- */
 
-/* A retry that backs off, or one that hangs: a new leader tries anew. */
+/* True if the mirror is in back-off or stalled. A new leader would reconnect at once. */
 static bool is_idle(const struct mirror_row *mirror)
 {
     return mirror->state == MIRROR_ASLEEP || mirror->state == MIRROR_STALLED;
 }
 
-static bool is_alone(const struct model *model, const struct stream_row *row)
+static bool has_one_replica(const struct model *model, const struct stream_row *row)
 {
     struct kept_config kept = {.age_ns = -1};
     uint64_t replicas = 0;
@@ -42,7 +44,7 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     switch (mirror->state) {
     case MIRROR_CAUGHT_UP:
     case MIRROR_BEHIND:
-        return follows;
+        return connected_note;
     case MIRROR_LAST_KNOWN:
         return "a nudge cannot help: the mirror or its origin does not respond";
     case MIRROR_UNKNOWN:
@@ -54,7 +56,7 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     if (!stream_name_is_intact(model->streams[mirror->stream].stream)) {
         return "cannot nudge the mirror: its name contains control or invisible characters";
     }
-    return is_alone(model, &model->streams[mirror->stream])
+    return has_one_replica(model, &model->streams[mirror->stream])
                ? "a nudge cannot help: the mirror has one replica, and reconnects within a minute"
                : NULL;
 }
@@ -89,7 +91,7 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
                               streams[b].mirror) < 0;
 }
 
-/* Returns how many of them copy nothing. */
+/* Add the region's requested mirrors to the plan. Returns how many of them are idle. */
 static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
 {
     const struct model *model = ctx->model;
@@ -106,7 +108,8 @@ static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
     return idle;
 }
 
-/* The named one; else that of the two whose mirrors copy nothing. */
+/* Use the mirrors in `to`. If no region was named and only `from` has idle mirrors, swap the
+ * regions. */
 static void take_region(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -171,11 +174,11 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
 static void add_nudges(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_stream *other = NULL; /* that does not follow, and cannot be woken */
+    const struct plan_stream *other = NULL; /* a disconnected mirror that a nudge cannot help */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->note != NULL) {
-            other = stream->note != follows ? stream : other;
+            other = stream->note != connected_note ? stream : other;
             continue;
         }
         struct plan_step *step =
@@ -217,13 +220,14 @@ static bool can_lead(const struct model *model, uint32_t region)
     return false;
 }
 
-/* META.LEADER.STEPDOWN, until the leader is in the region. */
+/* Repeat META.LEADER.STEPDOWN until the leader is in the target region. */
 DEFINE_STEP_KIND(lead, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
 static void add_leader(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    if (ctx->request->stream_count > 0) { /* in the console it stands where a region does */
+    /* the console parses an unknown region name as a stream */
+    if (ctx->request->stream_count > 0) {
         plan->lack = JOIN(plan, "there is no region named ",
                           plan_keep_clean(plan, ctx->request->streams[0]));
         return;

@@ -1,14 +1,13 @@
 /*
- * plan_move.c - steps by which a stream and its mirror change places, while both regions live.
+ * plan_move.c - steps that swap the roles of a stream and its mirror while both regions are up.
  *
- * Why:   an evening's work on a region must not lose a message, and must leave everything so that the same
- *        command brings it back.
- * How:   for each stream: fence, drain, promote, consumers, one stream behind the other, so that each
- *        is without a writer as short as can be. Then the old origin, whose messages all stand in its
- *        successor, is deleted and made again as that one's mirror: no server turns a stream into one.
- *        Fenced origins of a region that died are brought home by the same steps, the other way round.
- * Rules: an origin is deleted behind a proof of the quorum, and only where its step finds that nothing
- *        in it is missing elsewhere.
+ * Why:   planned maintenance must lose no message, and the same command must be able to reverse it.
+ * How:   fence, drain, promote and recreate consumers, one stream at a time, to keep each write
+ *        outage short. The old origin is then deleted and recreated as a mirror of its successor,
+ *        because servers cannot convert a stream into a mirror. A failback uses the same steps in
+ *        the opposite direction.
+ * Rules: an origin is deleted only after a quorum check, and only if its successor has all its
+ *        messages.
  * See:   plan.c; step_remove.c; tests/unit/core/plan/test_plan_move.c
  */
 #include <string.h>
@@ -25,7 +24,7 @@ const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
     "republish",    "subject_transform", "allow_msg_ttl",       "allow_rollup_hdrs",
     "no_ack"};
 
-/* Servers refuse roll-ups to who may not purge, and nobody can change that. */
+/* Servers reject allow_rollup_hdrs together with deny_purge, and deny_purge cannot be unset. */
 bool plan_wants_member(const char *mirror, const char *name)
 {
     size_t length = strlen(mirror);
@@ -63,8 +62,8 @@ const char *plan_lack_of_move(const struct plan_stream *stream, const struct pla
     return NULL;
 }
 
-/* Does the one drop messages that the other one keeps? */
-static bool keeps_less(const char *raw, const char *than)
+/* True if the config `raw` has any limit that is stricter than in the config `than`. */
+static bool has_stricter_limits(const char *raw, const char *than)
 {
     static const char *const limits[] = {"max_age", "max_msgs", "max_bytes",
                                          "max_msgs_per_subject"};
@@ -107,7 +106,7 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
         return "it allows message schedules, at which its new mirror would stall before "
                "nats-server 2.15: upgrade the servers, or leave it out with --streams";
     }
-    if (keeps_less(raws->copy, raws->now) &&
+    if (has_stricter_limits(raws->copy, raws->now) &&
         model->streams[successor].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";
@@ -127,9 +126,10 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
     return NULL;
 }
 
-/* ---- one stream ---- */
+/* ---- steps for one stream ---- */
 
-/* Do the steps of this file apply to it? */
+/* True if the stream gets a complete swap: it is plannable, not relocated, and not left over from
+ * an earlier run. */
 static bool is_swapped(const struct plan_stream *stream)
 {
     return stream->lack == NULL && !stream->is_relocated && !plan_continues(stream);
@@ -165,7 +165,7 @@ const char *plan_read_set(struct plan *plan, const char *config, const char *nam
                                                      : NULL;
 }
 
-/* What a stream is as the mirror of another one. What a server does not take there is left out. */
+/* Members that servers reject on a mirror are removed. */
 const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of)
 {
     struct edit edits[PLAN_MIRROR_EDITS];
@@ -183,10 +183,11 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
     return step;
 }
 
-/* Read until the mirror has everything that its origin has. */
+/* Poll until the mirror has all of its origin's messages. */
 DEFINE_STEP_KIND(drain, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
-/* A mirror that will never be equal is found while its origin still takes writes. */
+/* Compare before the fence, so that a mirror that can never match is found while the origin still
+ * accepts writes. */
 static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -201,7 +202,8 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
 /* Publish one message to a fenced stream, and purge it from its mirror. */
 DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
-/* A new mirror ends at the last message that it could copy, and would reuse the sequences of expired ones. */
+/* A new mirror's sequence stops at the last message that it could copy. If later messages have
+ * expired, their sequences would be reused, so advance it. */
 static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct json_span config = json_span_text(plan_raws_of(ctx, stream).own);
@@ -230,7 +232,7 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
     plan_add_promotion(ctx, stream);
 }
 
-/* The writes change their place. */
+/* Move the writes and the consumers to the successor. */
 static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     plan_add_swap(ctx, stream);
@@ -241,7 +243,7 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
 DEFINE_STEP_KIND(remove, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_NEEDS_OLD_REGION);
 
-/* STREAM.CREATE of a mirror in its place, until that has caught up. */
+/* STREAM.CREATE of a mirror that replaces the deleted origin; waits until it has caught up. */
 DEFINE_STEP_KIND(mirror, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_COPIES_DATA);
 
@@ -249,7 +251,8 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers)
 {
     struct plan *plan = ctx->plan;
-    /* A restore has that step already. No other plan searches: it may have many thousands. */
+    /* The restore recipe has already added the proof. In-place plans skip the search, as they may
+     * have thousands of steps. */
     if (stream->recipe == RECIPE_IN_PLACE ||
         plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
         plan_add_proof(ctx, stream);
@@ -278,8 +281,8 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, c
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
 }
 
-/* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
- * the successor took over; NULL: a drain compares all. */
+/* Replace the old origin with a mirror of its successor. raw is the origin's config, fenced or not.
+ * `had` is the successor's sequence at promotion, or NULL if a drain has compared the streams. */
 static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
                          const struct plan_value *had)
 {
@@ -288,10 +291,11 @@ static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream,
     plan_add_readers(ctx, stream);
 }
 
-/* ---- what only a fenced origin has ---- */
+/* ---- messages that only a fenced origin has ---- */
 
-/* Where its successor left off: comparing begins there. It changes no request. */
-static struct plan_value plan_heir_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
+/* The named value for the successor's last sequence at promotion, where the comparison starts. */
+static struct plan_value successor_seq_value(const struct plan_ctx *ctx,
+                                             const struct plan_stream *stream)
 {
     uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
     char seq[NUMBER_TEXT_BYTES];
@@ -311,7 +315,7 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
         JOIN(plan, "copy to ", stream->mirror, " the messages that only ", stream->origin, " has"));
     step->stream = stream->origin;
     step->expect = stream->mirror;
-    step->values[0] = plan_heir_seq(ctx, stream);
+    step->values[0] = successor_seq_value(ctx, stream);
     step->values[1] = (struct plan_value){"home", plan_quote(plan, plan->from)};
     step->value_count = 2;
 }
@@ -357,7 +361,7 @@ static void add_moves(struct plan_ctx *ctx)
     }
 }
 
-/* What it has beside its successor is kept on this disk, whatever was copied. */
+/* Demote each origin, after saving a local snapshot in case any of its messages were not copied. */
 static void add_demotions(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -367,20 +371,20 @@ static void add_demotions(struct plan_ctx *ctx)
             continue;
         }
         struct plan_stream old = *stream;
-        old.mirror = stream->origin; /* which the snapshot is of */
-        ctx->way = plan->from;       /* a snapshot over a gateway begins 2 s late */
+        old.mirror = stream->origin; /* plan_add_snapshot() snapshots `mirror` */
+        ctx->way = plan->from;       /* a snapshot through a gateway starts 2 s late */
         if (!json_is_text(json_span_text(plan_raws_of(ctx, stream).now), "storage", "memory")) {
-            plan_add_snapshot(ctx, &old); /* the servers take none of a stream in memory */
+            plan_add_snapshot(ctx, &old); /* servers cannot snapshot a memory stream */
         }
         ctx->way = plan->to;
-        const struct plan_value had = plan_heir_seq(ctx, stream);
+        const struct plan_value had = successor_seq_value(ctx, stream);
         add_demotion(ctx, stream, plan_raws_of(ctx, stream).now, &had);
     }
 }
 
-/* The same pair with its roles turned round, as it is once the old origin mirrors its successor. */
-static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                     struct plan_raws *raws)
+/* The pair with its roles reversed, as it will be once the old origin mirrors its successor. */
+static struct plan_stream reverse_roles(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                        struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     struct plan_stream back = *stream;
@@ -398,11 +402,12 @@ static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_str
     return back;
 }
 
-/* A step of the way home of one stream: the writes first, then what becomes of the old place. */
+/* Add one of the two passes of a stream's failback: move the writes back or, if is_moved, demote
+ * the standby's stream. */
 static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_moved)
 {
     struct plan_raws raws;
-    struct plan_stream back = turn_round(ctx, stream, &raws);
+    struct plan_stream back = reverse_roles(ctx, stream, &raws);
     ctx->raws = &raws;
     ctx->way = ctx->plan->from;
     if (is_moved) {
@@ -427,9 +432,10 @@ static void add_returns(struct plan_ctx *ctx)
     }
 }
 
-/* ---- what an earlier run left ---- */
+/* ---- finishing an interrupted run ---- */
 
-/* pair: from the stream that had the writes to the one that gets them. key: of the former's readers. */
+/* Add the remaining steps of a swap. pair->origin had the writes. key is the record member that
+ * lists its readers. */
 static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key)
 {
     static const struct plan_value compares = {PLAN_COMPARES, "true"};
@@ -452,8 +458,8 @@ static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     bool is_home = plan->verb != VERB_SWITCHOVER;
     struct plan_raws raws = plan_raws_of(ctx, stream), turned_raws;
-    const struct plan_stream turned = turn_round(ctx, stream, &turned_raws);
-    if (stream->earlier.stage < MOVE_SWAPPED) { /* the stream that gets the writes */
+    const struct plan_stream turned = reverse_roles(ctx, stream, &turned_raws);
+    if (stream->earlier.stage < MOVE_SWAPPED) { /* create the mirror that will be promoted */
         add_mirror(ctx, is_home ? stream : &turned, is_home ? raws.now : raws.copy);
     }
     if (is_home && stream->earlier.stage < MOVE_SWAPPED) {
@@ -489,7 +495,7 @@ static void add_switchover_steps(struct plan_ctx *ctx)
         add_moves(ctx);
     }
     plan_add_relocations(ctx);
-    plan_add_cutover(ctx); /* clients do not wait for farshore's own streams */
+    plan_add_cutover(ctx); /* first, so that clients do not wait for farshore's own streams */
     plan_add_follows(ctx);
 }
 

@@ -1,7 +1,9 @@
 /*
- * plan_naming.c - can a stream keep its name, what does that cost, and what stays down if it does not?
+ * plan_naming.c - decide whether a stream can keep its name, at what cost, and which clients fail
+ * if it does not.
  *
- * See: include/farshore/core/plan_naming.h; plan_reclaim.c; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   include/farshore/core/plan_naming.h; plan_reclaim.c;
+ *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include "farshore/core/plan_naming.h"
 
@@ -59,7 +61,7 @@ static const char *add_name(struct plan *plan, const char *list, const char *nam
                                            : list;
 }
 
-/* "worker, mailer"; NULL none. */
+/* List the origin's consumers, as in "worker, mailer". NULL if it has none. */
 static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   uint32_t *count)
 {
@@ -123,10 +125,10 @@ static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     return NULL;
 }
 
-/* ---- what stays down ---- */
+/* ---- clients that stop working ---- */
 
-static const char *find_down(struct plan_ctx *ctx, const struct plan_stream *stream,
-                             const struct plan_raws *raws)
+static const char *describe_broken_clients(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                           const struct plan_raws *raws)
 {
     uint32_t count = 0;
     if (stream->naming.is_left) {
@@ -154,7 +156,7 @@ static const char *find_differences(struct plan *plan, const struct plan_raws *r
     return kept[0] != '\0' ? kept : NULL;
 }
 
-/* ---- the tail ---- */
+/* ---- the tail mirror ---- */
 
 const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
                              const char **config)
@@ -177,7 +179,7 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     return is_there ? plan_keep(ctx->plan, name) : NULL;
 }
 
-/* The most messages that only the origin has; -1 unknown. */
+/* An upper bound for the messages that only the origin has, or -1 if unknown. */
 static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct stream_row *origin)
 {
@@ -188,16 +190,16 @@ static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_
         return -1;
     }
     uint64_t replicated = plan_replicated_seq(ctx, stream);
-    /* It may have stored more for one more interval after its last sample. */
+    /* The origin may have accepted writes for one more polling interval after its last sample. */
     int64_t unsampled = origin->peak_per_s * (ctx->model->interval_ns / NS_PER_S + 1);
     return wide_add(wide_signed(origin->last_seq > replicated ? origin->last_seq - replicated : 0),
                     unsampled);
 }
 
 /* sampled: how many unreplicated messages the origin was seen to hold. */
-static enum plan_tail_state judge_tail(const struct stream_row *origin,
-                                       const struct stream_row *tail, const char *config,
-                                       int64_t unreplicated, int64_t sampled)
+static enum plan_tail_state evaluate_tail(const struct stream_row *origin,
+                                          const struct stream_row *tail, const char *config,
+                                          int64_t unreplicated, int64_t sampled)
 {
     if (tail == NULL || origin == NULL || tail->sample_mono_ns == NEVER ||
         origin->sample_mono_ns == NEVER) {
@@ -215,8 +217,9 @@ static enum plan_tail_state judge_tail(const struct stream_row *origin,
 }
 
 /*
- * How many of the origin's messages does its mirror lack before its own last one? Reconcile reads a tail
- * mirror only after that sequence, and a tail mirror skips reused sequences as a mirror does. -1 unknown.
+ * Count the messages missing before the mirror's last sequence, or -1 if unknown. They cannot be
+ * recovered: reconcile reads a tail mirror only after that sequence, and a tail mirror also skips
+ * reused sequences.
  */
 static int64_t count_skipped(const struct plan_ctx *ctx, const struct plan_stream *stream,
                              const struct stream_row *origin)
@@ -241,7 +244,7 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     int64_t all = count_unreplicated(ctx, stream, origin);
     int64_t sampled = origin != NULL ? wide_clamp(stream->loss.low, 0, origin->msgs) : 0;
     naming->tail =
-        name != NULL ? judge_tail(origin, tail, config, all, sampled) : PLAN_TAIL_MISSING;
+        name != NULL ? evaluate_tail(origin, tail, config, all, sampled) : PLAN_TAIL_MISSING;
     naming->recoverable = naming->tail == PLAN_TAIL_FOLLOWING               ? all
                           : naming->tail == PLAN_TAIL_SMALL && tail != NULL ? tail->msgs
                           : naming->tail == PLAN_TAIL_MISSING               ? 0
@@ -262,7 +265,8 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
 
 /* ---- other copies of the origin ---- */
 
-/* They go on with the new stream, whose sequences after the promotion are other messages. */
+/* Describe a mirror or sourcing stream that may be ahead of the promoted mirror, or return NULL. It
+ * would resume on the new stream at its old position, and skip new messages. */
 static const char *find_ahead(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
@@ -311,7 +315,7 @@ uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream 
     if (origin == NULL || count_skipped(ctx, stream, origin) < 0) {
         return 0;
     }
-    /* A value that a lost message has replaced is better than no value. */
+    /* Copy everything: an old value whose replacement was lost is better than no value. */
     bool replaces = plan_read_number(config, "max_msgs_per_subject") > 0 ||
                     json_is_true(json_span_text(config), "allow_rollup_hdrs");
     if (replaces && origin->last_seq > replicated && text_equal(stream->retention, "limits")) {
@@ -341,7 +345,7 @@ static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const ch
         naming->bytes = wide_scale(mirror->bytes, later, mirror->msgs);
     }
     if (!keeps_acked && !stream->is_promoted && !stream->unseen.is_unseen && origin != NULL) {
-        /* Finished jobs are copied only if an open one comes before them. */
+        /* Acknowledged messages are copied only if an unacknowledged one precedes them. */
         naming->bytes = wide_later(origin->bytes, first > 0 ? naming->bytes : 0);
     }
 }
@@ -351,7 +355,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
 {
     struct plan *plan = ctx->plan;
     struct plan_naming *naming = &stream->naming;
-    if (plan->verb == VERB_CONSUMERS) { /* not on the mirror of a bucket that was left */
+    if (plan->verb == VERB_CONSUMERS) { /* skip buckets whose mirror was not promoted */
         naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted;
     }
     if (!verb_has(plan->verb, VERB_LOSES_MESSAGES) || stream->lack != NULL) {
@@ -369,13 +373,14 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
         plan_record_reclaim(ctx, stream);
         return;
     }
-    stream->lack = plan_why_left_out(ctx, stream); /* an obstacle leaves a sealed stream out */
+    /* a sealed stream with an obstacle is left out */
+    stream->lack = plan_why_left_out(ctx, stream);
     stream->is_left_out = stream->lack != NULL;
     if (stream->is_left_out) {
         return;
     }
     bool is_named = ctx->request->stream_count > 0 && !plan->keeps_names;
     naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
-    naming->stays_down = find_down(ctx, stream, raws);
+    naming->stays_down = describe_broken_clients(ctx, stream, raws);
     naming->differences = naming->is_left ? NULL : find_differences(plan, raws);
 }

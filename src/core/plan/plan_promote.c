@@ -1,14 +1,13 @@
 /*
  * plan_promote.c - steps that make the standby take over: snapshots, promotions, consumers, checks.
  *
- * Facts: from 2.12 on one update makes a stream of a mirror. Before, a snapshot is restored in the
- *        mirror's place; no server looks then whether another stream has its subjects, and a restore
- *        that breaks off may leave an empty stream that takes writes. So nobody writes to the subject
- *        that it is restored with, and an update gives it the origin's. `duplicate_window` is 0 in a
- *        mirror, and a server sets it by itself only in some cases; `mirror_direct` stays on for ever
- *        if nobody says no. So both are always said.
- * Rules: placement, limits and all else are the mirror's own: a member that is not named here is
- *        sent as it was told.
+ * Facts: from 2.12 on, one update promotes a mirror. On older servers, the mirror is replaced by a
+ *        restored snapshot. A restore does not check for subject overlap, and if interrupted may
+ *        leave an empty stream that accepts writes. So the stream is restored with an unused
+ *        subject, and a later update gives it the origin's subjects.
+ *        A promotion always sets `duplicate_window`, which is 0 in a mirror and only sometimes
+ *        defaulted by the server, and `mirror_direct`, which would otherwise stay on.
+ * Rules: placement, limits and all members not named here keep the mirror's values.
  * See:   plan.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
@@ -19,7 +18,7 @@
 #include "farshore/core/plan_pending.h"
 #include "plan_impl.h"
 
-#define WINDOW_NS (120 * NS_PER_S) /* a server's own default */
+#define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
 #define LOCK_STREAM "KV_FARSHORE_LOCK"
 
 static bool is_promotable(const struct plan_stream *stream)
@@ -53,7 +52,8 @@ int64_t plan_read_number(const char *raw, const char *name)
     return json_get_i64(json_span_text(raw), name, &number) ? number : 0;
 }
 
-/* The origin's window, no longer than the copy keeps messages: servers refuse that. */
+/* The origin's duplicate_window, capped at the mirror's max_age because servers reject a longer
+ * one. */
 static const char *window_of(struct plan *plan, const struct plan_raws *raws)
 {
     char text[NUMBER_TEXT_BYTES];
@@ -64,7 +64,7 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
     return plan_keep(plan, text);
 }
 
-/* What is changed here plan_renew() changes again. */
+/* Keep the edited members in step with plan_renew(), which repeats these edits at run time. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const char *subjects, const struct plan_raws *raws)
 {
@@ -87,7 +87,7 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
 
 /* ---- snapshots ---- */
 
-/* Save a stream on this disk. */
+/* Save a snapshot of a stream to the local disk. */
 DEFINE_STEP_KIND(snapshot, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE,
                  .traits = STEP_USES_DISK | STEP_COPIES_DATA);
 
@@ -115,7 +115,7 @@ static void add_snapshots(struct plan_ctx *ctx, struct plan_wave wave)
 
 /* ---- promotions ---- */
 
-/* STREAM.UPDATE of the mirror: no `mirror`, and the origin's subjects. */
+/* STREAM.UPDATE of the mirror that removes `mirror` and sets the origin's subjects. */
 DEFINE_STEP_KIND(promote, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_IN_PLACE);
@@ -134,11 +134,12 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
 /* An update that changes nothing: its acknowledgement proves that there is a quorum. */
 DEFINE_STEP_KIND(prove, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
-/* The proof is sent again right before the delete, and before the restore: the mirror is gone then,
- * so it is about a stream that every run has. */
+/* The proof is repeated right before the delete and before the restore. The mirror is gone by then,
+ * so it updates the lock bucket, which every run has. */
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    bool is_canary = canary_is_stream(stream->origin); /* it may not change the lock bucket */
+    /* the canary drill may not change the lock bucket */
+    bool is_canary = canary_is_stream(stream->origin);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_PROVE, "prove",
                          JOIN(ctx->plan, "confirm the meta quorum with a no-op update of ",
@@ -158,7 +159,7 @@ DEFINE_STEP_KIND(delete, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 DEFINE_STEP_KIND(restore, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_SETS_SUCCESSOR | STEP_COPIES_DATA, .recipe = RECIPE_RESTORE);
 
-/* STREAM.UPDATE of the restored stream: the origin's subjects. */
+/* STREAM.UPDATE that gives the restored stream the origin's subjects. */
 DEFINE_STEP_KIND(give, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES, .recipe = RECIPE_RESTORE);
 
@@ -192,12 +193,13 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
 DEFINE_STEP_KIND(source, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_COPIES_DATA);
 
-/* STREAM.UPDATE of that stream once it has all messages: the origin's subjects. */
+/* STREAM.UPDATE that gives the sourcing stream the origin's subjects, once it has all messages. */
 DEFINE_STEP_KIND(open, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_SOURCES);
 
-/* A new stream beside the mirror, which stays; it gets its subjects when it has all messages. */
+/* Create a stream that sources the mirror, and give it the subjects once it has caught up. The
+ * mirror is not deleted. */
 static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct plan_raws *raws)
 {
@@ -244,7 +246,8 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     case RECIPE_BY_VERSION:
         return;
     }
-    /* If no observer sees the promotion, only the journal can tell a failback where the mirror ended. */
+    /* Journal the mirror's last sequence. Without an observer, a failback has no other source for
+     * it. */
     struct plan *plan = ctx->plan;
     uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
     if (plan->has_failed || copy == ROW_NONE) {
@@ -271,7 +274,7 @@ static void add_promotions(struct plan_ctx *ctx, struct plan_wave wave)
 
 /* ---- consumers ---- */
 
-/* A stream that gets its name back gets its consumers then. */
+/* Reclaimed streams are skipped: their consumers are created by the reclaim steps. */
 static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
@@ -285,7 +288,8 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
 
 /* ---- checks ---- */
 
-/* The subject that a write probe asks for; NULL where none can be asked. */
+/* The subject for a write probe, derived from the stream's first subject. NULL if that cannot be
+ * probed. */
 static const char *probe_subject(struct plan *plan, const char *subjects)
 {
     struct json_list list = json_list(json_span_text(subjects), "");
@@ -298,7 +302,7 @@ static const char *probe_subject(struct plan *plan, const char *subjects)
     return plan_keep(plan, probe);
 }
 
-/* A write probe, which stores nothing: the named stream accepts the writes. */
+/* Check that the expected stream accepts writes, with a probe that stores nothing. */
 DEFINE_STEP_KIND(verify, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -312,7 +316,8 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
             : JOIN(plan, "verify that ", target, " accepts writes for ", stream->origin,
                    " (the probe stores nothing)"));
     step->stream = target;
-    /* A stream with no_ack would never answer a probe, and the service behind its subjects would get it. */
+    /* Do not probe a no_ack stream: it would not reply, and the service that subscribes to its
+     * subjects would get the probe. */
     bool is_silent = json_is_true(json_span_text(plan_raws_of(ctx, stream).own), "no_ack");
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {
@@ -369,13 +374,14 @@ const struct verb verb_consumers = {
 
 static void add_wave(struct plan_ctx *ctx, struct plan_wave wave)
 {
-    add_snapshots(ctx, wave); /* a dead origin's mirror stands still: it costs no outage */
+    add_snapshots(ctx, wave); /* safe before the fence: a dead origin's mirror does not change */
     plan_add_fences(ctx, true, wave);
     add_promotions(ctx, wave);
     add_consumers(ctx, wave);
 }
 
-/* The streams of failover.priority do not wait for the fences of the others. */
+/* Streams listed in failover.priority form a first wave, so that they do not wait for the other
+ * streams' fences. */
 void plan_add_failover(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -394,8 +400,8 @@ void plan_add_failover(struct plan_ctx *ctx)
         add_wave(ctx, plan_all_streams(plan));
     }
     plan_add_checks(ctx);
-    plan_add_unfinished_reclaims(ctx); /* DNS needs streams that accept writes */
-    plan_add_cutover(ctx);             /* publishers that follow DNS do not wait for a copy */
+    plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */
+    plan_add_cutover(ctx); /* before the reclaims, so that publishers do not wait for the copying */
     plan_add_reclaims(ctx);
 }
 

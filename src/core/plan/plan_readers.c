@@ -1,11 +1,13 @@
 /*
- * plan_readers.c - the consumers of a stream that moves: who goes along, and who stays with the mirror.
+ * plan_readers.c - decide which consumers move with the writes ("followers"), and which stay with
+ * the mirror ("readers").
  *
- * Why:   a mirror may have readers of its own, near those who read. While it takes the writes, they and
- *        the consumers that came along hang on one stream; on the way home each belongs elsewhere.
- * How:   a promoted mirror has in its metadata when its newest reader was made: what is younger goes
- *        along. Its readers are made again on the new mirror, each where it was.
- * Facts: servers keep metadata from 2.10 on. Older ones forget who was a reader: guard G28 says so.
+ * Why:   a mirror may have consumers of its own, for local clients. After a switchover both kinds
+ *        are on the promoted stream, and switching back has to separate them again.
+ * How:   the promoted stream's metadata records when its newest reader was created. Newer consumers
+ *        are followers. Readers are recreated on the new mirror, each at its old position.
+ * Facts: stream metadata needs 2.10 or later. On older servers readers cannot be identified, and
+ *        G28 warns.
  * See:   plan_move.c; tests/unit/core/plan/test_plan_readers.c
  */
 #include <string.h>
@@ -15,11 +17,13 @@
 #include "farshore/base/duration.h"
 #include "plan_unfinished.h"
 
-/* ---- what was told ---- */
+/* ---- consumers in the facts ---- */
 
-/* The row that says that the stream was asked; its consumers follow. NULL: nobody told them. */
-static const struct plan_consumer *find_asked(const struct plan_facts *facts, const char *account,
-                                              const char *stream)
+/*
+ * Find the marker row that precedes a stream's consumers. NULL if its consumers were not queried.
+ */
+static const struct plan_consumer *find_marker_row(const struct plan_facts *facts,
+                                                   const char *account, const char *stream)
 {
     size_t low = 0;
     size_t high = facts->consumer_count;
@@ -37,7 +41,7 @@ static const struct plan_consumer *find_asked(const struct plan_facts *facts, co
     return NULL;
 }
 
-/* The next one of the same stream; NULL: that was the last. */
+/* The same stream's next consumer, or NULL after the last. */
 static const struct plan_consumer *next_of(const struct plan_facts *facts,
                                            const struct plan_consumer *row)
 {
@@ -45,23 +49,25 @@ static const struct plan_consumer *next_of(const struct plan_facts *facts,
     return next < facts->consumers + facts->consumer_count && next->consumer != NULL ? next : NULL;
 }
 
-/* Of a mirror that this plan makes there are none yet. */
+/* The mirror's first consumer. NULL if ctx->raws is set, because a mirror that this plan creates
+ * has none yet. */
 static const struct plan_consumer *first_reader(const struct plan_ctx *ctx,
                                                 const struct plan_stream *stream)
 {
     const struct plan_consumer *row =
-        ctx->raws == NULL ? find_asked(ctx->facts, stream->account, stream->mirror) : NULL;
+        ctx->raws == NULL ? find_marker_row(ctx->facts, stream->account, stream->mirror) : NULL;
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
 static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
                                                   const struct plan_stream *stream)
 {
-    const struct plan_consumer *row = find_asked(ctx->facts, stream->account, stream->origin);
+    const struct plan_consumer *row = find_marker_row(ctx->facts, stream->account, stream->origin);
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
-/* Until when consumers of the origin were made that read it while it was a mirror; INT64_MIN: none. */
+/* The origin's PLAN_READERS time: consumers created up to then are readers. INT64_MIN if it is not
+ * set. */
 static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const char *config = plan_raws_of(ctx, stream).now;
@@ -70,7 +76,8 @@ static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *s
                                                                                : INT64_MIN;
 }
 
-/* Those that go along with the writes, each with its fit. The caller ends the set. */
+/* Collect the followers, and check how each fits the successor. The caller calls
+ * consumer_set_end(). */
 static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct consumer_set *out)
 {
@@ -93,7 +100,8 @@ static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *
 
 /* ---- the stream ---- */
 
-/* While both regions live there is time to correct what would cost a consumer its position. */
+/* Refuse the move if a consumer would lose its position: with both regions up, there is time to fix
+ * the cause first. */
 static const char *lack_of_fit(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const enum consumer_issue fatal[] = {CONSUMER_NEEDS_ACKS, CONSUMER_OVERLAPS,
@@ -117,13 +125,13 @@ const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan
 {
     const struct plan_facts *facts = ctx->facts;
     int64_t mark_ns = read_mark(ctx, stream);
-    if (find_asked(facts, stream->account, stream->origin) == NULL ||
-        find_asked(facts, stream->account, stream->mirror) == NULL) {
+    if (find_marker_row(facts, stream->account, stream->origin) == NULL ||
+        find_marker_row(facts, stream->account, stream->mirror) == NULL) {
         return "its consumers were not reported yet";
     }
     const struct plan_consumer *reader = first_reader(ctx, stream);
     const struct plan_consumer *row = first_consumer(ctx, stream);
-    while (reader != NULL && row != NULL) { /* both are in the order of their names */
+    while (reader != NULL && row != NULL) { /* both lists are sorted by name */
         int order = strcmp(reader->consumer, row->consumer);
         if (order == 0 && row->created_ns > mark_ns) {
             return JOIN(ctx->plan, "the stream and its mirror both have a consumer ", row->consumer,
@@ -140,10 +148,10 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     const struct plan_facts *facts = ctx->facts;
     const struct plan_consumer *row = first_reader(ctx, stream);
-    bool needs_origin = !stream->naming.is_reclaimed; /* that one may be dead */
+    bool needs_origin = !stream->naming.is_reclaimed; /* a reclaimed origin may be dead */
     stream->is_unheard =
-        (needs_origin && find_asked(facts, stream->account, stream->origin) == NULL) ||
-        find_asked(facts, stream->account, stream->mirror) == NULL;
+        (needs_origin && find_marker_row(facts, stream->account, stream->origin) == NULL) ||
+        find_marker_row(facts, stream->account, stream->mirror) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
         stream->readers = stream->readers == NULL
                               ? plan_keep(plan, row->consumer)
@@ -154,8 +162,8 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
 bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           bool is_mirror)
 {
-    return find_asked(ctx->facts, stream->account, is_mirror ? stream->mirror : stream->origin) !=
-           NULL;
+    return find_marker_row(ctx->facts, stream->account,
+                           is_mirror ? stream->mirror : stream->origin) != NULL;
 }
 
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -172,7 +180,8 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
     if (newest_ns == INT64_MIN) {
         return plan_edit_mark(plan, config, NULL);
     }
-    (void)time_print_iso(text, newest_ns + NS_PER_MS); /* it is printed in whole ones */
+    /* round up: only whole milliseconds are printed */
+    (void)time_print_iso(text, newest_ns + NS_PER_MS);
     return plan_edit_mark(plan, config, plan_quote(plan, text));
 }
 
@@ -227,7 +236,8 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- readers in the record of a move ---- */
 
-/* Did it read the mirror before the origin fell silent? Later ones came with the writes. */
+/* True if the consumer was on the mirror before the origin went down. Later consumers are
+ * followers. */
 static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct plan_consumer *row)
 {
@@ -245,7 +255,8 @@ static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stre
            (origin->end.away_at_ns != 0 ? origin->end.away_at_ns : origin->last_ts_ns);
 }
 
-/* As it was sampled last. A step that deletes its stream reads a later position. */
+/* The consumer's last sampled ack floor, or 0. The step that deletes its stream reads a fresher
+ * one. */
 static uint64_t sampled_floor(const struct model *model, const struct plan_consumer *row)
 {
     uint32_t stream = model_find_stream(model, row->account, row->stream);

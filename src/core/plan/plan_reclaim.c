@@ -1,17 +1,20 @@
 /*
- * plan_reclaim.c - steps that give a promoted stream its original name back, and the verb `reclaim`.
+ * plan_reclaim.c - steps that give a promoted stream its original name back, and the verb
+ * `reclaim`.
  *
- * Why:   applications name their streams, and a name is unique in its account across all regions.
- * How:   a trial proves that the servers accept the new X. The dead origin X is then deleted, and created
- *        again in the standby as a mirror of the promoted (interim) stream. When it has caught up, the two
- *        swap as in a switchover, and X gets the origin's consumers. The interim stream then becomes X's
- *        mirror again, so that a failback only has to move X.
- * Rules: all steps are made from the stream's record (core/move.h), so a plan that continues an earlier
- *        run has the same ones, from the stage that was reached.
- *        X has the origin's config, except for its placement. A work queue has its retention from the
- *        start, as no update can change it. An interest stream gets it last: without consumers it
- *        would drop what it copies.
- * See:   plan_naming.c; docs/OPERATIONS.md "Keeping stream names"; tests/unit/core/plan/test_plan_reclaim.c
+ * Why:   applications refer to streams by name, and a name is unique in its account across all
+ *        regions.
+ * How:   a trial proves that the servers accept the new X. The dead origin X is then deleted, and
+ *        recreated in the standby as a mirror of the promoted (interim) stream. When it has caught
+ *        up, the two swap as in a switchover, and X gets the origin's consumers. The interim stream
+ *        then becomes X's mirror again, so that a failback only has to move X.
+ * Rules: all steps are built from the stream's move record (core/move.h), so a plan that continues
+ *        an earlier run has the same steps, from the stage that was reached.
+ *        X has the origin's config, except for its placement. Work queue retention is set at
+ *        creation, because no update can change it. Interest retention is set last: without
+ *        consumers the stream would drop what it copies.
+ * See:   plan_naming.c; docs/OPERATIONS.md "Keeping stream names";
+ *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include <string.h>
 
@@ -123,7 +126,8 @@ void plan_recall_naming(struct plan_stream *stream)
                                        wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
-    if (stream->earlier.stage <= MOVE_ERASED) { /* later the copy has its space */
+    /* at later stages the copy's space is already allocated */
+    if (stream->earlier.stage <= MOVE_ERASED) {
         naming->bytes = wide_signed(recorded(stream, "bytes"));
         naming->max_bytes = wide_signed(recorded(stream, "config.max_bytes"));
     }
@@ -131,11 +135,13 @@ void plan_recall_naming(struct plan_stream *stream)
 
 /* ---- the dead origin ---- */
 
-/* STREAM.UPDATE of a tail mirror: it stops following, and says where reconcile begins. */
+/* STREAM.UPDATE that stops a tail mirror from following its origin, and records where reconcile
+ * must start. */
 DEFINE_STEP_KIND(hold, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_UPDATES_DEAD | STEP_KEEPS_NAMES | STEP_BEFORE_STREAMS);
 
-/* Where only its name is known, it gets a config that can drop nothing. */
+/* A config without limits, for a tail mirror whose real config is unknown, so that the update drops
+ * no message. */
 static const char *unlimited_tail_config(struct plan *plan, const struct plan_stream *stream,
                                          const char *name)
 {
@@ -197,7 +203,8 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- configs ---- */
 
-/* The origin's, where its mirror is. */
+/* The new stream's final config: the origin's, with the mirror's placement and the planned replica
+ * count. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
@@ -211,7 +218,8 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
     return plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
 }
 
-/* The same without what has to wait for the step `configure`. */
+/* The config for accepting writes: the final one, without the settings that the CONFIGURE step
+ * applies later. */
 static const char *open_config(struct plan *plan, const struct plan_stream *stream,
                                const char *config)
 {
@@ -220,13 +228,14 @@ static const char *open_config(struct plan *plan, const struct plan_stream *stre
     if (has_retention(stream, "interest")) {
         edits[count++] = (struct edit){"retention", "\"limits\""};
     }
-    if (json_is_true(json_span_text(config), "deny_purge")) { /* no update can take it back */
+    if (json_is_true(json_span_text(config), "deny_purge")) { /* once set, no update can unset it */
         edits[count++] = (struct edit){"deny_purge", "false"};
     }
     return plan_edit(plan, config, edits, count);
 }
 
-/* Can the copy reach this limit of the origin's, which would stall it or drop messages? */
+/* True if the copied messages might exceed this limit of the origin, which would stall the copy or
+ * drop messages. */
 static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws *raws,
                         const char *limit)
 {
@@ -238,11 +247,12 @@ static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws
 }
 
 /*
- * The same with room for whatever the mirror holds: that one has kept what the origin deleted, and may have
- * stored messages under older limits. Its max_bytes is raised when it is created (step_copy_room()).
+ * The open config with limits relaxed to fit the mirror's contents. The mirror still has messages
+ * that the origin deleted, and may have stored some under older limits. step_copy_room() raises
+ * max_bytes at creation.
  */
-static const char *roomy_config(struct plan *plan, const struct plan_stream *stream,
-                                const struct plan_raws *raws, const char *config)
+static const char *relaxed_config(struct plan *plan, const struct plan_stream *stream,
+                                  const struct plan_raws *raws, const char *config)
 {
     struct edit edits[5];
     size_t count = 0;
@@ -260,8 +270,9 @@ static const char *roomy_config(struct plan *plan, const struct plan_stream *str
 }
 
 /*
- * While it copies, it answers no direct get, which would return old values. Nor does it look like a KV
- * bucket: a client that opened it then would put its keys under the interim stream's name for good.
+ * The config while copying. Direct gets are off, because they would return old values. It must not
+ * look like a KV bucket either: a client that opened it now would permanently write its keys under
+ * the interim stream's name.
  */
 static const char *copying_config(struct plan *plan, const struct plan_stream *stream,
                                   const char *config)
@@ -273,7 +284,7 @@ static const char *copying_config(struct plan *plan, const struct plan_stream *s
 
 /* The new stream's config at each of its stages. */
 struct configs {
-    const char *copying, *roomy, *open, *final;
+    const char *copying, *relaxed, *open, *final;
 };
 
 static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -281,12 +292,13 @@ static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream 
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     struct configs configs = {.final = final_config(ctx, stream, &raws)};
     configs.open = open_config(ctx->plan, stream, configs.final);
-    configs.roomy = roomy_config(ctx->plan, stream, &raws, configs.open);
-    configs.copying = copying_config(ctx->plan, stream, configs.roomy);
+    configs.relaxed = relaxed_config(ctx->plan, stream, &raws, configs.open);
+    configs.copying = copying_config(ctx->plan, stream, configs.relaxed);
     return configs;
 }
 
-/* The mirror as it was, with a note of where its origin belongs. */
+/* The config for recreating the mirror, with the origin's home placement in its metadata
+ * (PLAN_HOME). */
 static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const struct plan_raws *raws)
 {
@@ -298,7 +310,8 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     if (plan_read_set(plan, config, here.name) == NULL) {
         config = plan_edit(plan, config, &here, 1);
     }
-    /* It may begin with one replica, which refuses a roll-up that three would store. */
+    /* Allow roll-ups: the mirror may start with one replica, which rejects a roll-up that three
+     * replicas would store. */
     const struct edit rollups = {"allow_rollup_hdrs", "true"};
     if (json_is_true(json_span_text(raws->own), rollups.name) &&
         plan_wants_member(config, rollups.name)) {
@@ -318,7 +331,7 @@ static void add_size(struct plan_ctx *ctx, const struct plan_stream *stream, str
     }
 }
 
-/* STREAM.CREATE and STREAM.UPDATE of a short-lived, empty stream with each config of the new one. */
+/* Create and update a temporary empty stream, to test each config that the new stream will have. */
 DEFINE_STEP_KIND(trial, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
 
 static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -346,7 +359,8 @@ static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
 }
 
-/* STREAM.CREATE of a mirror that may hold less than its origin: it has limits of its own. */
+/* STREAM.CREATE of a mirror that has limits of its own, and so may hold fewer messages than its
+ * origin. */
 DEFINE_STEP_KIND(clone, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_COPIES_DATA);
 
@@ -381,7 +395,8 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
     }
 }
 
-/* STREAM.PURGE of the chunks that no object refers to. A mirror copies no purge, so it has kept them. */
+/* STREAM.PURGE of the chunks that no object refers to. They remain because mirrors do not replicate
+ * purges. */
 DEFINE_STEP_KIND(prune, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
@@ -424,11 +439,12 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     const char *interim = json_has(json_span_text(raws.copy), "mirror")
                               ? plan_promoted_config(ctx, stream, stream->subjects, &raws)
                               : raws.copy;
-    const struct plan_raws then = {.now = interim, .own = configs->roomy, .copy = configs->roomy};
+    const struct plan_raws then = {
+        .now = interim, .own = configs->relaxed, .copy = configs->relaxed};
     const struct plan_raws open = {.now = interim, .own = configs->open, .copy = configs->open};
     ctx->raws = &then;
     plan_add_swap(ctx, &pair);
-    if (!plan->has_failed) { /* the step that opens it for writes also sets its limits */
+    if (!plan->has_failed) { /* the step that enables writes also restores the limits */
         plan->steps[plan->step_count - 1].body =
             plan_promoted_config(ctx, &pair, pair.subjects, &open);
     }
@@ -437,7 +453,8 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 /* ---- consumers ---- */
 
-/* CONSUMER.CREATE with the consumer's own deliver policy; then it is moved to its ack floor. */
+/* CONSUMER.CREATE with the consumer's original deliver policy, then advance the consumer to its ack
+ * floor. */
 DEFINE_STEP_KIND(adopt, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_CREATES_CONSUMER | STEP_KEEPS_NAMES);
 
@@ -476,7 +493,7 @@ static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
     plan_add_number(plan, step, "ack_seq", json_u64(row, "ack_seq"));
 }
 
-/* STREAM.UPDATE with the settings that would have been in the way until now. */
+/* STREAM.UPDATE that applies the settings which would have blocked the earlier steps. */
 DEFINE_STEP_KIND(configure, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
@@ -506,7 +523,8 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
 
 /* ---- all streams ---- */
 
-/* From here on the old region plays no part: guards, the keeper and the steps know that by this value. */
+/* Tag the steps from `first` on with PLAN_INTERIM. Guards, steps and the fence watchdog then ignore
+ * the old region for them. */
 static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stream *stream)
 {
     for (uint32_t i = first; i < plan->step_count; i++) {
@@ -551,7 +569,9 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     mark_steps(plan, first, stream);
 }
 
-/* The interim stream has nothing that the new one lacks. */
+/*
+ * Replace the interim stream with a mirror of the new stream, which by now has all of its messages.
+ */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const struct plan_value compares = {PLAN_COMPARES, "true"};
@@ -570,9 +590,9 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
 }
 
 /*
- * A KV watcher ends for good if it reconnects while no stream has the name, so each delete is followed
- * by its create at once. Among streams of one rank, buckets come first: their reads fail until they have
- * their names.
+ * A KV watcher stops permanently if it reconnects while no stream has the name, so each delete is
+ * followed at once by its create. Within a rank, KV buckets go first, because their reads fail
+ * until they have their names.
  */
 static void add_renamings(struct plan_ctx *ctx, bool is_past_origin)
 {
@@ -614,7 +634,7 @@ void plan_add_reclaims(struct plan_ctx *ctx)
     }
 }
 
-/* ---- after the return ---- */
+/* ---- after the old region returns ---- */
 
 void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream)
 {

@@ -1,11 +1,10 @@
 /*
- * plan_regions.c - from which region to which a plan goes, where nobody says it.
+ * plan_regions.c - choose a plan's `from` and `to` regions when the operator omits them.
  *
- * Why:   after a switchover the roles of the configuration are turned round: the streams live in the
- *        standby, and their mirrors in the primary. What is meant then is the way back.
- * How:   as everything else that is judged: model_roles(). What brings fenced origins home goes from
- *        where they are to where their heirs are. Who names one of the two regions has named the other
- *        one, too.
+ * Why:   after a switchover the configured roles are reversed: the streams are in the standby, and
+ *        their mirrors in the primary. The default direction must follow the streams.
+ * How:   the current roles come from model_roles(). Verbs that follow a failover go from the fenced
+ *        origins to their promoted streams. Naming one region of the pair implies the other.
  * See:   plan.c; tests/unit/core/plan/test_plan_regions.c
  */
 #include "core/health/judge.h"
@@ -32,15 +31,16 @@ static uint32_t region_of(struct plan_ctx *ctx, enum region_role role)
     return region;
 }
 
-/* Beside the one that was named: the other of the pair, the primary beside a third one. */
+/* The counterpart of a named region: the standby for the primary, and the primary for any other
+ * region. */
 static uint32_t partner_of(struct plan_ctx *ctx, uint32_t region)
 {
     uint32_t primary = region_of(ctx, ROLE_PRIMARY);
     return region == primary ? region_of(ctx, ROLE_STANDBY) : primary;
 }
 
-/* Is there a stream of `from` whose place one in `to` has taken? */
-static bool has_heirs(const struct model *model, uint32_t from, uint32_t to)
+/* True if a stream in `from` has been replaced by a promoted stream in `to`. */
+static bool has_successors(const struct model *model, uint32_t from, uint32_t to)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
@@ -54,20 +54,21 @@ static bool has_heirs(const struct model *model, uint32_t from, uint32_t to)
     return false;
 }
 
-/* Is there a stream of `from` that a failover left in `to`, under either name? */
+/* True if a stream of `from` was failed over to `to`, under its mirror's name or its own. */
 static bool has_failed_over(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
 {
-    return has_heirs(ctx->model, from, to) || plan_has_displaced(ctx, from, to);
+    return has_successors(ctx->model, from, to) || plan_has_displaced(ctx, from, to);
 }
 
-static void choose(struct plan_ctx *ctx)
+static void choose_default_regions(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
     uint32_t primary = region_of(ctx, ROLE_PRIMARY);
     uint32_t standby = region_of(ctx, ROLE_STANDBY);
     struct role_pair roles = model_roles(model);
     if (verb_has(ctx->request->verb,
-                 VERB_AFTER_FAILOVER | VERB_RECLAIMS)) { /* about origins whose place others took */
+                 /* these verbs start from the replaced origins */
+                 VERB_AFTER_FAILOVER | VERB_RECLAIMS)) {
         bool is_turned =
             !has_failed_over(ctx, primary, standby) && has_failed_over(ctx, standby, primary);
         roles.primary = is_turned ? standby : primary;
@@ -77,13 +78,13 @@ static void choose(struct plan_ctx *ctx)
         plan_has_displaced(ctx, roles.standby, roles.primary)) {
         roles = (struct role_pair){.primary = roles.standby, .standby = roles.primary};
     }
-    if (verb_has(ctx->request->verb, VERB_ONLY_DNS)) { /* to where the writes are by now */
+    /* point DNS to the region that accepts writes now */
+    if (verb_has(ctx->request->verb, VERB_ONLY_DNS)) {
         bool is_home = writers_are_in(model, primary) && !writers_are_in(model, standby);
         roles.primary = is_home ? standby : primary;
         roles.standby = is_home ? primary : standby;
     }
-    if (verb_has(ctx->request->verb,
-                 VERB_ONLY_KUBERNETES)) { /* the same before and after a failover */
+    if (verb_has(ctx->request->verb, VERB_ONLY_KUBERNETES)) { /* always the configured roles */
         roles = (struct role_pair){.primary = primary, .standby = standby};
     }
     plan_find_unfinished_way(ctx, &roles);
@@ -101,7 +102,7 @@ bool plan_take_regions(struct plan_ctx *ctx)
         return false;
     }
     if (request->from == NULL && request->to == NULL) {
-        choose(ctx);
+        choose_default_regions(ctx);
     } else if (request->from == NULL) {
         ctx->to = find_region(ctx, request->to);
         ctx->from = partner_of(ctx, ctx->to);

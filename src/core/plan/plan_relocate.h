@@ -6,26 +6,26 @@
 
 #include "plan_impl.h"
 
-/*
- * The row of an origin's mirror, if a failover that kept names or an interrupted move left work on the
- * pair that the verb does between these regions. ROW_NONE otherwise.
- */
+/* The row of the origin's mirror if this verb has work to do on the pair, left by a failover that
+ * kept names or by an interrupted move. Otherwise ROW_NONE. */
 uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32_t from,
                              uint32_t to);
 
-/* Is there any such pair? */
+/* True if plan_find_displaced() finds any pair. */
 bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to);
 
-/* The placement of an origin in the region `from`, also where an unfinished move has changed its config. */
+/* The origin's placement in the region `from`, even if an unfinished move has since changed its
+ * config. */
 const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws);
 
-/* Complete a stream of the plan that the servers move. False: it is not one, and nothing was changed. */
+/* If the stream is to be relocated, fill in its plan entry. Otherwise change nothing and return
+ * false. */
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
 
-/* The same for one that is planned from the record of an earlier run. */
+/* Like plan_take_relocation(), for a stream that is planned from an earlier run's record. */
 void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
 
-/* Move them, one pair after the other. */
+/* Add the relocation steps, one origin and its mirror at a time. */
 void plan_add_relocations(struct plan_ctx *ctx);
 
 #endif
