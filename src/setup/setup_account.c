@@ -1,8 +1,8 @@
 /*
  * setup_account.c - what `farshore setup` can learn about the servers without the system account.
  *
- * Servers cannot be counted, so the most replicas that any listed stream has stand in for the size of
- * each region. Where that is too many, the servers refuse the new stream, and setup reports it.
+ * Servers cannot be counted, so each region's size is estimated as the highest replica count of any
+ * listed stream. If that is too high, the servers refuse the new stream, and setup reports it.
  */
 #include "setup_account.h"
 

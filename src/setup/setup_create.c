@@ -176,7 +176,7 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
                : status;
 }
 
-/* After a request whose result could not be read back. */
+/* Handle a request whose result could not be read back. */
 static void set_not_created(const struct mirror_ctx *ctx)
 {
     set_state(ctx->mirror,
@@ -341,7 +341,7 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     size_t created = 0;
     enum fs_status status = lock_take(&right.lock, &locking, &why);
     if (status == ST_OK) {
-        (void)run_copy_begin(&copy, &copying, NULL); /* the file on this disk is what counts */
+        (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
         status = create_all(creation, right, texts, count, &created, &why);
     }
     (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
@@ -351,7 +351,7 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     return status == ST_OK ? ST_OK : err_set(err, status, "cannot create mirrors: %s", why.text);
 }
 
-/* Append to the count steps that there are; returns the new count. */
+/* Append steps after the first `count`, and return the new count. */
 static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
                         struct step_texts *texts, size_t count)
 {

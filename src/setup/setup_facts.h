@@ -31,7 +31,7 @@ struct setup_account {
     bool has_login;   /* an operator.app login is proven to be in it */
     bool is_first;    /* of the first login: it stores farshore's own streams */
     bool has_streams; /* according to JSZ */
-    bool has_lock;    /* the same: farshore's lock bucket is one of them */
+    bool has_lock;    /* according to JSZ, it has farshore's lock bucket */
     struct setup_stream *streams;
     size_t stream_count;
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */

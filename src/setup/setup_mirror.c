@@ -145,7 +145,8 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     row->state = why != NULL ? SETUP_MIRROR_SKIPPED : SETUP_MIRROR_FAILED;
     if (why != NULL) {
         text_copy(row->why, sizeof(row->why), why);
-    } else if (strchr(origin->name, '\\') != NULL) { /* only text_clean() puts one into a name */
+        /* a backslash can only come from text_clean() */
+    } else if (strchr(origin->name, '\\') != NULL) {
         text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
         text_copy(row->why, sizeof(row->why),

@@ -37,7 +37,7 @@ struct setup_mirror {
 struct setup_mirrors {
     struct setup_mirror *rows;
     size_t count;
-    size_t existing; /* origins that have theirs */
+    size_t existing; /* origins that already have one */
 };
 
 /*

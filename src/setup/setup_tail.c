@@ -122,7 +122,8 @@ static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq
         text_copy(row->why, sizeof(row->why), "the work queue's consumers could not be listed");
     } else if (why != NULL) {
         text_copy(row->why, sizeof(row->why), why);
-    } else if (strchr(origin->name, '\\') != NULL) { /* only text_clean() puts one into a name */
+        /* a backslash can only come from text_clean() */
+    } else if (strchr(origin->name, '\\') != NULL) {
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
     } else if (setup_tail_config(origin, mirrored_seq, row->tail_bytes, &row->config, &err) !=

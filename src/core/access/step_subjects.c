@@ -26,7 +26,7 @@
 /* Read the stream's config or state, and update it. */
 #define UPDATES STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "UPDATE.{stream}")
 #define READS_BOTH STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "INFO.{expect}")
-/* step_prove() */
+/* The subjects of step_prove(). */
 #define PROVES(need)                                                                               \
     OWN(need, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),                                             \
         OWN(need, "$JS.API.STREAM.UPDATE.KV_FARSHORE_LOCK")
@@ -36,11 +36,11 @@
 #define FETCHES(stream)                                                                            \
     COUNTS(stream), CONSUMER(SOMETIMES, "MSG.NEXT." stream ".*"),                                  \
         STREAM(SOMETIMES, "MSG.GET." stream)
-/* One with a durable_name, or one that has only a name. */
+/* The create subject depends on whether the consumer has a durable_name or only a name. */
 #define CREATES_CONSUMER                                                                           \
     EITHER(REQUIRED, "$JS.API.CONSUMER.DURABLE.CREATE.{stream}.{consumer}"),                       \
         EITHER(SOMETIMES, "$JS.API.CONSUMER.CREATE.{stream}.{consumer}")
-/* api_list_consumers() */
+/* The subjects of api_list_consumers(). */
 #define LISTS(need, stream)                                                                        \
     CONSUMER(need, "LIST." stream), CONSUMER(SOMETIMES, "NAMES." stream),                          \
         CONSUMER(SOMETIMES, "INFO." stream ".*")

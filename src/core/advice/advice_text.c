@@ -1,8 +1,9 @@
 /*
- * advice_text.c - each step in words: what to do, and what it costs or risks.
+ * advice_text.c - the text of each recommended step: what to do, and what it costs or risks.
  *
- * Rules: said to somebody who was asleep a minute ago: the verb first, then the name, then why.
- * See:   next_step.c decides which one is said
+ * Rules: write for an operator who has just been paged: the action first, then the name, then the
+ *        reason.
+ * See:   next_step.c, which chooses the step
  */
 #include "advice_text.h"
 
@@ -23,7 +24,7 @@ static void cost(struct step_view *out, const char *words)
     line_add(out->cost, sizeof(out->cost), words);
 }
 
-/* A stream's name, cut where it would leave no room for what is to be done. */
+/* Append a stream's name, truncated so that the rest of the advice still fits. */
 static void text_name(struct step_view *out, const char *name)
 {
     char cut[NAME_SHOWN + 1];
@@ -34,7 +35,7 @@ static void text_name(struct step_view *out, const char *name)
     }
     length = NAME_SHOWN - 3;
     while (length > 0 && ((unsigned char)name[length] & 0xc0) == 0x80) {
-        length--; /* not within a character */
+        length--; /* do not split a UTF-8 character */
     }
     memcpy(cut, name, length);
     cut[length] = '\0';
@@ -42,7 +43,7 @@ static void text_name(struct step_view *out, const char *name)
     text(out, "...");
 }
 
-/* 1:43 */
+/* Append a countdown such as "1:43". */
 static void text_clock(struct step_view *out, int64_t ns)
 {
     char clock[DURATION_TEXT_BYTES];
@@ -56,7 +57,7 @@ static void text_count(struct step_view *out, int64_t count, const char *one, co
     text(out, count == 1 ? one : many);
 }
 
-/* ORDERS and 2 more */
+/* Append a text such as "ORDERS and 2 more". */
 static void text_names(struct step_view *out, const char *first, uint32_t count)
 {
     text_name(out, first);
@@ -66,7 +67,8 @@ static void text_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-/* lose 1,204-1,814 messages (+320/s), including 1 stream without a mirror: AUDIT */
+/* Append a text such as "lose 1,204-1,814 messages (+320/s), including 1 stream without a mirror:
+ * AUDIT". */
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
     bool has_range = loss->unknown < loss->mirrors || loss->mirrors == 0;
@@ -122,7 +124,8 @@ void step_text_refilling(const struct situation *now, const struct step_region *
     text(out, "wait: this process was suspended, and is polling all regions again");
 }
 
-/* The situation has the loss of a region that is down. Any other costs a walk over all streams. */
+/* The loss is precomputed only for a region that is down. For any other region, this scans all
+ * streams. */
 static struct total_loss_view region_loss(const struct situation *now,
                                           const struct step_region *region)
 {
@@ -207,7 +210,7 @@ void step_text_no_target(const struct situation *now, const struct step_region *
     text(out, region->name);
 }
 
-static void say_peers(const struct situation *now, struct step_view *out)
+static void text_peers(const struct situation *now, struct step_view *out)
 {
     line_count(out->text, sizeof(out->text), now->alive);
     text(out, " of ");
@@ -223,7 +226,7 @@ void step_text_rescue(const struct situation *now, const struct step_region *reg
     text(out, "rescue the JetStream quorum, then fail over from ");
     text(out, region->name);
     text(out, ": ");
-    say_peers(now, out);
+    text_peers(now, out);
     cost(out, "servers refuse a rescue until the old leader times out, about 17s; never rescue "
               "during a partition");
 }
@@ -238,7 +241,7 @@ void step_text_no_quorum(const struct situation *now, const struct step_region *
         return;
     }
     text(out, "restore JetStream servers: the meta group has no quorum, ");
-    say_peers(now, out);
+    text_peers(now, out);
     cost(out, now->has_rescue == TRI_NO
                   ? "no fence or failover is possible; a rescue needs nats-server 2.15"
                   : "until then no stream can be created, changed or failed over");
@@ -256,7 +259,7 @@ void step_text_fence(const struct situation *now, const struct step_region *regi
                      struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
-    /* Without any figure for the loss only the reversible step is recommended. */
+    /* If there is no loss estimate at all, recommend only the fence, which can be undone. */
     bool is_loss_known = loss.unknown - loss.partial < loss.mirrors;
     if (is_loss_known && region->target != NULL) {
         text(out, "fail over to ");
@@ -506,8 +509,8 @@ void step_text_move(const struct situation *now, const struct step_region *regio
               "an outage");
 }
 
-void step_text_well(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_healthy(const struct situation *now, const struct step_region *region,
+                       struct step_view *out)
 {
     (void)now;
     (void)region;

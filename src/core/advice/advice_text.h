@@ -1,14 +1,14 @@
 /*
- * advice_text.h - each step in words; one function for each rule of next_step.c.
+ * advice_text.h - the advice texts, one function for each rule in next_step.c.
  *
- * Each adds to out->text and out->cost, which are empty, and may set out->left_ns.
+ * Each function fills in out->text and out->cost, which start empty, and may set out->left_ns.
  */
 #ifndef FARSHORE_CORE_ADVICE_TEXT_H
 #define FARSHORE_CORE_ADVICE_TEXT_H
 
 #include "next_step.h"
 
-/* Instead of what another run would do, while one is under way. */
+/* Used instead of advice to start a run while another run is in progress. */
 void step_text_acting(const struct situation *now, struct step_view *out);
 
 void step_text_blind(const struct situation *now, const struct step_region *region,
@@ -67,8 +67,8 @@ void step_text_trouble(const struct situation *now, const struct step_region *re
                        struct step_view *out);
 void step_text_move(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
-void step_text_well(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
+void step_text_healthy(const struct situation *now, const struct step_region *region,
+                       struct step_view *out);
 
 /* advice_text_moved.c */
 void step_text_served(const struct situation *now, const struct step_region *region,

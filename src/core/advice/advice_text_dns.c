@@ -1,5 +1,5 @@
 /*
- * advice_text_dns.c - what to do where DNS leads users to the wrong place.
+ * advice_text_dns.c - advice for DNS records that point to the wrong place.
  *
  * Rules: as in advice_text.c.
  */
@@ -11,12 +11,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define VALUE_SHOWN 40 /* bytes: any address */
+#define VALUE_SHOWN 40 /* bytes; enough for any IP address */
 
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))
 
-/* A name as people write it: without the last dot. */
+/* Append a DNS name without its trailing dot. */
 static void text_name(struct step_view *out, const char *name)
 {
     TEXT(out, name);
@@ -26,7 +26,7 @@ static void text_name(struct step_view *out, const char *name)
     }
 }
 
-/* "api.example.org still sends", "3 names still send". */
+/* Append "api.example.org still points" or "3 records still point". */
 static void text_names(struct step_view *out, uint32_t count, const char *name)
 {
     if (count == 1) {

@@ -1,7 +1,8 @@
 /*
- * advice_text_login.c - what to do where a region cannot be asked, or has not shown itself yet.
+ * advice_text_login.c - advice for a region that cannot be queried, or has not responded yet.
  *
- * Rules: as in advice_text.c. Why it is so comes from outside and may be long: it is cut between words.
+ * Rules: as in advice_text.c. Error texts from outside may be long, and are truncated at a word
+ *        boundary.
  */
 #include <string.h>
 
@@ -18,7 +19,7 @@ static void cost(struct step_view *out, const char *words)
     line_add(out->cost, sizeof(out->cost), words);
 }
 
-/* All of it, or as many whole words as there is room for. */
+/* Append the text, or as many whole words as fit. */
 static void text_words(struct step_view *out, const char *words)
 {
     static const char more[] = " ...";

@@ -1,7 +1,7 @@
 /*
- * advice_text_moved.c - what to do about a region that is back after its streams moved.
+ * advice_text_moved.c - advice for a region whose streams were failed over.
  *
- * Rules: as in advice_text.c. RUNBOOK.md has the whole way.
+ * Rules: as in advice_text.c. docs/RUNBOOK.md has the full procedure.
  */
 #include "advice_text.h"
 #include "core/health/judge.h"
@@ -14,7 +14,7 @@
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))
 
-static void cost_strays(struct step_view *out, const struct moved_view *moved)
+static void cost_split_brain_writes(struct step_view *out, const struct moved_view *moved)
 {
     if (moved->strays > 0) {
         COST(out, "; split-brain writes so far: ");
@@ -37,7 +37,7 @@ void step_text_split(const struct situation *now, const struct step_region *regi
     COST(out, "keep clients away; the fence watchdog, `farshore keep ");
     COST(out, has_run ? region->fence_run : "RUN");
     COST(out, "`, repeats the fence until every server has it");
-    cost_strays(out, &region->moved);
+    cost_split_brain_writes(out, &region->moved);
 }
 
 void step_text_back(const struct situation *now, const struct step_region *region,
@@ -60,7 +60,7 @@ void step_text_back(const struct situation *now, const struct step_region *regio
         TEXT(out, " servers show the fence");
     }
     COST(out, "writes accepted there now do not reach the promoted streams");
-    cost_strays(out, &region->moved);
+    cost_split_brain_writes(out, &region->moved);
 }
 
 void step_text_served(const struct situation *now, const struct step_region *region,
@@ -139,18 +139,18 @@ void step_text_acting(const struct situation *now, struct step_view *out)
     COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 
-static void say_resume(const char *run, struct step_view *out)
+static void advise_resume(const char *run, struct step_view *out)
 {
     TEXT(out, "resume the stopped run");
     out->run = run;
     out->verb = NULL;
 }
 
-/* Who goes on with it ends what it began. False: none stopped. */
-static bool say_open_run(const struct situation *now, struct step_view *out)
+/* If a run has stopped halfway, advise resuming it and return true. */
+static bool advise_open_run(const struct situation *now, struct step_view *out)
 {
     if (now->open_run != NULL) {
-        say_resume(now->open_run, out);
+        advise_resume(now->open_run, out);
     }
     return now->open_run != NULL;
 }
@@ -159,7 +159,7 @@ void step_text_open(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     (void)region;
-    say_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
+    advise_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
     COST(out,
          now->unopened != NULL ? now->unopened : "until then the streams that the run was moving");
     COST(out, now->unopened != NULL
@@ -175,7 +175,7 @@ void step_text_unfinished(const struct situation *now, const struct step_region 
     char text[ALARM_TEXT_BYTES];
     (void)region;
     if (run != NULL) {
-        say_resume(run, out);
+        advise_resume(run, out);
         out->kind = STEP_PROMOTE;
     } else {
         out->verb = now->unfinished.verb;
@@ -195,7 +195,7 @@ void step_text_unfinished(const struct situation *now, const struct step_region 
 void step_text_unserved(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
-    if (say_open_run(now, out)) {
+    if (advise_open_run(now, out)) {
         COST(out, "until then writes to the streams that the run fenced are failing");
         return;
     }
@@ -207,8 +207,9 @@ void step_text_unserved(const struct situation *now, const struct step_region *r
     COST(out, "until then writes to its fenced streams are failing");
 }
 
-/* 3,538 messages: its tail and its strays; unknown is unknown, never none. */
-static void text_alone(struct step_view *out, const struct moved_view *moved)
+/* Append how many messages only the old region may have: unreplicated plus split-brain writes.
+ * Unknown is never shown as 0. */
+static void text_unrecovered(struct step_view *out, const struct moved_view *moved)
 {
     bool is_known = moved->tail >= 0 && moved->strays >= 0;
     int64_t known =
@@ -225,7 +226,7 @@ static void text_alone(struct step_view *out, const struct moved_view *moved)
 void step_text_parted(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
-    if (say_open_run(now, out)) {
+    if (advise_open_run(now, out)) {
         COST(out, "until then the move is incomplete");
         return;
     }
@@ -240,9 +241,10 @@ void step_text_parted(const struct situation *now, const struct step_region *reg
         return;
     }
     TEXT(out, ": ");
-    text_alone(out, moved);
-    /* What was sent again, or written while the gateways were up, lies at the heirs too. */
+    text_unrecovered(out, moved);
+    /* "May", because messages that were resent, or written while the gateways were up, are in the
+     * promoted streams too. */
     TEXT(out, " may exist only there");
     COST(out, "failback and demote copy those messages first; delete nothing there by hand");
-    cost_strays(out, moved);
+    cost_split_brain_writes(out, moved);
 }

@@ -104,7 +104,7 @@ void step_text_failback(const struct situation *now, const struct step_region *r
              " cannot be failed over");
 }
 
-static void say_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)
+static void add_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)
 {
     char text[ALARM_TEXT_BYTES];
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
@@ -118,7 +118,7 @@ void step_text_waiting(const struct situation *now, const struct step_region *re
              region->renamed_queue != NULL ? "reclaim: "
              : region->renamed.count > 0   ? "reclaim or fail back: "
                                            : "fail back: ");
-    say_alarm(now, ALARM_WAITING, out);
+    add_alarm(now, ALARM_WAITING, out);
     LINE_ADD(
         out->cost, ADVICE_BYTES,
         "until then these clients get no new messages, unless they bind to the promoted stream");
@@ -129,7 +129,7 @@ void step_text_misplaced(const struct situation *now, const struct step_region *
 {
     (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "cancel the move: ");
-    say_alarm(now, ALARM_MISPLACED, out);
+    add_alarm(now, ALARM_MISPLACED, out);
     LINE_ADD(out->cost, ADVICE_BYTES,
              "until then the stream accepts no writes; the runbook has the request to send");
 }
@@ -139,7 +139,7 @@ void step_text_unplanned(const struct situation *now, const struct step_region *
 {
     (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "check placement: ");
-    say_alarm(now, ALARM_MOVED, out);
+    add_alarm(now, ALARM_MOVED, out);
     LINE_ADD(out->cost, ADVICE_BYTES,
              "an application or an operator such as NACK may set `placement`, and would undo "
              "a move back");
@@ -151,6 +151,6 @@ void step_text_unprotected(const struct situation *now, const struct step_region
     (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "move a copy out of ",
              now->alarms.first[ALARM_UNPROTECTED].region, ": ");
-    say_alarm(now, ALARM_UNPROTECTED, out);
+    add_alarm(now, ALARM_UNPROTECTED, out);
     LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of that region cannot be failed over");
 }

@@ -1,14 +1,14 @@
 /*
  * fence_window.c - can a dead region's streams still be fenced?
  *
- * Why:   servers from 2.11.4 on refuse the update of a stream all of whose peers they have flagged
- *        offline. That comes at once after a goodbye, else 150 to 240 s after a server's last
+ * Why:   from 2.11.4 on, servers refuse to update a stream whose peers are all flagged offline. A
+ *        peer is flagged at once after a clean shutdown, and otherwise 150 to 240 s after its last
  *        STATSZ.
- * How:   the earliest possible end counts, of the peer that is flagged last: one that is not
- * flagged is enough. A STATSZ that servers hear is a push; where we heard none, the last may be as
- *        old as pushes lie apart when the server last answered us.
- * Rules: the region alive, by any witness: nothing to fence. Facts: docs/CONCEPTS.md "The next step"
- * See:   tests/unit/core/advice/test_advice.c
+ * How:   one unflagged peer is enough, so the window ends at the earliest time at which the last
+ *        peer can be flagged. If farshore received no recent STATSZ event from a peer, it assumes
+ *        that the last one was PUSH_AGE_NS old when the peer last responded.
+ * Rules: a region that any signal shows alive needs no fence window.
+ * See:   docs/CONCEPTS.md "The next step"; tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
 
@@ -17,11 +17,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
 
-#define FLAGGED_NS (150 * NS_PER_S) /* after the last push, at the earliest */
-#define PUSHES_NS (35 * NS_PER_S)   /* apart at most; with a late one */
-#define PUSH_AGE_NS (30 * NS_PER_S) /* of the last push at the last answer, at most */
+#define FLAGGED_NS (150 * NS_PER_S) /* earliest flagging after the last STATSZ */
+#define PUSHES_NS (35 * NS_PER_S)   /* longest gap between STATSZ events, with slack */
+#define PUSH_AGE_NS (30 * NS_PER_S) /* assumed age of an unseen STATSZ at the last response */
 
-/* When a server that said no goodbye may be flagged at the earliest. */
+/* The earliest time at which a crashed server may be flagged offline. */
 static int64_t flagged_at(const struct model *model, const struct server_row *row)
 {
     int64_t contact_ns = judge_last_answer(model, row);
@@ -67,7 +67,7 @@ void view_fence(const struct model *model, size_t region_index, struct fence_vie
     }
     const struct reach_row *poll = model_find_reach(model, region, ROW_NONE);
     if (poll != NULL && poll->offline > 0) {
-        out->window = FENCE_CLOSED; /* an account sees no shutdown, but the meta leader's flag */
+        out->window = FENCE_CLOSED; /* without the system account, only this flag shows it */
         return;
     }
     uint32_t known = 0;

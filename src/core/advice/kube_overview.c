@@ -27,7 +27,8 @@ bool kube_is_down(const struct evt_kube_workload *workload)
     return workload != NULL && workload->replicas > 0 && workload->ready <= 0;
 }
 
-/* Is the standby's API server at fault? If this process is cut off, that is unknown. */
+/* True if the standby's API server is at fault. Being unreachable does not count if this machine's
+ * own link is down. */
 static bool add_api_failure(const struct model *model, const struct kube_api_view *api,
                             struct clauses out)
 {

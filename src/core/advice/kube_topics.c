@@ -186,7 +186,8 @@ static void read_gateways(const struct kube_gateways_view *gateways, struct kube
     }
 }
 
-/* Controllers are found in several lists: the topic is as old as the oldest, and names those never read. */
+/* Controllers come from several lists. The topic has the age of the oldest list, and notes if any
+ * was never read. */
 static void read_controllers(const struct model *model, size_t region,
                              struct kube_topic_view *topic)
 {

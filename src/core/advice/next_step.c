@@ -1,13 +1,13 @@
 /*
- * next_step.c - the one next step, from a table of situations.
+ * next_step.c - choose the single recommended next step from a table of rules.
  *
- * Why:   at three in the morning somebody has to do one thing, and know what it costs.
- * How:   the rules are tried in their order, each on every region; the first that fits speaks.
- *        What forbids a failover stands before what recommends one.
- * Rules: no step that a guard would stop (GUARDS.md): fence and promote only from DOWN, with a
- *        meta quorum (but for the rescue), a standby that is well, and not blind; none that hangs
- *        on something unknown; where the fence is closed, reopening it comes first.
- * See:   situation.c; tests/unit/core/advice/test_advice_steps.c holds a row for each situation
+ * Why:   an operator in an incident needs one action, and its cost.
+ * How:   the rules are tried in order, each on every region, and the first match wins. Rules that
+ *        forbid a failover come before those that recommend one.
+ * Rules: never recommend a step that a guard would stop (docs/GUARDS.md). Fence and promote need a
+ *        DOWN verdict, a meta quorum (or a rescue), a healthy standby and a working local link. No
+ *        step may depend on unknown data. A closed fence window is reopened first.
+ * See:   situation.c; tests/unit/core/advice/test_advice_steps.c has a row for each situation
  */
 #include "next_step.h"
 
@@ -22,11 +22,11 @@ struct rule {
     enum step_kind kind;
     enum severity severity;
     bool (*fits)(const struct situation *now, const struct step_region *region);
-    void (*say)(const struct situation *now, const struct step_region *region,
-                struct step_view *out);
+    void (*describe)(const struct situation *now, const struct step_region *region,
+                     struct step_view *out);
 };
 
-/* Does a failover concern it, as the one to leave or the one to go to? */
+/* True if the region would be the source or the target of a failover. */
 static bool is_concerned(const struct step_region *region)
 {
     return region->has_origins || region->is_target || region->role == ROLE_PRIMARY ||
@@ -49,7 +49,7 @@ static bool fits_refilling(const struct situation *now, const struct step_region
 
 /* ---- a region that is back after its streams moved ---- */
 
-/* The others have the fence by now, and it does not take it. */
+/* Other servers have applied the fence, but one server has not. */
 static bool fits_stuck(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -81,7 +81,7 @@ static bool fits_back(const struct situation *now, const struct step_region *reg
     return region->moved.state == MOVED_UNREPORTED || region->moved.state == MOVED_STALE;
 }
 
-/* Without a quorum or the lock nothing is unfenced either: that comes first. */
+/* An unfence needs the lock and a quorum, so advice about those comes first. */
 static bool fits_unserved_no_lock(const struct situation *now, const struct step_region *region)
 {
     return region->moved.state == MOVED_UNSERVED && now->has_lock == TRI_NO;
@@ -92,7 +92,9 @@ static bool fits_unserved(const struct situation *now, const struct step_region 
     return region->moved.state == MOVED_UNSERVED && now->has_quorum != TRI_NO;
 }
 
-/* A run has more to do than to move streams: DNS, Kubernetes and custom steps. */
+/*
+ * Resume a stopped run even if its streams have moved: DNS, Kubernetes and custom steps may remain.
+ */
 static bool fits_open(const struct situation *now, const struct step_region *region)
 {
     (void)region;
@@ -118,7 +120,7 @@ static bool fits_waiting_reclaim(const struct situation *now, const struct step_
     return fits_waiting(now, region) && region->renamed.count > 0;
 }
 
-/* One such queue makes a failback of all streams refuse. */
+/* A single renamed work queue or interest stream blocks a failback of all streams. */
 static bool fits_queue_reclaim(const struct situation *now, const struct step_region *region)
 {
     return fits_parted(now, region) && region->renamed_queue != NULL && now->open_run == NULL;
@@ -129,7 +131,7 @@ static bool fits_queue_stays(const struct situation *now, const struct step_regi
     return fits_parted(now, region) && region->queues.count >= region->moved.streams;
 }
 
-static bool is_well(const struct step_region *region)
+static bool is_healthy(const struct step_region *region)
 {
     return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }
@@ -137,14 +139,14 @@ static bool is_well(const struct step_region *region)
 /* A tail mirror stays held after a reconcile, until a failback or a demote replaces it. */
 static bool fits_held(const struct situation *now, const struct step_region *region)
 {
-    return region->held.count > 0 && is_well(region) && !now->is_reconciled;
+    return region->held.count > 0 && is_healthy(region) && !now->is_reconciled;
 }
 
 static bool fits_failback(const struct situation *now, const struct step_region *region)
 {
     (void)now;
     return region->displaced.count > 0 && region->verdict == VERDICT_OK &&
-           is_well(region->successor);
+           is_healthy(region->successor);
 }
 
 /* ---- what forbids a failover ---- */
@@ -167,7 +169,8 @@ static bool fits_flapping(const struct situation *now, const struct step_region 
     return region->verdict == VERDICT_FLAPPING && is_concerned(region);
 }
 
-/* All its mirrored streams were failed over: a hold that this process has begun anew decides nothing. */
+/* True if all its mirrored streams were failed over. A hold-down timer that restarted with this
+ * process is then irrelevant. */
 static bool is_failed_over(const struct step_region *region)
 {
     return region->moved.state == MOVED_AWAY && region->successor != NULL && !region->has_origins;
@@ -208,13 +211,13 @@ static bool fits_down_no_leader(const struct situation *now, const struct step_r
     return is_down(region) && now->has_quorum == TRI_UNKNOWN;
 }
 
-/* No run starts without it. */
+/* No run can start without the lock bucket. */
 static bool fits_no_lock(const struct situation *now, const struct step_region *region)
 {
     return is_down(region) && now->has_lock == TRI_NO;
 }
 
-/* A guard stops the fence of a stream whose own config nobody has. */
+/* A guard stops the fence of a stream whose config is unknown. */
 static bool fits_unconfigured(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -245,14 +248,14 @@ static bool fits_promote(const struct situation *now, const struct step_region *
     return is_down(region) && region->fence.window != FENCE_NOT_NEEDED;
 }
 
-/* It took streams over, and nothing can take them over from it. */
+/* A region that took over streams is down, and those streams have no mirror to fail over to. */
 static bool fits_served(const struct situation *now, const struct step_region *region)
 {
     (void)now;
     return region->verdict == VERDICT_DOWN && region->serves > 0;
 }
 
-/* The failover is done: its clients have to follow. */
+/* The failover is done, and clients have to move to the new region. */
 static bool fits_away(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -264,20 +267,20 @@ static bool fits_away(const struct situation *now, const struct step_region *reg
 static bool fits_reclaim(const struct situation *now, const struct step_region *region)
 {
     return fits_away(now, region) && region->renamed.count + region->buckets.count > 0 &&
-           is_well(region->successor) && now->has_quorum == TRI_YES && now->has_lock != TRI_NO;
+           is_healthy(region->successor) && now->has_quorum == TRI_YES && now->has_lock != TRI_NO;
 }
 
-/* ---- where users are led ---- */
+/* ---- DNS ---- */
 
-/* Users are led to a region that does not take their writes, and can be led to the one that does. */
+/* DNS points to a region that does not accept writes, and can be flipped to the one that does. */
 static bool fits_flip(const struct situation *now, const struct step_region *region)
 {
-    return region->dns_names > 0 && is_well(now->dns_home) && now->flip_blocker == NULL;
+    return region->dns_names > 0 && is_healthy(now->dns_home) && now->flip_blocker == NULL;
 }
 
 static bool fits_blocked_of_dead(const struct situation *now, const struct step_region *region)
 {
-    return region->verdict == VERDICT_DOWN && region->dns_names > 0 && is_well(now->dns_home) &&
+    return region->verdict == VERDICT_DOWN && region->dns_names > 0 && is_healthy(now->dns_home) &&
            now->flip_blocker != NULL;
 }
 
@@ -286,11 +289,11 @@ static bool fits_flip_of_dead(const struct situation *now, const struct step_reg
     return region->verdict == VERDICT_DOWN && fits_flip(now, region);
 }
 
-/* Users are sent where none of ours is. */
+/* A DNS record points to an address that belongs to no region. */
 static bool fits_foreign(const struct situation *now, const struct step_region *region)
 {
     (void)region;
-    return now->dns_foreign != NULL && is_well(now->dns_home);
+    return now->dns_foreign != NULL && is_healthy(now->dns_home);
 }
 
 static bool fits_blocked_foreign(const struct situation *now, const struct step_region *region)
@@ -298,7 +301,7 @@ static bool fits_blocked_foreign(const struct situation *now, const struct step_
     return fits_foreign(now, region) && now->flip_blocker != NULL;
 }
 
-/* Old answers run out by themselves. */
+/* Resolvers still cache the old DNS answer, which will expire by itself. */
 static bool fits_spreading(const struct situation *now, const struct step_region *region)
 {
     (void)region;
@@ -311,7 +314,7 @@ static bool fits_nowhere(const struct situation *now, const struct step_region *
     return now->dns_empty != NULL;
 }
 
-/* ---- the regions live ---- */
+/* ---- the regions are up ---- */
 
 static bool fits_no_quorum(const struct situation *now, const struct step_region *region)
 {
@@ -328,7 +331,7 @@ static bool fits_disabled(const struct situation *now, const struct step_region 
 static bool fits_keeper(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    /* With one away already, a restart could take a stream's quorum. */
+    /* Advise a restart only if all servers are up. Otherwise it could cost a stream its quorum. */
     return region->keeper != NULL && region->servers_up == region->servers &&
            (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }
@@ -363,8 +366,8 @@ static bool fits_stalled(const struct situation *now, const struct step_region *
     return region->stalled > 0;
 }
 
-/* One whose origin nobody has seen: it would be promoted blindly. */
-static bool fits_untold(const struct situation *now, const struct step_region *region)
+/* A mirror's origin was never seen, so the loss of promoting it is unknown. */
+static bool fits_unreported(const struct situation *now, const struct step_region *region)
 {
     (void)now;
     return region->unreported > 0;
@@ -400,14 +403,14 @@ static bool fits_unprotected(const struct situation *now, const struct step_regi
            text_equal(now->alarms.first[ALARM_UNPROTECTED].region, region->name);
 }
 
-/* Well again; only the clear time runs. */
+/* The region is healthy again, and only the clear time has to elapse. */
 static bool fits_clearing(const struct situation *now, const struct step_region *region)
 {
     (void)now;
     return region->verdict == VERDICT_DEGRADED && region->clear_left_ns >= 0;
 }
 
-/* Its servers come one after the other. */
+/* The region's servers are still starting, one by one. */
 static bool fits_starting(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -427,7 +430,7 @@ static bool fits_login(const struct situation *now, const struct step_region *re
     return region->login_fault != NULL;
 }
 
-/* A file, variable or context that is not there: no wait brings it. */
+/* A credentials file, variable or context is missing, so waiting will not help. */
 static bool fits_no_login(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -448,7 +451,7 @@ static bool fits_move(const struct situation *now, const struct step_region *reg
            strcmp(now->leader_region, region->name) == 0 && now->survives_primary == TRI_YES;
 }
 
-static bool fits_well(const struct situation *now, const struct step_region *region)
+static bool fits_healthy(const struct situation *now, const struct step_region *region)
 {
     (void)now;
     (void)region;
@@ -512,28 +515,29 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_trouble, step_text_trouble},
     {STEP_WATCH, SEV_WARN, fits_unplanned, step_text_unplanned},
     {STEP_WATCH, SEV_WARN, fits_unprotected, step_text_unprotected},
-    {STEP_WATCH, SEV_WARN, fits_untold, step_text_unreported},
+    {STEP_WATCH, SEV_WARN, fits_unreported, step_text_unreported},
     {STEP_WATCH, SEV_WARN, fits_late, step_text_late},
     {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
-    {STEP_NOTHING, SEV_OK, fits_well, step_text_well},
+    {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
 
-/* Rules that speak of the whole, though they are tried on each region. */
+/* False for rules about the whole deployment, although they too are tried on each region. */
 static bool is_about_region(const struct rule *rule)
 {
-    return rule->fits != fits_blind && rule->fits != fits_refilling && rule->fits != fits_well &&
+    return rule->fits != fits_blind && rule->fits != fits_refilling && rule->fits != fits_healthy &&
            rule->fits != fits_no_quorum && rule->fits != fits_sick && rule->fits != fits_nowhere &&
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
            rule->fits != fits_blocked_foreign && rule->fits != fits_open;
 }
 
-/* Would another run do it, or is it what a run makes so for a moment? One that is under way is waited for. */
+/* True if the advice would start a run, or describes a state that runs cause temporarily. During a
+ * run it is replaced by "wait". */
 static bool is_for_run(const struct rule *rule)
 {
     if (rule->fits == fits_split) {
-        return false; /* two streams take the same writes: no run makes that so, and none may hide it */
+        return false; /* split brain is never a normal part of a run, so always show it */
     }
     switch (rule->kind) {
     case STEP_FENCE:
@@ -561,7 +565,7 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_blocked_foreign;
 }
 
-/* The verb that does a step of this kind, unless the step's own function knows better. */
+/* The default verb for a step of this kind. The rule's text function may override it. */
 static const char *verb_of(const struct rule *rule)
 {
     bool is_verb = rule->kind == STEP_FENCE || rule->kind == STEP_RESCUE ||
@@ -571,8 +575,8 @@ static const char *verb_of(const struct rule *rule)
     return is_verb ? name_of(&names_step_kind, rule->kind) : NULL;
 }
 
-static void say(const struct rule *rule, const struct situation *now,
-                const struct step_region *region, struct step_view *out)
+static void apply_rule(const struct rule *rule, const struct situation *now,
+                       const struct step_region *region, struct step_view *out)
 {
     if (now->acting[0] != '\0' && is_for_run(rule)) {
         out->kind = STEP_WAIT;
@@ -584,7 +588,7 @@ static void say(const struct rule *rule, const struct situation *now,
     out->severity = rule->severity;
     out->verb = verb_of(rule);
     out->region = is_about_region(rule) ? region->name : NULL;
-    rule->say(now, region, out);
+    rule->describe(now, region, out);
 }
 
 void next_step(const struct situation *now, struct step_view *out)
@@ -602,7 +606,7 @@ void next_step(const struct situation *now, struct step_view *out)
         for (uint32_t i = 0; i < now->region_count; i++) {
             const struct step_region *region = &now->regions[i];
             if (rule->fits(now, region)) {
-                say(rule, now, region, out);
+                apply_rule(rule, now, region, out);
                 return;
             }
         }

@@ -1,10 +1,11 @@
 /*
- * quorum_advice.c - what to know of the meta group's quorum, in one line.
+ * quorum_advice.c - one line of advice about the meta group's quorum.
  *
- * Why:   without it nothing can be promoted, and two equal regions lose it with either; an operator
- * must hear that before the incident, and in it, whether anything brings it back.
- * Rules: what is said is the worst that is known: lost, lost with a region, a leader that sits
- * where it costs most, then that all is well. A leader that only followers name is not believed.
+ * Why:   nothing can be promoted without the quorum, and two equal regions lose it if either fails.
+ *        The operator must know that before an incident, and during one whether a rescue is
+ *        possible.
+ * Rules: report the worst known state: quorum lost, quorum would be lost with a region, leader in
+ *        the primary, healthy. A leader that only followers report is not trusted.
  * See:   judge_meta.c; tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
@@ -17,7 +18,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/view_account_api.h"
 
-static const char *rescue_words(enum tri has_rescue)
+static const char *rescue_text(enum tri has_rescue)
 {
     switch (has_rescue) {
     case TRI_YES:
@@ -40,7 +41,7 @@ static uint32_t peers_in(const struct model *model, uint32_t region)
     return count;
 }
 
-/* Two regions that hold all peers, as many each: the trap that an arbiter closes. */
+/* True if all peers are split equally between two regions. Such a deployment needs an arbiter. */
 static bool is_two_equal(const struct model *model)
 {
     uint32_t with_peers = 0;
@@ -68,7 +69,7 @@ static const char *named_by_followers(const struct model *model)
     return NULL;
 }
 
-static void say_lost(const struct model *model, struct quorum_advice *out)
+static void report_lost(const struct model *model, struct quorum_advice *out)
 {
     const struct meta_state *meta = &model->meta;
     out->severity = SEV_CRIT;
@@ -79,11 +80,12 @@ static void say_lost(const struct model *model, struct quorum_advice *out)
     line_add(out->text, sizeof(out->text), " peers up, ");
     line_count(out->text, sizeof(out->text), meta->quorum);
     line_add(out->text, sizeof(out->text), " needed; ");
-    line_add(out->text, sizeof(out->text), rescue_words(out->has_rescue));
+    line_add(out->text, sizeof(out->text), rescue_text(out->has_rescue));
 }
 
-/* Regions whose loss would take the quorum; true when there is one. */
-static bool say_fragile(const struct model *model, struct quorum_advice *out)
+/* Report the regions whose loss would break the quorum. Returns true if there is one, or if that is
+ * unknown. */
+static bool report_fragile(const struct model *model, struct quorum_advice *out)
 {
     bool is_any = false;
     bool is_all_known = true;
@@ -104,7 +106,7 @@ static bool say_fragile(const struct model *model, struct quorum_advice *out)
         line_add(out->text, sizeof(out->text),
                  is_two_equal(model) ? ": add an arbiter, keep the leader out of the primary; "
                                      : "; ");
-        line_add(out->text, sizeof(out->text), rescue_words(out->has_rescue));
+        line_add(out->text, sizeof(out->text), rescue_text(out->has_rescue));
     } else if (!is_all_known) {
         out->severity = SEV_UNKNOWN;
         line_set(out->text, sizeof(out->text),
@@ -129,7 +131,7 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
         return;
     }
     if (meta->has_quorum == TRI_NO) {
-        say_lost(model, out);
+        report_lost(model, out);
         return;
     }
     struct meta_view view;
@@ -153,7 +155,7 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
         }
         return;
     }
-    if (say_fragile(model, out)) {
+    if (report_fragile(model, out)) {
         return;
     }
     uint32_t primary = model_roles(model).primary;

@@ -1,12 +1,13 @@
 /*
- * return_commands.c - how a region whose streams moved is started again, as shell commands.
+ * return_commands.c - generate shell commands that safely restart a region after a failover.
  *
- * Why:   at five in the morning nobody writes a loop that waits for the right thing.
- * How:   one function asks a server whether it knows the fence; around it stand the words that start
- *        and stop a server. Names are the region's; what farshore cannot know (a namespace, a unit, a
- *        port) stands at the top, to be changed there.
- * Rules: a StatefulSet numbers its pods from 0 on, so that one alone is its first number with one
- *        replica; it is scaled to none in between, for it makes the next pod before it ends the last.
+ * Why:   an operator should not have to write the right wait loop during an incident.
+ * How:   a shell function checks whether a server has applied the fence, and start and stop
+ *        commands surround it. Values that farshore cannot know (namespace, unit, port) are
+ *        defaults for the operator to edit.
+ * Rules: to run one pod of a StatefulSet alone, set its first ordinal to that pod and scale to 1.
+ *        Scale to 0 in between, because Kubernetes would create the next pod before it stops the
+ *        previous one.
  * See:   docs/OPERATIONS.md "Return"; tests/unit/core/advice/test_return.c
  */
 #include <string.h>
@@ -17,68 +18,66 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
 
-static const char *const host_words[] = {
+static const char *const host_names[] = {
     [RETURN_SYSTEMD] = "systemd",
     [RETURN_KUBERNETES] = "kubernetes",
     [RETURN_PROCESSES] = "processes",
 };
-const struct name_table names_return_host = {.words = host_words, .count = RETURN_HOSTS};
+const struct name_table names_return_host = {.words = host_names, .count = RETURN_HOSTS};
 
-struct commanding {
+struct command_ctx {
     const struct model *model;
     size_t region;
     struct return_view view;
-    const char *health; /* path and query */
+    const char *health; /* path and query of the health check */
     struct strbuf *out;
 };
 
-#define PUT(commanding, ...) strbuf_put_parts((commanding)->out, TEXT_PARTS(__VA_ARGS__))
+#define PUT(ctx, ...) strbuf_put_parts((ctx)->out, TEXT_PARTS(__VA_ARGS__))
 
 /* ---- names ---- */
 
-static void put_placeholder(const struct commanding *commanding, uint32_t number)
+static void put_placeholder(const struct command_ctx *ctx, uint32_t number)
 {
-    strbuf_put(commanding->out, "HOST-OF-SERVER-");
-    strbuf_put_u64(commanding->out, number);
+    strbuf_put(ctx->out, "HOST-OF-SERVER-");
+    strbuf_put_u64(ctx->out, number);
 }
 
 /*
  * The commands split this list and pass each word to ssh and curl as a host, so quotes would not
  * protect a name. One that cannot be a host gets a placeholder.
  */
-static void put_names(const struct commanding *commanding)
+static void put_names(const struct command_ctx *ctx)
 {
     struct return_server_view server;
     uint32_t number = 1;
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);
-         number++) {
-        strbuf_put(commanding->out, number > 1 ? " " : "");
+    for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server); number++) {
+        strbuf_put(ctx->out, number > 1 ? " " : "");
         if (shell_word_is_plain(server.name)) {
-            strbuf_put(commanding->out, server.name);
+            strbuf_put(ctx->out, server.name);
         } else {
-            put_placeholder(commanding, number);
+            put_placeholder(ctx, number);
         }
     }
 }
 
-/* With ":" and not "#", which an interactive zsh does not take for a comment. */
-static void explain_placeholders(const struct commanding *commanding)
+/* The notes start with ":", because an interactive zsh does not treat "#" as a comment. */
+static void explain_placeholders(const struct command_ctx *ctx)
 {
     struct return_server_view server;
     uint32_t number = 1;
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);
-         number++) {
+    for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server); number++) {
         if (!shell_word_is_plain(server.name)) {
-            strbuf_put(commanding->out, ": replace ");
-            put_placeholder(commanding, number);
-            strbuf_put(commanding->out, " with the host of server ");
-            strbuf_put_shell(commanding->out, server.name);
-            strbuf_put_char(commanding->out, '\n');
+            strbuf_put(ctx->out, ": replace ");
+            put_placeholder(ctx, number);
+            strbuf_put(ctx->out, " with the host of server ");
+            strbuf_put_shell(ctx->out, server.name);
+            strbuf_put_char(ctx->out, '\n');
         }
     }
 }
 
-/* The length of what stands before "-0"; 0 when it does not end with a number so. */
+/* The length of a pod name without its ordinal suffix, such as "-0". 0 if it has no such suffix. */
 static size_t stem_of(const char *name)
 {
     size_t length = strlen(name);
@@ -91,46 +90,45 @@ static size_t stem_of(const char *name)
     return is_pod ? length - digits - 1 : 0;
 }
 
-/* Servers are named as their pods are, mostly: NAME-0, NAME-1. Else NAME is nats, counted from 0. */
-static void put_pods(const struct commanding *commanding)
+/* Derive the StatefulSet and its ordinals from server names such as NAME-0, NAME-1. Otherwise
+ * assume "nats", numbered from 0. */
+static void put_pods(const struct command_ctx *ctx)
 {
     struct return_server_view server;
     const char *first = NULL;
     bool is_set = true;
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);) {
+    for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server);) {
         size_t stem = stem_of(server.name);
         first = first == NULL ? server.name : first;
         is_set = is_set && shell_word_is_plain(server.name) && stem > 0 && stem == stem_of(first) &&
                  memcmp(first, server.name, stem) == 0;
     }
-    strbuf_put(commanding->out, "sts=");
+    strbuf_put(ctx->out, "sts=");
     if (is_set && first != NULL) {
-        strbuf_put_bytes(commanding->out, first, stem_of(first));
+        strbuf_put_bytes(ctx->out, first, stem_of(first));
     } else {
-        strbuf_put(commanding->out, "nats");
+        strbuf_put(ctx->out, "nats");
     }
-    strbuf_put(commanding->out, " pods=\"");
+    strbuf_put(ctx->out, " pods=\"");
     uint32_t number = 0;
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);
-         number++) {
-        strbuf_put(commanding->out, number > 0 ? " " : "");
+    for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server); number++) {
+        strbuf_put(ctx->out, number > 0 ? " " : "");
         if (is_set) {
-            strbuf_put(commanding->out, server.name + stem_of(server.name) + 1);
+            strbuf_put(ctx->out, server.name + stem_of(server.name) + 1);
         } else {
-            strbuf_put_u64(commanding->out, number);
+            strbuf_put_u64(ctx->out, number);
         }
     }
-    strbuf_put(commanding->out, "\"\n");
+    strbuf_put(ctx->out, "\"\n");
 }
 
-/* ---- the way ---- */
+/* ---- commands ---- */
 
-/* Is it the first deleted stream of its account? `end` is the position after it. */
-static bool is_first_of_account(const struct commanding *commanding, const char *account,
-                                size_t end)
+/* True if the stream just before the cursor `end` is the first deleted stream of its account. */
+static bool is_first_of_account(const struct command_ctx *ctx, const char *account, size_t end)
 {
     struct return_stream stream;
-    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
+    for (size_t at = 0; view_return_stream(ctx->model, ctx->region, &at, &stream);) {
         if (stream.is_deleted && text_equal(stream.account, account)) {
             return at == end;
         }
@@ -138,7 +136,7 @@ static bool is_first_of_account(const struct commanding *commanding, const char 
     return false;
 }
 
-/* An account's name or key as the value of a URL's query. */
+/* Percent-encode the text for a URL query. */
 static void put_query_value(struct strbuf *out, const char *text)
 {
     static const char hex[] = "0123456789ABCDEF";
@@ -154,86 +152,89 @@ static void put_query_value(struct strbuf *out, const char *text)
 }
 
 /* One test for each account: the server replies, and lists none of the account's deleted streams. */
-static void put_erased(const struct commanding *commanding, const char *get, const char *account)
+static void put_erased(const struct command_ctx *ctx, const char *get, const char *account)
 {
     struct return_stream stream;
-    PUT(commanding, " &&\n    list=$(", get, "/jsz?streams=1&acc=");
-    put_query_value(commanding->out, view_account_key(commanding->model, account));
-    PUT(commanding, "\") && ! streams | grep -qFx");
-    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
+    PUT(ctx, " &&\n    list=$(", get, "/jsz?streams=1&acc=");
+    put_query_value(ctx->out, view_account_key(ctx->model, account));
+    PUT(ctx, "\") && ! streams | grep -qFx");
+    for (size_t at = 0; view_return_stream(ctx->model, ctx->region, &at, &stream);) {
         if (stream.is_deleted && text_equal(stream.account, account)) {
-            strbuf_put(commanding->out, " -e ");
-            strbuf_put_shell(commanding->out, stream.stream);
+            strbuf_put(ctx->out, " -e ");
+            strbuf_put_shell(ctx->out, stream.stream);
         }
     }
 }
 
 /*
- * fenced NAME: is it current with the meta group, does its own list show the fences, and has it erased
- * the streams that were deleted? In /jsz only a stream's own name is indented by ten spaces.
+ * Define the shell function `fenced HOST`. It succeeds if the server is current with the meta
+ * group, lists the fences, and has erased the deleted streams. In /jsz, only stream names are
+ * indented by ten spaces.
  *
- * get  a command that fetches the path behind it from the server $1.
+ * `get` is the start of a command that fetches a path from the server $1; the path is appended.
  */
-static void put_question(const struct commanding *commanding, const char *get)
+static void put_fenced_function(const struct command_ctx *ctx, const char *get)
 {
-    const struct return_view *view = &commanding->view;
+    const struct return_view *view = &ctx->view;
     struct return_stream stream;
     if (view->deleted > 0) {
-        PUT(commanding, "streams() { printf '%s\\n' \"$list\" | "
-                        "sed -n 's/^ \\{10\\}\"name\": \"\\(.*\\)\",$/\\1/p'; }\n");
+        PUT(ctx, "streams() { printf '%s\\n' \"$list\" | "
+                 "sed -n 's/^ \\{10\\}\"name\": \"\\(.*\\)\",$/\\1/p'; }\n");
     }
-    PUT(commanding, "fenced() { ", get, commanding->health, "\" >/dev/null 2>&1");
+    PUT(ctx, "fenced() { ", get, ctx->health, "\" >/dev/null 2>&1");
     if (view->deleted < view->streams || view->deleted == 0) {
-        PUT(commanding, " &&\n    test \"$(", get,
+        PUT(ctx, " &&\n    test \"$(", get,
             "/jsz?accounts=1&streams=1&config=1\" | grep -c '\"_FENCED\\.')\" -ge ");
-        strbuf_put_u64(commanding->out, view->everywhere);
+        strbuf_put_u64(ctx->out, view->everywhere);
     }
-    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
-        if (stream.is_deleted && is_first_of_account(commanding, stream.account, at)) {
-            put_erased(commanding, get, stream.account);
+    for (size_t at = 0; view_return_stream(ctx->model, ctx->region, &at, &stream);) {
+        if (stream.is_deleted && is_first_of_account(ctx, stream.account, at)) {
+            put_erased(ctx, get, stream.account);
         }
     }
-    PUT(commanding, "; }\n");
+    PUT(ctx, "; }\n");
 }
 
 /*
- * Without what they remember of the meta group: all forget, then all start, and none of them where one did
- * not. Made once more there is nothing left to forget, but the copy.
+ * Shell code that backs up a server's store and deletes its meta group state. No server is started
+ * unless that succeeded on all. When repeated, it finds no state, and succeeds if the backup
+ * exists.
  */
 #define META "-type d -path '*/_js_/_meta_' -prune"
-#define FORGET                                                                                     \
+#define DELETE_META_STATE                                                                          \
     "forget() { ssh $1 \"sudo sh -s $store\" <<'END'\n"                                            \
     "meta=$(find $1 " META ")\n"                                                                   \
     "if [ -n \"$meta\" ]; then cp -a $1 $1.before.$(date +%s) && rm -r $meta\n"                    \
     "else ls -d $1.before.* >/dev/null; fi\n"                                                      \
     "END\n}\n"
-#define TELL "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group state not deleted on:$bad\"\n"
-#define UNLESS "[ -n \"$bad\" ] || "
+#define REPORT_FAILURES                                                                            \
+    "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group state not deleted on:$bad\"\n"
+#define IF_NO_FAILURES "[ -n \"$bad\" ] || "
 
-static void put_machines(const struct commanding *commanding, const char *start, const char *stop)
+static void put_machines(const struct command_ctx *ctx, const char *start, const char *stop)
 {
-    bool is_single = commanding->view.singles > 0;
-    explain_placeholders(commanding);
-    PUT(commanding, is_single ? "store=/var/lib/nats " : "", "servers=\"");
-    put_names(commanding);
-    PUT(commanding, "\"\n");
-    put_question(commanding, "curl -fs \"http://$1:8222");
+    bool is_single = ctx->view.singles > 0;
+    explain_placeholders(ctx);
+    PUT(ctx, is_single ? "store=/var/lib/nats " : "", "servers=\"");
+    put_names(ctx);
+    PUT(ctx, "\"\n");
+    put_fenced_function(ctx, "curl -fs \"http://$1:8222");
     if (is_single) {
-        PUT(commanding, FORGET,
-            "bad=\nfor s in $servers; do forget $s || bad=\"$bad $s\"; done\n" TELL);
+        PUT(ctx, DELETE_META_STATE,
+            "bad=\nfor s in $servers; do forget $s || bad=\"$bad $s\"; done\n" REPORT_FAILURES);
     } else {
-        PUT(commanding, "for s in $servers; do\n    ", start,
+        PUT(ctx, "for s in $servers; do\n    ", start,
             "\n    until fenced $s; do sleep 1; done\n    ", stop, "\ndone\n");
     }
-    const char *unless = is_single ? UNLESS : "";
-    PUT(commanding, unless, "for s in $servers; do ", start, "; done\n", unless,
+    const char *unless = is_single ? IF_NO_FAILURES : "";
+    PUT(ctx, unless, "for s in $servers; do ", start, "; done\n", unless,
         "for s in $servers; do until fenced $s; do sleep 1; done; done\n");
 }
 
-/* The volume of a pod that is off, in one that only forgets. */
-static void put_forgetting_pods(const struct commanding *commanding)
+/* For each stopped pod, mount its volume in a temporary pod that deletes the meta group state. */
+static void put_cleanup_pods(const struct command_ctx *ctx)
 {
-    PUT(commanding, "claim=nats-js bad=\nfor i in $pods; do\n",
+    PUT(ctx, "claim=nats-js bad=\nfor i in $pods; do\n",
         "    kubectl -n $ns run forget-$i --rm -i --restart=Never --image=busybox "
         "--overrides=\"$(cat "
         "<<END\n",
@@ -242,15 +243,15 @@ static void put_forgetting_pods(const struct commanding *commanding)
         " \"containers\":[{\"name\":\"forget\",\"image\":\"busybox\",\"volumeMounts\":[{\"name\":"
         "\"store\",\"mountPath\":\"/store\"}],\n",
         "  \"command\":[\"sh\",\"-c\",\"find /store " META
-        " -exec rm -r {} +\"]}]}}\nEND\n)\" || bad=\"$bad $i\"\ndone\n" TELL);
+        " -exec rm -r {} +\"]}]}}\nEND\n)\" || bad=\"$bad $i\"\ndone\n" REPORT_FAILURES);
 }
 
-static void put_kubernetes(const struct commanding *commanding)
+static void put_kubernetes(const struct command_ctx *ctx)
 {
-    PUT(commanding, "ns=nats ");
-    put_pods(commanding);
-    put_question(commanding, "kubectl get --raw \"/api/v1/namespaces/$ns/pods/$1:8222/proxy");
-    PUT(commanding,
+    PUT(ctx, "ns=nats ");
+    put_pods(ctx);
+    put_fenced_function(ctx, "kubectl get --raw \"/api/v1/namespaces/$ns/pods/$1:8222/proxy");
+    PUT(ctx,
         "off() { kubectl -n $ns patch statefulset $sts -p "
         "'{\"spec\":{\"replicas\":0,\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":"
         "\"Retain\"}}}' &&\n",
@@ -259,47 +260,47 @@ static void put_kubernetes(const struct commanding *commanding)
         "on() { kubectl -n $ns patch statefulset $sts -p "
         "\"{\\\"spec\\\":{\\\"replicas\\\":$1,\\\"ordinals\\\":$2}}\"; }\n",
         "off\n");
-    if (commanding->view.singles > 0) {
-        put_forgetting_pods(commanding);
+    if (ctx->view.singles > 0) {
+        put_cleanup_pods(ctx);
     } else {
-        PUT(commanding, "for i in $pods; do\n    on 1 \"{\\\"start\\\":$i}\"\n",
+        PUT(ctx, "for i in $pods; do\n    on 1 \"{\\\"start\\\":$i}\"\n",
             "    until fenced $sts-$i; do sleep 1; done\n    off\ndone\n");
     }
-    const char *unless = commanding->view.singles > 0 ? UNLESS : "";
-    PUT(commanding, unless, "on ");
-    strbuf_put_u64(commanding->out, commanding->view.servers);
-    PUT(commanding, " null\n", unless,
+    const char *unless = ctx->view.singles > 0 ? IF_NO_FAILURES : "";
+    PUT(ctx, unless, "on ");
+    strbuf_put_u64(ctx->out, ctx->view.servers);
+    PUT(ctx, " null\n", unless,
         "for i in $pods; do until fenced $sts-$i; do sleep 1; done; done\n");
 }
 
-static void read(struct commanding *commanding)
+static void read_region(struct command_ctx *ctx)
 {
     struct return_server_view server;
-    view_return(commanding->model, commanding->region, &commanding->view);
-    commanding->health = return_health_path(NULL);
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);) {
-        commanding->health = return_health_path(server.version);
+    view_return(ctx->model, ctx->region, &ctx->view);
+    ctx->health = return_health_path(NULL);
+    for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server);) {
+        ctx->health = return_health_path(server.version);
     }
 }
 
 void return_commands(const struct model *model, size_t region, enum return_host host,
                      struct strbuf *out)
 {
-    struct commanding commanding = {.model = model, .region = region, .out = out};
-    read(&commanding);
+    struct command_ctx ctx = {.model = model, .region = region, .out = out};
+    read_region(&ctx);
     switch (host) {
     case RETURN_SYSTEMD:
-        put_machines(&commanding, "ssh $s sudo systemctl start nats-server",
+        put_machines(&ctx, "ssh $s sudo systemctl start nats-server",
                      "ssh $s sudo systemctl stop nats-server");
         break;
     case RETURN_PROCESSES:
         put_machines(
-            &commanding, "ssh $s 'nohup nats-server -c /etc/nats/nats.conf >/dev/null 2>&1 &'",
+            &ctx, "ssh $s 'nohup nats-server -c /etc/nats/nats.conf >/dev/null 2>&1 &'",
             "ssh $s 'pkill -TERM -x nats-server; while pgrep -x nats-server >/dev/null; do "
             "sleep 1; done'");
         break;
     case RETURN_KUBERNETES:
-        put_kubernetes(&commanding);
+        put_kubernetes(&ctx);
         break;
     case RETURN_HOSTS:
         break;

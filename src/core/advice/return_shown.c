@@ -1,8 +1,8 @@
 /*
- * return_shown.c - has a server that returned learnt which of its streams moved?
+ * return_shown.c - check whether a restarted server knows which of its streams were failed over.
  *
- * Rules: a stream with fewer replicas than the region has servers may lie elsewhere, so that only what
- *        the server lists counts.
+ * Rules: a stream with fewer replicas than the region has servers may be on other servers, so it
+ *        counts only if this server lists it.
  * See:   include/farshore/core/return_shown.h; tests/unit/core/advice/test_return_shown.c
  */
 #include "farshore/core/return_shown.h"
@@ -12,16 +12,16 @@
 #include "core/util/versions.h"
 #include "farshore/core/listed.h"
 
-struct looking {
+struct scan {
     struct return_stream *streams;
     size_t count;
 };
 
-static void take(void *context, const struct listed_config *row)
+static void mark_listed(void *context, const struct listed_config *row)
 {
-    const struct looking *looking = context;
-    for (size_t i = 0; i < looking->count; i++) {
-        struct return_stream *stream = &looking->streams[i];
+    const struct scan *scan = context;
+    for (size_t i = 0; i < scan->count; i++) {
+        struct return_stream *stream = &scan->streams[i];
         /* An account that shares its name with another one is shown by its key. */
         if (listed_is_stream(row, NULL, stream->account, stream->stream) ||
             listed_is_stream(row, stream->account, NULL, stream->stream)) {
@@ -34,12 +34,12 @@ static void take(void *context, const struct listed_config *row)
 void return_read_shown(const char *jsz, size_t length, struct return_stream *streams, size_t count,
                        uint32_t servers, struct return_shown *out)
 {
-    struct looking looking = {.streams = streams, .count = count};
+    struct scan scan = {.streams = streams, .count = count};
     *out = (struct return_shown){0};
     for (size_t i = 0; i < count; i++) {
         streams[i].is_listed = streams[i].is_fenced = false;
     }
-    listed_configs(jsz, length, take, &looking);
+    listed_configs(jsz, length, mark_listed, &scan);
     for (size_t i = 0; i < count; i++) {
         if (streams[i].is_fenced && !streams[i].is_deleted) {
             out->fenced++;

@@ -1,7 +1,8 @@
 /*
- * return_text.c - how a region whose streams moved is started again, in words.
+ * return_text.c - instructions for restarting a region after a failover.
  *
- * Rules: what to do comes first, then why; what a server does not say is `?`.
+ * Rules: the action comes first, then the reason. Anything that a server did not report is shown as
+ *        `?`.
  * See:   include/farshore/core/return_text.h; tests/unit/core/advice/test_return.c
  */
 #include "farshore/core/return_text.h"
@@ -14,9 +15,9 @@
 #define NAMES_MOST 4
 #define COLUMN 10
 
-/* ---- the moment ---- */
+/* ---- the current stage ---- */
 
-/* What a server must show before it is safe, after "it" or "each server". */
+/* The condition that makes a server safe, as a phrase to follow "it" or "each server". */
 static const char *proof_of(const struct return_view *view, const char *of_fences)
 {
     return view->deleted == 0              ? of_fences
@@ -24,7 +25,7 @@ static const char *proof_of(const struct return_view *view, const char *of_fence
                                            : "has erased the deleted streams";
 }
 
-/* "2 of its streams are in rg2 by now: A, B" */
+/* Append a text such as "2 streams of this region are now in rg2: A, B". */
 static void put_streams(const struct model *model, size_t region, const struct return_view *view,
                         struct strbuf *out)
 {
@@ -46,7 +47,7 @@ static void put_streams(const struct model *model, size_t region, const struct r
     }
 }
 
-/* Of the servers that answer: one that will not take the fence, else the first. */
+/* Find the first responding server; with is_stuck, the first that fails to apply the fence. */
 static bool find_server(const struct model *model, size_t region, bool is_stuck,
                         struct return_server_view *out)
 {
@@ -145,7 +146,7 @@ static void put_cell(struct strbuf *out, const char *text)
     strbuf_put_char(out, ' ');
 }
 
-static const char *word_of(enum tri value, const char *yes, const char *no)
+static const char *tri_text(enum tri value, const char *yes, const char *no)
 {
     return value == TRI_YES ? yes : value == TRI_NO ? no : "?";
 }
@@ -161,8 +162,8 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         put_cell(out, server.name);
         put_cell(out, server.is_alive ? "yes" : "no");
-        put_cell(out, word_of(server.has_gateway, "up", "down"));
-        put_cell(out, word_of(server.is_current, "current", "behind"));
+        put_cell(out, tri_text(server.has_gateway, "up", "down"));
+        put_cell(out, tri_text(server.is_current, "current", "behind"));
         if (server.is_reported) {
             strbuf_put_u64(out, server.fenced);
             STRBUF_PUT(out, " of ");
@@ -175,9 +176,9 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
     }
 }
 
-/* ---- the way ---- */
+/* ---- the procedure ---- */
 
-static void put_way(const struct return_view *view, struct strbuf *out)
+static void put_procedure(const struct return_view *view, struct strbuf *out)
 {
     STRBUF_PUT(
         out,
@@ -199,7 +200,7 @@ static void put_way(const struct return_view *view, struct strbuf *out)
         " one replica, so a single server becomes its leader at once. Delete each\n",
         "   server's meta group state before you start it. This needs\n",
         "   - a meta quorum without ", view->region, ": ",
-        word_of(view->has_quorum, "present", "MISSING, do not proceed"), "\n",
+        tri_text(view->has_quorum, "present", "MISSING, do not proceed"), "\n",
         "   - gateways that connect within seconds: 30 s after its start, a server\n",
         "     deletes the streams that the meta group has not assigned to it\n",
         "   - a backup of each server's JetStream directory, because of that risk\n",
@@ -245,7 +246,7 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     }
     put_servers(model, region, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
-        put_way(&view, out);
+        put_procedure(&view, out);
     }
     if (view.deleted > 0) {
         STRBUF_PUT(

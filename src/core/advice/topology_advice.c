@@ -26,8 +26,8 @@ static void add(struct step_view *out, const char *text)
     line_add(out->text, sizeof(out->text), text);
 }
 
-static void say_stretch(const struct model *model, const struct situation *now,
-                        struct step_view *out)
+static void add_stretch_status(const struct model *model, const struct situation *now,
+                               struct step_view *out)
 {
     struct stretch_view stretch;
     view_stretch(model, &stretch);
@@ -40,15 +40,15 @@ static void say_stretch(const struct model *model, const struct situation *now,
     add(out, " known streams are without a quorum");
 }
 
-static void say_down(const struct model *model, const struct situation *now, const char *region,
-                     struct step_view *out)
+static void advise_down(const struct model *model, const struct situation *now, const char *region,
+                        struct step_view *out)
 {
     begin_step(out, SEV_CRIT, region);
     add(out, "restore ");
     add(out, region);
     add(out, ": ");
     if (view_topology(model) == TOPOLOGY_STRETCH_CLUSTER) {
-        say_stretch(model, now, out);
+        add_stretch_status(model, now, out);
     } else {
         add(out, now->region_count == 1
                      ? "there is no standby"
@@ -85,9 +85,9 @@ static void cost_unreplicated(const struct model *model, const char *from, const
     line_add(out->cost, sizeof(out->cost), " messages not replicated");
 }
 
-static void say_virtual_down(const struct model *model, const struct situation *now,
-                             const struct step_region *dead, const struct step_region *other,
-                             struct step_view *out)
+static void advise_virtual_down(const struct model *model, const struct situation *now,
+                                const struct step_region *dead, const struct step_region *other,
+                                struct step_view *out)
 {
     begin_step(out, SEV_CRIT, dead->name);
     if (now->has_quorum == TRI_NO) {
@@ -119,7 +119,7 @@ static void say_virtual_down(const struct model *model, const struct situation *
     cost_unreplicated(model, dead->name, other->name, out);
 }
 
-static void say_stalled_source(const struct model *model, struct step_view *out)
+static void advise_stalled_source(const struct model *model, struct step_view *out)
 {
     for (size_t i = 0; i < view_sources(model); i++) {
         struct source_view source;
@@ -142,7 +142,7 @@ static void virtual_next_step(const struct model *model, const struct situation 
     const struct role_pair roles = model_roles(model);
     next_step(now, out);
     if (out->severity < SEV_WARN && out->kind != STEP_WAIT) {
-        say_stalled_source(model, out);
+        advise_stalled_source(model, out);
     }
     if (now->is_blind || now->acting[0] != '\0' || roles.primary >= now->region_count ||
         roles.standby >= now->region_count) {
@@ -151,11 +151,11 @@ static void virtual_next_step(const struct model *model, const struct situation 
     bool is_primary = now->regions[roles.primary].verdict == VERDICT_DOWN;
     const struct step_region *dead = &now->regions[is_primary ? roles.primary : roles.standby];
     const struct step_region *other = &now->regions[is_primary ? roles.standby : roles.primary];
-    /* The general advice covers records that are spreading, unknown or point elsewhere. */
+    /* The general advice covers records that are still propagating, unknown, or point elsewhere. */
     bool is_dns_clear = !now->has_dns || now->are_users_home || dead->dns_names > 0;
     if (dead->verdict == VERDICT_DOWN && is_dns_clear &&
         (other->verdict == VERDICT_OK || other->verdict == VERDICT_DEGRADED)) {
-        say_virtual_down(model, now, dead, other, out);
+        advise_virtual_down(model, now, dead, other, out);
     }
 }
 
@@ -175,7 +175,7 @@ void topology_next_step(const struct model *model, struct situation *now, struct
     }
     for (uint32_t i = 0; i < now->region_count && !now->is_link_blind; i++) {
         if (now->regions[i].verdict == VERDICT_DOWN) {
-            say_down(model, now, now->regions[i].name, out);
+            advise_down(model, now, now->regions[i].name, out);
             return;
         }
     }

@@ -6,7 +6,8 @@
 
 #include "next_step.h"
 
-/* next_step(), but never a verb that view_topology_refusal() refuses. It may change the situation. */
+/* Like next_step(), but never recommends a verb that view_topology_refusal() refuses. May modify
+ * *now. */
 void topology_next_step(const struct model *model, struct situation *now, struct step_view *out);
 
 #endif

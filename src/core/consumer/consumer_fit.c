@@ -1,7 +1,8 @@
 /*
- * consumer_fit.c - hold a consumer's config and position against the stream that replaces its own.
+ * consumer_fit.c - check a consumer's config and position against the stream that replaces its
+ * origin.
  *
- * See: consumer_fit.h; tests/unit/core/consumer/test_consumer_fit.c
+ * See:   consumer_fit.h; tests/unit/core/consumer/test_consumer_fit.c
  */
 #include "consumer_fit.h"
 
@@ -16,8 +17,8 @@
 
 #define FILTER_BYTES 1024
 
-/* What is the same for all consumers of the stream. */
-struct fitting {
+/* Values that are computed once for all consumers of the stream. */
+struct fit_ctx {
     const struct consumer_target *target;
     bool is_queue, needs_same_replicas;
     bool starts_later, keeps_fewer_per_subject;
@@ -36,9 +37,9 @@ bool consumer_is_left_out(const struct consumer_fit *row)
     return (row->issues & ((1U << CONSUMER_FIRST_CHANGED) - 1)) != 0;
 }
 
-static void note(struct consumer_fit *row, enum consumer_issue issue, bool is_so)
+static void note(struct consumer_fit *row, enum consumer_issue issue, bool applies)
 {
-    row->issues |= is_so ? 1U << issue : 0;
+    row->issues |= applies ? 1U << issue : 0;
 }
 
 /* ---- limits ---- */
@@ -79,21 +80,19 @@ static bool exceeds(int64_t value, int64_t limit)
     return limit > 0 && value > limit;
 }
 
-static void fit_limits(const struct fitting *fitting, struct consumer_fit *row)
+static void fit_limits(const struct fit_ctx *ctx, struct consumer_fit *row)
 {
     struct json_span config = json_span_text(row->config);
-    int64_t replicas = read_count(config, "num_replicas"), most = fitting->target->replicas;
+    int64_t replicas = read_count(config, "num_replicas"), most = ctx->target->replicas;
     int64_t inactive_ns = read_count(config, "inactive_threshold");
     note(row, CONSUMER_REPLICAS,
-         exceeds(replicas, most) ||
-             (fitting->needs_same_replicas && replicas > 0 && replicas < most));
+         exceeds(replicas, most) || (ctx->needs_same_replicas && replicas > 0 && replicas < most));
     note(row, CONSUMER_MAX_ACK_PENDING,
-         exceeds(read_count(config, "max_ack_pending"), fitting->max_ack_pending));
-    note(row, CONSUMER_MAX_BATCH,
-         exceeds(read_count(config, "max_batch"), fitting->target->max_batch));
-    /* One without a threshold inherits the stream's. */
+         exceeds(read_count(config, "max_ack_pending"), ctx->max_ack_pending));
+    note(row, CONSUMER_MAX_BATCH, exceeds(read_count(config, "max_batch"), ctx->target->max_batch));
+    /* A consumer without a threshold inherits the stream's. */
     note(row, CONSUMER_EXPIRES,
-         exceeds(inactive_ns > 0 ? inactive_ns : INT64_MAX, fitting->inactive_ns));
+         exceeds(inactive_ns > 0 ? inactive_ns : INT64_MAX, ctx->inactive_ns));
 }
 
 void consumer_adapt(const struct consumer_target *target, const struct consumer_fit *row,
@@ -110,7 +109,8 @@ void consumer_adapt(const struct consumer_target *target, const struct consumer_
     for (size_t i = 0; i < CONSUMER_EDITS_MOST; i++) {
         enum consumer_issue issue = members[i].issue;
         if (consumer_has(row, issue)) {
-            /* With 0 replicas it follows its stream, also to one that has more again. */
+            /* With num_replicas 0 the consumer inherits its stream's replica count, even if that
+             * grows later. */
             number_print_i64(out->values[out->count],
                              issue == CONSUMER_REPLICAS ? 0 : consumer_limit(target, issue));
             out->edits[out->count] = (struct edit){members[i].member, out->values[out->count]};
@@ -136,7 +136,7 @@ static struct filters filters_of(const char *raw)
                             .is_first = true};
 }
 
-/* No filter, and one that is too long to read, count as ">". */
+/* Advance to the next filter. A missing filter, or one that is too long to read, counts as ">". */
 static bool next_filter(struct filters *filters)
 {
     bool is_listed = json_list_string(&filters->list);
@@ -165,40 +165,41 @@ static bool overlap(const char *config, const char *other)
     return false;
 }
 
-/* Would the mirror skip messages of a stream whose subjects are the consumer's filters? */
-static bool is_filtered(struct fitting *fitting, const struct consumer_fit *row)
+/* True if the mirror's filter excludes subjects that the consumer's filters match. */
+static bool is_filtered(struct fit_ctx *ctx, const struct consumer_fit *row)
 {
     const char *separator = "{\"subjects\":[";
-    strbuf_reset(&fitting->text);
+    strbuf_reset(&ctx->text);
     for (struct filters filters = filters_of(row->config); next_filter(&filters); separator = ",") {
-        strbuf_put(&fitting->text, separator);
-        strbuf_put_json(&fitting->text, filters.subject);
+        strbuf_put(&ctx->text, separator);
+        strbuf_put_json(&ctx->text, filters.subject);
     }
-    strbuf_put(&fitting->text, "]}");
-    return mirror_scope_of(fitting->target->mirror_config, fitting->text.text).skips;
+    strbuf_put(&ctx->text, "]}");
+    return mirror_scope_of(ctx->target->mirror_config, ctx->text.text).skips;
 }
 
 /* ---- positions ---- */
 
-static void fit_messages(struct fitting *fitting, struct consumer_fit *row)
+static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
 {
-    const struct consumer_target *target = fitting->target;
-    note(row, CONSUMER_FILTERED, fitting->scope.skips && is_filtered(fitting, row));
-    note(row, CONSUMER_RENAMED, fitting->scope.renames);
-    note(row, CONSUMER_MISSES_SOME, fitting->keeps_fewer_per_subject);
-    note(row, CONSUMER_STARTS_OVER, fitting->is_queue);
+    const struct consumer_target *target = ctx->target;
+    note(row, CONSUMER_FILTERED, ctx->scope.skips && is_filtered(ctx, row));
+    note(row, CONSUMER_RENAMED, ctx->scope.renames);
+    note(row, CONSUMER_MISSES_SOME, ctx->keeps_fewer_per_subject);
+    note(row, CONSUMER_STARTS_OVER, ctx->is_queue);
     if (!row->has_position) {
         return;
     }
     bool is_before = target->first_seq > 1 && row->done_seq < target->first_seq - 1 &&
                      target->origin_first_seq < target->first_seq;
-    note(row, CONSUMER_MISSES_OLD, fitting->starts_later && row->has_backlog && is_before);
+    note(row, CONSUMER_MISSES_OLD, ctx->starts_later && row->has_backlog && is_before);
     note(row, CONSUMER_OTHER_HISTORY, target->has_other_history);
     note(row, CONSUMER_STALE_FLOOR, !row->is_from_leader);
-    note(row, CONSUMER_FLOOR_AHEAD, !fitting->is_queue && row->done_seq > target->last_seq);
+    note(row, CONSUMER_FLOOR_AHEAD, !ctx->is_queue && row->done_seq > target->last_seq);
 }
 
-/* The mirror's messages up to this one, if they are spread evenly over its sequences. */
+/* Estimate the mirror's messages up to seq, assuming that they are spread evenly over its
+ * sequences. */
 static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
 {
     if (seq == 0 || seq < target->first_seq || target->last_seq < target->first_seq) {
@@ -212,7 +213,8 @@ static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
     return count > 0 ? count : 1; /* the first sequence always holds a message */
 }
 
-/* Why it gets by_start_sequence on a stream that keeps its name (step_adopt.c); NULL: it does not. */
+/* Why a consumer must switch to by_start_sequence although its stream keeps its name
+ * (step_adopt.c). NULL if it need not. */
 static const char *policy_obstacle(const struct consumer_target *target,
                                    const struct consumer_fit *row)
 {
@@ -244,10 +246,10 @@ static const char *policy_obstacle(const struct consumer_target *target,
                : NULL;
 }
 
-static void fit_policy(const struct fitting *fitting, struct consumer_fit *row)
+static void fit_policy(const struct fit_ctx *ctx, struct consumer_fit *row)
 {
-    row->policy_reason = fitting->target->keeps_name ? policy_obstacle(fitting->target, row)
-                         : fitting->is_queue || !row->has_position
+    row->policy_reason = ctx->target->keeps_name ? policy_obstacle(ctx->target, row)
+                         : ctx->is_queue || !row->has_position
                              ? NULL
                              : "its stream does not keep its name";
     note(row, CONSUMER_POLICY, row->policy_reason != NULL);
@@ -255,33 +257,34 @@ static void fit_policy(const struct fitting *fitting, struct consumer_fit *row)
 
 /* ---- all consumers of a stream ---- */
 
-/* taken: how many consumers the stream has by then. */
-static void find_obstacle(const struct fitting *fitting, struct consumer_fit *rows, uint32_t at,
+/* Flag the issues that leave rows[at] out. `taken` is the number of consumers that the stream has
+ * before it. */
+static void find_obstacle(const struct fit_ctx *ctx, struct consumer_fit *rows, uint32_t at,
                           int64_t taken)
 {
     struct consumer_fit *row = &rows[at];
     note(row, CONSUMER_BAD_NAME, !stream_name_is_intact(row->name));
     note(row, CONSUMER_NO_CONFIG, row->config == NULL);
     note(row, CONSUMER_NEEDS_ACKS,
-         row->issues == 0 && fitting->is_queue &&
+         row->issues == 0 && ctx->is_queue &&
              !json_is_text(json_span_text(row->config), "ack_policy", "explicit"));
-    /* The consumers of a work queue cannot overlap already. */
-    bool may_overlap = fitting->is_queue && !fitting->target->is_origin_queue;
+    /* If the origin is a work queue too, its consumers cannot overlap. */
+    bool may_overlap = ctx->is_queue && !ctx->target->is_origin_queue;
     for (uint32_t i = 0; may_overlap && i < at && row->issues == 0; i++) {
         note(row, CONSUMER_OVERLAPS,
              !consumer_is_left_out(&rows[i]) && overlap(row->config, rows[i].config));
     }
-    note(row, CONSUMER_OVER_LIMIT, row->issues == 0 && exceeds(taken + 1, fitting->max_consumers));
+    note(row, CONSUMER_OVER_LIMIT, row->issues == 0 && exceeds(taken + 1, ctx->max_consumers));
 }
 
-static struct fitting read_target(const struct consumer_target *target)
+static struct fit_ctx read_target(const struct consumer_target *target)
 {
     struct stream_traits mirror = {0}, origin = {0};
     struct json_span config = limiting_config(target);
     stream_traits_read(target->mirror_config, &mirror);
     stream_traits_read(target->origin_config, &origin);
     bool is_queue = json_is_text(config, "retention", "workqueue");
-    return (struct fitting){
+    return (struct fit_ctx){
         .target = target,
         .is_queue = is_queue,
         .needs_same_replicas = is_queue || json_is_text(config, "retention", "interest"),
@@ -302,27 +305,27 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
     if (count == 0) {
         return true;
     }
-    struct fitting fitting = read_target(target);
+    struct fit_ctx ctx = read_target(target);
     int64_t taken = target->keeps_name ? 0 : target->own_consumers;
     int64_t default_most = consumer_limit(target, CONSUMER_OVER_DEFAULT);
     bool has_failed = false;
-    strbuf_init(&fitting.text, alloc);
+    strbuf_init(&ctx.text, alloc);
     for (uint32_t i = 0; i < count; i++) {
         struct consumer_fit *row = &rows[i];
         row->issues = 0;
         row->policy_reason = NULL;
-        find_obstacle(&fitting, rows, i, taken);
+        find_obstacle(&ctx, rows, i, taken);
         if (consumer_is_left_out(row)) {
             continue;
         }
         taken = wide_add(taken, 1);
-        /* A limit of the account overrides the default, and is not known here. */
+        /* An account limit would override the default, but is not known here. */
         note(row, CONSUMER_OVER_DEFAULT, exceeds(taken, default_most));
-        fit_limits(&fitting, row);
-        fit_messages(&fitting, row);
-        fit_policy(&fitting, row);
-        has_failed = has_failed || fitting.text.has_failed;
+        fit_limits(&ctx, row);
+        fit_messages(&ctx, row);
+        fit_policy(&ctx, row);
+        has_failed = has_failed || ctx.text.has_failed;
     }
-    strbuf_destroy(&fitting.text);
+    strbuf_destroy(&ctx.text);
     return !has_failed;
 }

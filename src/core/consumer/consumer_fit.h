@@ -1,10 +1,11 @@
 /*
- * consumer_fit.h - whether a consumer fits the stream that replaces its own.
+ * consumer_fit.h - check whether a consumer can be recreated on the stream that replaces its
+ * origin.
  *
- * consumer_fit() is the only place that decides it. The plan takes its requests from the result, and G25 and
- * `check` report it, so the three cannot disagree.
+ * Only consumer_fit() decides this. The plan, G25 and `check` all use its result, so they cannot
+ * disagree.
  *
- * Source  nats-server server/consumer.go, checkConsumerCfg() and addConsumerWithAssignment()
+ * Source: nats-server server/consumer.go, checkConsumerCfg() and addConsumerWithAssignment()
  */
 #ifndef FARSHORE_CORE_CONSUMER_FIT_H
 #define FARSHORE_CORE_CONSUMER_FIT_H
@@ -16,7 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/edit.h"
 
-/* consumer_text.h has each one's consequence and text. */
+/* consumer_text.c describes the consequence of each issue. */
 enum consumer_issue {
     /* The consumer is left out. */
     CONSUMER_BAD_NAME,
@@ -24,7 +25,7 @@ enum consumer_issue {
     CONSUMER_NEEDS_ACKS,
     CONSUMER_OVERLAPS,
     CONSUMER_OVER_LIMIT,
-    /* It is created, and may get other messages than it would have. */
+    /* The consumer is created, but may get different messages than on the origin. */
     CONSUMER_OVER_DEFAULT,
     CONSUMER_STARTS_OVER,
     CONSUMER_EXPIRES,
@@ -34,7 +35,7 @@ enum consumer_issue {
     CONSUMER_MISSES_SOME,
     CONSUMER_OTHER_HISTORY,
     CONSUMER_STALE_FLOOR,
-    /* It is adapted, and gets the same messages. */
+    /* The consumer's config is adapted, and it gets the same messages. */
     CONSUMER_REPLICAS,
     CONSUMER_MAX_ACK_PENDING,
     CONSUMER_MAX_BATCH,
@@ -46,39 +47,37 @@ enum consumer_issue {
 #define CONSUMER_FIRST_CHANGED CONSUMER_OVER_DEFAULT
 #define CONSUMER_FIRST_ADAPTED CONSUMER_REPLICAS
 
-/* Where the consumers go. Texts are borrowed. A limit of 0 is none. */
+/* The stream that the consumers move to. Strings are borrowed. A limit of 0 means unlimited. */
 struct consumer_target {
-    const char *origin_config; /* raw; NULL unknown */
-    const char
-        *mirror_config; /* the same of the mirror, or of the stream that it was promoted to */
-    bool keeps_name;  /* they go to a new stream with the origin's config, filled from the mirror */
-    int64_t replicas; /* of the stream that they go to; 0 unknown */
-    bool is_origin_queue, has_other_history; /* the origin was recreated, or lost messages */
+    const char *origin_config; /* raw JSON; NULL if unknown */
+    const char *mirror_config; /* likewise, of the mirror or the promoted stream */
+    bool keeps_name;           /* the target is a new stream with the origin's name and config */
+    int64_t replicas;          /* of the target stream; 0 if unknown */
+    /* other history: the origin was recreated or rolled back */
+    bool is_origin_queue, has_other_history;
     uint64_t origin_first_seq;
-    uint64_t first_seq, last_seq; /* of the origin's messages in the mirror */
+    uint64_t first_seq, last_seq; /* range of the origin's messages in the mirror */
     int64_t msgs, bytes;
-    int64_t own_consumers;                             /* that the mirror has already */
-    int64_t max_ack_pending, max_batch, max_consumers; /* of the servers; the last is a default */
-    bool can_reset;                                    /* they have CONSUMER.RESET */
+    int64_t own_consumers; /* consumers that the mirror already has */
+    /* server limits; max_consumers is a default */
+    int64_t max_ack_pending, max_batch, max_consumers;
+    bool can_reset; /* the servers support CONSUMER.RESET */
 };
 
 struct consumer_fit {
-    /* Given. */
+    /* Inputs. */
     const char *name;
-    const char *config; /* raw; NULL: it was not reported */
-    bool has_position;  /* else the next three are unknown */
-    uint64_t done_seq;  /* it needs no message up to this one */
+    const char *config; /* raw JSON; NULL if it was not reported */
+    bool has_position;  /* the next three members are valid */
+    uint64_t done_seq;  /* it has processed all messages up to this one */
     bool has_backlog, is_from_leader;
-    /* Found. */
+    /* Results. */
     uint32_t issues;           /* 1 << enum consumer_issue */
-    const char *policy_reason; /* of CONSUMER_POLICY, as a clause; lives for ever */
+    const char *policy_reason; /* static string that explains CONSUMER_POLICY */
 };
 
-/*
- * Find the issues of a stream's consumers. Where not all of them fit, the earlier ones are kept.
- *
- * Returns  false without memory.
- */
+/* Find the issues of a stream's consumers. If they cannot all be created, earlier rows win. Returns
+ * false if out of memory. */
 bool consumer_fit(const struct consumer_target *target, struct consumer_fit *rows, uint32_t count,
                   const struct fs_alloc *alloc);
 
@@ -96,7 +95,7 @@ struct consumer_edits {
     size_t count;
 };
 
-/* What changes in the consumer's config, apart from where it starts. */
+/* List the edits to the consumer's config, apart from its start position. */
 void consumer_adapt(const struct consumer_target *target, const struct consumer_fit *row,
                     struct consumer_edits *out);
 

@@ -31,7 +31,8 @@ static int64_t lower_limit(int64_t limit, int64_t other)
     return other > 0 && (limit == 0 || other < limit) ? other : limit;
 }
 
-/* Any server that survives may lead the meta group, which applies its own limits. Returns the region's servers. */
+/* Take the lowest limits of all surviving servers, because any may become meta leader and apply its
+ * own. Returns the number of servers in `to`. */
 static int64_t take_servers(struct consumer_set *set, uint32_t from, uint32_t to)
 {
     struct consumer_target *target = &set->target;
@@ -84,7 +85,7 @@ void consumer_set_begin(struct consumer_set *set, const struct model *model,
     target->first_seq = mirror->first_seq;
     target->msgs = mirror->msgs;
     target->bytes = mirror->bytes;
-    /* Once it is promoted, some of its consumers may be the origin's. */
+    /* A promoted mirror's consumers may be recreated ones from the origin, so do not count them. */
     target->own_consumers = pair->is_promoted ? 0 : mirror->consumers;
     take_origin(set, origin, mirror);
     int64_t servers = take_servers(set, origin->region, mirror->region);
@@ -136,8 +137,9 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs)
 }
 
 /*
- * The last message that it is done with. A consumer of "new" messages that had none yet has no floor
- * (seen on 2.15.3), but it starts after what was there when it was created.
+ * The last sequence that the consumer has processed. A consumer with deliver policy "new" has no
+ * ack floor until its first message (seen on 2.15.3), so use its delivered sequence if nothing is
+ * unacknowledged.
  */
 static uint64_t done_of(const struct consumer_row *row)
 {
@@ -177,7 +179,7 @@ void consumer_set_fit(struct consumer_set *set)
     }
 }
 
-/* ---- whether they are all known ---- */
+/* ---- completeness of the samples ---- */
 
 bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
                            const char **server)
@@ -186,7 +188,7 @@ bool consumers_are_sampled(const struct model *model, const char *account, const
     const char *missing = NULL;
     bool has_any = false;
     *server = NULL;
-    /* Consumers are decoded for the streams whose configs are. */
+    /* Consumers are decoded only for streams whose configs are decoded. */
     if (row == NULL || row->region == ROW_NONE || row->raw_config == NULL) {
         return false;
     }
@@ -195,7 +197,7 @@ bool consumers_are_sampled(const struct model *model, const char *account, const
     }
     for (uint32_t i = 0; i < model->server_order_count; i++) {
         const struct server_row *peer = &model->servers[model->server_order[i]];
-        /* One that never answered is known as a replica of a stream. */
+        /* A server without an id has never responded, and is known only as a stream's replica. */
         if (peer->region == row->region && (peer->has_jetstream || peer->id == NULL)) {
             has_any = has_any || peer->consumers_mono_ns != 0;
             missing = missing == NULL && peer->consumers_mono_ns == 0 ? peer->name : missing;

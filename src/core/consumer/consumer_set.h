@@ -17,7 +17,7 @@
 
 struct consumer_pair {
     const char *account, *origin, *mirror;
-    const char *mirror_config; /* raw; NULL: the one that the model has */
+    const char *mirror_config; /* raw JSON; NULL to use the model's */
     bool is_promoted;
     bool keeps_name;
 };
@@ -42,17 +42,14 @@ void consumer_set_end(struct consumer_set *set);
 
 /* Add the origin's consumers as the model has them. */
 void consumer_set_add_sampled(struct consumer_set *set);
-/* Add one whose position is unknown, or all of a JSON array of such consumers' configs. */
+/* Add consumers whose positions are unknown: a single one, or all in a JSON array of configs. */
 void consumer_set_add(struct consumer_set *set, const char *name, const char *config);
 void consumer_set_add_listed(struct consumer_set *set, const char *configs);
 
 void consumer_set_fit(struct consumer_set *set);
 
-/*
- * Has every server that may run a consumer of the stream listed its consumers?
- *
- * server  if not: one that has not, while others have; else NULL.
- */
+/* True if every server that may host one of the stream's consumers has listed its consumers. If
+ * only some have, *server names one that has not; otherwise it is NULL. */
 bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
                            const char **server);
 

@@ -7,9 +7,9 @@
 
 #include "farshore/base/duration.h"
 
-#define NAMES_MOST 10 /* of consumers that are created; those that are left out are all named */
+#define NAMES_MOST 10 /* the most names to list; left-out consumers are all listed */
 
-/* In a text, @ stands for the mirror's name and # for consumer_limit(). */
+/* In a text, @ is replaced by the mirror's name and # by consumer_limit(). */
 static const struct {
     const char *id, *text, *remedy;
 } issues[CONSUMER_ISSUES] = {

@@ -1,5 +1,5 @@
 /*
- * consumer_text.h - the issues of consumer_fit.h in words, the same for G25 and for `check`.
+ * consumer_text.h - descriptions of the issues in consumer_fit.h, shared by G25 and `check`.
  */
 #ifndef FARSHORE_CORE_CONSUMER_TEXT_H
 #define FARSHORE_CORE_CONSUMER_TEXT_H
@@ -9,7 +9,9 @@
 /* The issue's permanent name, which journals store: "over-limit". */
 const char *consumer_issue_id(enum consumer_issue issue);
 
-/* What removes the issue's cause while the origin lives, as a clause; NULL for an adaptation. */
+/*
+ * How to fix the issue while the origin is up, as a clause. NULL if the consumer is simply adapted.
+ */
 const char *consumer_issue_remedy(enum consumer_issue issue);
 
 /*

@@ -1,14 +1,14 @@
 /*
- * plan_relocate.c - switchover, failback and demote by the servers' own stream move.
+ * plan_relocate.c - switchover, failback and demote using NATS's own stream move.
  *
  * Why:   a stream that moves by an update of `placement` keeps its name, consumers and retention.
- * How:   for each pair: store the origin's placement in the mirror's metadata (PLAN_HOME), move the
- *        origin, move the mirror the other way, renew the tail mirror, remove the metadata. A failover
- *        that keeps names leaves a pair as it is after the second of these steps, so a new plan finds
- *        and finishes both by that metadata.
- * Rules: a stream has no quorum if either region dies while it moves. So only one stream moves at a
- *        time (run_schedule.c), and the origin goes first: the region that is being left is never the only one with
- *        a complete copy.
+ * How:   for each origin and mirror: store the origin's placement in the mirror's metadata
+ *        (PLAN_HOME), move the origin, move the mirror in the opposite direction, renew the tail
+ *        mirror, and remove the metadata. A failover that keeps names leaves the pair as if the
+ *        origin had just moved, so a new plan uses that metadata to find and finish both cases.
+ * Rules: a moving stream loses its quorum if either region dies. So only one stream moves at a time
+ *        (run_schedule.c), and the origin moves first, so that the region being left never has the
+ *        only complete copy.
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
  */
@@ -23,7 +23,9 @@
 
 /* ---- finding pairs ---- */
 
-/* The placement in a mirror's metadata. False: there is none, or it names no cluster. */
+/*
+ * Read the PLAN_HOME placement from a mirror's config. False if it is missing or names no cluster.
+ */
 static bool read_home(const char *config, char out[PLAN_HOME_BYTES])
 {
     struct json_span value = plan_find_home(json_span_text(config));
@@ -52,7 +54,8 @@ static bool is_held(const struct stream_row *tail)
     return tail != NULL && tail_mirror_is_held(json_span_text(tail->raw_config), NULL);
 }
 
-/* Did the stream take over from a fenced origin? That pair is brought home by plan_move.c. */
+/* True if the stream replaced a fenced origin that still exists. plan_move.c fails such a pair
+ * back. */
 static bool is_successor(const struct model *model, const struct stream_row *row)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
@@ -65,7 +68,8 @@ static bool is_successor(const struct model *model, const struct stream_row *row
     return false;
 }
 
-/* A complete mirror of an origin that has all of its mirrors in its own region; ROW_NONE otherwise. */
+/* If all of the origin's mirrors are in its own region, the row of an unfiltered one. Otherwise
+ * ROW_NONE. */
 static uint32_t find_local_mirror(const struct model *model, const struct stream_row *origin)
 {
     uint32_t found = ROW_NONE;
@@ -79,14 +83,14 @@ static uint32_t find_local_mirror(const struct model *model, const struct stream
     return found;
 }
 
-/* Has the verb work on a pair whose mirror has this config? */
+/* True if the mirror's PLAN_HOME shows an unfinished move that this verb has to handle. */
 static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *origin,
                           const struct stream_row *mirror, uint32_t from, uint32_t to)
 {
     const struct region_row *regions = ctx->model->regions;
     enum plan_verb verb = ctx->request->verb;
     bool is_from_home = has_home(mirror->raw_config, regions[from].name);
-    if (verb_has(verb, VERB_LOSES_MESSAGES)) { /* its old region died while it moved */
+    if (verb_has(verb, VERB_LOSES_MESSAGES)) { /* its old region died during the move */
         return is_from_home && origin->region == to && !origin->is_from_leader;
     }
     if (verb == VERB_SWITCHOVER) {
@@ -126,7 +130,8 @@ bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
 {
     const struct model *model = ctx->model;
     for (uint32_t i = 0; from != ROW_NONE && to != ROW_NONE && i < model->stream_count; i++) {
-        /* A switchover could take the pair either way. By default it finishes the move. */
+        /* A switchover could move the pair in either direction. By default it finishes the
+         * interrupted move. */
         bool is_meant = ctx->request->verb != VERB_SWITCHOVER || model->streams[i].region == to;
         if (is_meant && plan_find_displaced(ctx, i, from, to) != ROW_NONE) {
             return true;
@@ -165,7 +170,8 @@ static struct pair pair_of(const struct plan_ctx *ctx, const struct plan_stream 
                          site_of(ctx, stream->account, stream->mirror, raws.copy)};
 }
 
-/* Does its config place it in the region? Without a cluster there, it stays where it runs. */
+/* True if the config places the stream in the region. If it names no cluster, the stream's current
+ * region counts. */
 static bool is_placed_in(struct site site, const char *region)
 {
     struct json_span cluster = json_get(json_span_text(site.config), "placement.cluster");
@@ -177,7 +183,9 @@ static bool is_settled_in(struct site site, const char *region)
     return text_equal(site.region, region) && is_placed_in(site, region);
 }
 
-/* The stream's placement, with its tags, for a stream that is to run in the region. */
+/*
+ * A placement in the region. It keeps the stream's tags only if the stream is already placed there.
+ */
 static const char *placement_of(struct plan *plan, struct site site, const char *region)
 {
     struct json_span placement = json_get(json_span_text(site.config), "placement");
@@ -208,7 +216,8 @@ const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *ra
     return placement_in(plan, &pair, plan->from);
 }
 
-/* The placement that one of the pair gets in the region: its own, if it is placed there already. */
+/* The target placement in the region for the origin or the mirror: its own, if it is already placed
+ * there. */
 static const char *goal_of(struct plan *plan, const struct pair *pair, struct site site,
                            const char *region)
 {
@@ -218,7 +227,7 @@ static const char *goal_of(struct plan *plan, const struct pair *pair, struct si
 
 /* ---- the streams of the plan ---- */
 
-/* Where the origins and their mirrors run in the end. */
+/* The regions that have the origins and the mirrors after the run. */
 static const char *primary_of(const struct plan *plan)
 {
     return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
@@ -247,8 +256,9 @@ static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct p
 }
 
 /*
- * A stream's consumers do not move at the same moment as the stream. A replica on which the mirror's consumer is
- * the only one drops whatever the mirror has copied from a work queue or interest stream (2.12.15 and 2.15.3).
+ * True if the mirror must be deleted while its origin moves. Consumers do not move together with
+ * their stream. A replica of a work queue or interest stream that has only the mirror's consumer
+ * drops every message that the mirror has copied (2.12.15 and 2.15.3).
  */
 static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -309,7 +319,8 @@ static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct p
     return lack_of_switchover(ctx, stream, &pair);
 }
 
-/* A mirror or tail mirror may be deleted on the way, and a move changes the placements that it starts from. */
+/* Record the placements and the tail mirror's size now, because the move changes the former and may
+ * delete the mirrors. */
 static void record_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -387,7 +398,7 @@ static const char *tail_in_record(struct plan *plan, const struct plan_stream *s
                : NULL;
 }
 
-/* Does the plan create its mirror? */
+/* True if the plan has to recreate the stream's mirror. */
 static bool lacks_mirror(const struct plan_stream *stream)
 {
     return stream->is_detached || stream->earlier.mirror.presence == MOVE_ABSENT;
@@ -396,7 +407,7 @@ static bool lacks_mirror(const struct plan_stream *stream)
 /* STREAM.UPDATE of a mirror: set or remove PLAN_HOME in its metadata. */
 DEFINE_STEP_KIND(home, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
 
-/* placement: NULL removes it. */
+/* Add a step that sets the mirror's PLAN_HOME, or removes it if placement is NULL. */
 static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const char *placement)
 {
     struct plan *plan = ctx->plan;
@@ -412,12 +423,13 @@ static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, con
     step->undo = "not needed: only farshore reads this metadata";
 }
 
-/* STREAM.UPDATE of an origin or its mirror: another placement. */
+/* STREAM.UPDATE that changes the placement of an origin or its mirror. */
 DEFINE_STEP_KIND(move, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_MOVES_STREAM |
                            STEP_COPIES_DATA);
 
-/* Would the stream refuse or change a message that it has stored while it was a copy? */
+/* True if the stream's final config could reject or alter messages that it stored while it was
+ * still a mirror. */
 static bool depends_on_config(const struct pair *pair)
 {
     struct json_span own = json_span_text(pair->origin.config);
@@ -430,7 +442,8 @@ static bool depends_on_config(const struct pair *pair)
             json_is_true(json_span_text(pair->mirror.config), "allow_rollup_hdrs"));
 }
 
-/* A failover creates the mirror again right after the stream has got its config. */
+/* Estimate when a failover gave the stream its final config: the mirror was recreated right
+ * afterwards. */
 static void add_configured_time(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 struct plan_step *step)
 {
@@ -468,8 +481,9 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
 }
 
 /*
- * A mirror loses its consumer on the origin's old leader, and notices that only after 10 to 20 s, in which
- * it answers direct gets with old values. A new leader reconnects at once. A single replica cannot step down.
+ * After its origin moves, a mirror takes 10 to 20 s to notice that its consumer is gone, and
+ * meanwhile serves stale direct gets. A leader step-down makes it reconnect at once, but needs more
+ * than one replica.
  */
 static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct pair *pair)
@@ -487,7 +501,7 @@ static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->undo = "nothing to undo";
 }
 
-/* STREAM.DELETE of a tail mirror, and STREAM.CREATE of a new one beside its origin. */
+/* STREAM.DELETE of a tail mirror, then STREAM.CREATE of a new one in its origin's region. */
 DEFINE_STEP_KIND(renew_tail, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_NEEDS_RECORD);
 
@@ -530,11 +544,13 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
     step->expect = stream->origin;
 }
 
-/* STREAM.UPDATE of an interest stream: the retention limits while it moves, and its own afterwards. */
+/* STREAM.UPDATE that switches an interest stream to limits retention before a move, and back
+ * afterwards. */
 DEFINE_STEP_KIND(retain, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
-/* A new replica may apply messages before it has the stream's consumers, and then drops them as unwanted. */
+/* With interest retention, a new replica would drop the messages that it receives before the
+ * stream's consumers. */
 static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_before)
 {
     struct plan *plan = ctx->plan;
@@ -551,7 +567,7 @@ static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream
     step->undo = "set the other retention again";
 }
 
-/* Move the origin while nothing copies from it, and create its mirror again in the standby. */
+/* Delete the mirrors, move the origin, and recreate its mirror in the standby. */
 static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct pair *pair, const char *primary, const char *standby)
 {
@@ -578,8 +594,8 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     step->undo = "delete the mirror; it is only a copy";
 }
 
-/* Sealed streams, mirrors and streams that only have sources accept no write probe. */
-static bool takes_writes(const struct plan_stream *stream, const struct pair *pair)
+/* False for streams that cannot be probed for writes: sealed ones, and those without subjects. */
+static bool accepts_writes(const struct plan_stream *stream, const struct pair *pair)
 {
     return stream->subjects != NULL && !json_is_true(json_span_text(pair->origin.config), "sealed");
 }
@@ -624,7 +640,7 @@ void plan_add_relocations(struct plan_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         if (is_planned(stream)) {
             const struct pair pair = pair_of(ctx, stream);
-            if (takes_writes(stream, &pair)) {
+            if (accepts_writes(stream, &pair)) {
                 plan_add_check(ctx, stream);
             }
         }

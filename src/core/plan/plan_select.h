@@ -6,22 +6,20 @@
 
 #include "plan_impl.h"
 
-/* Does --streams name this stream? Without --streams: is it an application's stream? */
+/*
+ * True if --streams names this stream. Without --streams, true for all but farshore's own streams.
+ */
 bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row);
 
-/* The same for a stream that the model may not have. */
+/* Like plan_is_asked(), for a stream that may not be in the model. */
 bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
                    const char *stream);
 
-/* The references of --streams as one list (stream_ref.h); NULL when there are none. */
+/* The --streams arguments as one comma-separated list (stream_ref.h), or NULL if there are none. */
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request);
 
-/*
- * Look a reference of --streams up among the plan's streams. A nudge also accepts a mirror's name.
- *
- * Returns  whether any stream has that name. If streams of several accounts do, plan->lack is set
- *          and lists them.
- */
+/* True if a --streams argument matches one of the plan's streams. A nudge also accepts a mirror's
+ * name. If streams in several accounts match, plan->lack is set to a message that lists them. */
 bool plan_resolve(struct plan *plan, const char *ref);
 
 /*
@@ -34,10 +32,11 @@ const struct plan_stream *plan_waived_stream(const struct plan *plan, const char
 /* Append "A/X, B/X" if the waiver names several streams. Returns whether it does. */
 bool plan_put_waiver_candidates(const struct plan *plan, const char *waiver, struct strbuf *out);
 
-/* Write the id of the finding that a waiver accepts: its stream is spelled as in the plan. */
+/* Normalise a waiver to the id of the finding that it accepts, with the stream spelled as in the
+ * plan. */
 void plan_waiver_id(const struct plan *plan, const char *waiver, char *out, size_t out_bytes);
 
-/* Rank the streams by failover.priority and move the listed ones to the front; equals keep their order. */
+/* Sort the streams by failover.priority, with unlisted streams last. The sort is stable. */
 void plan_order_streams(struct plan_ctx *ctx);
 
 #endif

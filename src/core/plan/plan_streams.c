@@ -1,9 +1,9 @@
 /*
- * plan_streams.c - which streams a plan is about, and from which configs its requests are made.
+ * plan_streams.c - select a plan's streams, and the configs that its requests are built from.
  *
- * How:   each origin of the one region that has a mirror in the other; one whose mirror was promoted
- *        stands there with its heir, so that a plan that was half done can be made again.
- * Rules: nothing is guessed: what is missing is the stream's lack, in words.
+ * How:   select each origin in `from` that has a mirror in `to`. Origins whose mirror is already
+ *        promoted are included, so that a half-finished run can be planned again.
+ * Rules: nothing is guessed. If information is missing, the stream's `lack` says what.
  * See:   tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
@@ -24,7 +24,7 @@
 #include "plan_unfinished.h"
 #include "plan_unseen.h"
 
-#define NAMES_MOST 256 /* that a misspelt one is held against */
+#define NAMES_MOST 256 /* the most candidates for a "did you mean" suggestion */
 
 /* ---- configs ---- */
 
@@ -35,7 +35,7 @@ int plan_compare_names(const char *account, const char *stream, const char *othe
     return order != 0 ? order : strcmp(stream, other_stream);
 }
 
-/* Of thousands, by halves. */
+/* Binary search, because there may be thousands of configs. */
 static const char *find_config(const struct plan_facts *facts, const char *account,
                                const char *stream)
 {
@@ -54,9 +54,9 @@ static const char *find_config(const struct plan_facts *facts, const char *accou
     return NULL;
 }
 
-/* The journal's are few, the newest first. */
-static const char *find_told(const struct plan_original *rows, size_t count, const char *account,
-                             const char *stream)
+/* Linear search: the journal has few configs, and lists the newest first. */
+static const char *find_journaled(const struct plan_original *rows, size_t count,
+                                  const char *account, const char *stream)
 {
     for (size_t i = 0; i < count; i++) {
         if (strcmp(rows[i].stream, stream) == 0 && strcmp(rows[i].account, account) == 0) {
@@ -90,8 +90,8 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     raws.now = raws.now != NULL ? raws.now : file;
     raws.own = !config_is_parked(raws.now) ? raws.now : origin.before;
     if (raws.own == NULL) {
-        raws.own =
-            find_told(facts->originals, facts->original_count, stream->account, stream->origin);
+        raws.own = find_journaled(facts->originals, facts->original_count, stream->account,
+                                  stream->origin);
     }
     raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
     raws.own = raws.own != NULL ? raws.own : file;
@@ -130,7 +130,7 @@ enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx)
     if (ctx->request->recipe != RECIPE_BY_VERSION) {
         return ctx->request->recipe;
     }
-    /* Where both live the servers of both have a say. */
+    /* In a live move, the server versions of both regions count. */
     uint32_t dead = verb_has(ctx->request->verb, VERB_MOVES_LIVE) ? ROW_NONE : ctx->from;
     switch (versions_all_from(ctx->model, dead, 2, 12, 0)) {
     case TRI_YES:
@@ -152,7 +152,7 @@ struct plan_stream *plan_new_stream(struct plan *plan)
     return stream;
 }
 
-/* copy: the mirror's row, or the heir's. */
+/* copy is the row of the mirror, or of the promoted stream. */
 static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
 {
     struct plan *plan = ctx->plan;
@@ -175,8 +175,9 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     if (plan_take_relocation(ctx, stream)) {
         return;
     }
-    bool is_homing = verb_has(plan->verb, VERB_AFTER_FAILOVER);
-    if (verb_has(plan->verb, VERB_MOVES_LIVE) && !is_homing) { /* the drain loses nothing */
+    bool is_after_failover = verb_has(plan->verb, VERB_AFTER_FAILOVER);
+    /* a live move drains first, so nothing is lost */
+    if (verb_has(plan->verb, VERB_MOVES_LIVE) && !is_after_failover) {
         stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
     } else if (!stream->is_promoted) {
         const struct mirror_row *mirror = &ctx->model->mirrors[other->mirror];
@@ -186,7 +187,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
         stream->holes = loss_of_holes(ctx->model, mirror);
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
-    stream->subjects = plan_read_subjects(plan, is_homing ? raws.copy : raws.own);
+    stream->subjects = plan_read_subjects(plan, is_after_failover ? raws.copy : raws.own);
     stream->retention = read_text(plan, raws.own, "retention");
     plan_take_unseen(ctx, stream, &raws);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
@@ -208,9 +209,10 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     plan_record_swap(ctx, stream);
 }
 
-/* ---- which ones ---- */
+/* ---- selection ---- */
 
-/* The stream that took over by copying the mirror, which stays a mirror; else the mirror. */
+/* The stream that the `sources` recipe created from this mirror, if it exists; otherwise the
+ * mirror. */
 static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 {
     const struct model *model = ctx->model;
@@ -220,7 +222,7 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
     return successor != ROW_NONE && model->streams[successor].sources != NULL ? successor : mirror;
 }
 
-/* Who took over goes before mirrors that are left. */
+/* The origin's counterpart in `to`: its promoted stream if there is one, else the best mirror. */
 static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *origin)
 {
     const struct model *model = ctx->model;
@@ -237,7 +239,8 @@ static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *ori
 
 static bool is_of_region(const struct plan_ctx *ctx, const struct stream_row *row)
 {
-    /* One that no server ever told may be of any region; another domain's is none of ours. */
+    /* An origin that no server has reported may be in any region, so include it, unless it is in
+     * another domain. */
     bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&
                      ctx->model->mirrors[row->first_mirror].external == NULL;
     return row->account != NULL && (row->region == ctx->from || is_unseen);
@@ -250,7 +253,7 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
     return order < 0 || (order == 0 && strcmp(streams[a].origin, streams[b].origin) < 0);
 }
 
-/* ---- names that are not there ---- */
+/* ---- unknown stream names ---- */
 
 static const char *nearest(const struct plan_ctx *ctx, const char *name)
 {
@@ -269,8 +272,8 @@ static const char *nearest(const struct plan_ctx *ctx, const char *name)
     return suggest_nearest(name, names, count);
 }
 
-/* Was no stream of a region ever told, and are its servers silent about them? */
-static bool is_untold(const struct model *model, uint32_t region)
+/* True if the region has not listed its streams, and the model knows none of them. */
+static bool is_unlisted(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         if (model->streams[i].region == region) {
@@ -285,15 +288,15 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     bool is_from_needed =
         verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES);
-    const char *unreported = is_untold(ctx->model, ctx->to)                       ? plan->to
-                             : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
-                                                                                  : NULL;
+    const char *unreported = is_unlisted(ctx->model, ctx->to)                       ? plan->to
+                             : is_from_needed && is_unlisted(ctx->model, ctx->from) ? plan->from
+                                                                                    : NULL;
     return unreported == NULL
                ? NULL
                : JOIN(plan, "no stream list from ", unreported, ": check the connection and retry");
 }
 
-static void say_missing(struct plan_ctx *ctx, const char *name)
+static void report_missing(struct plan_ctx *ctx, const char *name)
 {
     struct plan *plan = ctx->plan;
     plan->lack = plan_lack_of_news(ctx);
@@ -317,11 +320,9 @@ void plan_name_streams(struct plan *plan)
     }
 }
 
-/*
- * Of a region that lives and has lost a part of its streams to others, a fence is about that part, and to
- * unfence about the rest, where nobody names any. TRI_UNKNOWN: all are meant.
- */
-static enum tri half_of(const struct plan_ctx *ctx)
+/* Narrow the default selection if only some streams were failed over. TRI_YES: only those, to fence
+ * a live region. TRI_NO: only the others, to unfence. TRI_UNKNOWN: all streams. */
+static enum tri promoted_filter(const struct plan_ctx *ctx)
 {
     enum plan_verb verb = ctx->request->verb;
     bool is_fence = verb_has(verb, VERB_ONLY_FENCES);
@@ -341,18 +342,19 @@ static enum tri half_of(const struct plan_ctx *ctx)
     return counts[0] == 0 || counts[1] == 0 ? TRI_UNKNOWN : is_fence ? TRI_YES : TRI_NO;
 }
 
-/* A living origin with a mirror moves; a fenced one with a successor comes home. */
-static bool is_concerned(const struct plan_ctx *ctx, const struct stream_row *row, uint32_t copy,
-                         enum tri half)
+/* True if the verb applies to this origin. A switchover needs an unpromoted mirror; verbs that
+ * follow a failover need a promoted one. */
+static bool verb_applies(const struct plan_ctx *ctx, const struct stream_row *row, uint32_t copy,
+                         enum tri filter)
 {
     bool is_promoted = ctx->model->streams[copy].mirror == ROW_NONE;
     enum plan_verb verb = ctx->request->verb;
-    if (verb_has(verb, VERB_RECLAIMS)) { /* a failover without it leaves buckets as they are */
+    if (verb_has(verb, VERB_RECLAIMS)) { /* also buckets, which a plain failover skips */
         return row->mirror == ROW_NONE && (is_promoted || (stream_is_bucket(row->stream) &&
                                                            !judge_answers(ctx->model, ctx->from)));
     }
-    if (half != TRI_UNKNOWN) {
-        return is_promoted == (half == TRI_YES);
+    if (filter != TRI_UNKNOWN) {
+        return is_promoted == (filter == TRI_YES);
     }
     return verb_has(verb, VERB_AFTER_FAILOVER) ? is_promoted && row->mirror == ROW_NONE
                                                : !verb_has(verb, VERB_MOVES_LIVE) || !is_promoted;
@@ -362,7 +364,7 @@ void plan_take_streams(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     const struct plan_request *request = ctx->request;
-    enum tri half = half_of(ctx);
+    enum tri filter = promoted_filter(ctx);
     const char *foreign = NULL; /* an account without a login */
     plan_take_unfinished(ctx);
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
@@ -373,7 +375,7 @@ void plan_take_streams(struct plan_ctx *ctx)
         if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
             plan_find_sorted(plan, continued, row) == NULL) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
-            if (copy == ROW_NONE || (copy != displaced && !is_concerned(ctx, row, copy, half))) {
+            if (copy == ROW_NONE || (copy != displaced && !verb_applies(ctx, row, copy, filter))) {
                 continue;
             }
             if (request->stream_count == 0 && plan_is_foreign(ctx, row->account)) {
@@ -387,7 +389,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     plan_name_streams(plan);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
         if (!plan_resolve(plan, request->streams[i])) {
-            say_missing(ctx, request->streams[i]);
+            report_missing(ctx, request->streams[i]);
         }
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {

@@ -1,8 +1,9 @@
 /*
- * plan_text.c - what is said, hashed and sent of a plan: sentence, canonical text, filled templates.
+ * plan_text.c - a plan's canonical text for hashing, its confirmation phrase, and its request
+ * templates.
  *
- * Rules: the canonical text quotes every part, so that no two plans share one. Named values are in
- *        none of it.
+ * Rules: the canonical text quotes every part, so that different plans never give the same text. It
+ *        excludes named values.
  * See:   include/farshore/core/plan.h, plan_step.h; tests/unit/core/plan/test_plan_text.c
  */
 #include <string.h>
@@ -34,7 +35,8 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
         put_part(out, stream->origin);
         put_part(out, stream->mirror);
     }
-    /* Mirrors wake by themselves while somebody reads: the streams say whom a nudge may wake. */
+    /* A nudge's steps are not hashed, because mirrors may reconnect by themselves while the
+     * operator reads the plan. */
     uint32_t steps = !verb_has(plan->verb, VERB_LISTS_MIRRORS) ? plan->step_count : 0;
     for (uint32_t i = 0; i < steps; i++) {
         const struct plan_step *step = &plan->steps[i];
@@ -46,9 +48,10 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
     strbuf_put_char(out, '\n');
 }
 
-/* ---- the sentence ---- */
+/* ---- the confirmation phrase ---- */
 
-/* "G23:JOBS" is 23; what is no guard's id comes last. */
+/* The number in a guard id: 23 for "G23:JOBS". UINT64_MAX for a malformed id, which thus sorts
+ * last. */
 static uint64_t number_of(const char *id)
 {
     size_t digits = 0;
@@ -66,7 +69,7 @@ static int compare_ids(const char *a, const char *b)
     return first != second ? (first < second ? -1 : 1) : strcmp(a, b);
 }
 
-/* Replace id with the next waiver in the guards' order; "" stands before the first. False at the end. */
+/* Replace id with the next waiver in guard order; start with "". Returns false after the last. */
 static bool next_waiver(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
                         char id[GUARD_ID_BYTES])
 {
@@ -83,7 +86,8 @@ static bool next_waiver(const struct plan *plan, const struct plan_waiver *waive
     return id[0] != '\0';
 }
 
-/* Of what its number is: streams; a flip's is the one of records that change. */
+/* The number in the confirmation phrase: streams, changed DNS records, or Kubernetes objects,
+ * depending on the verb. */
 static uint64_t count_of(const struct plan *plan)
 {
     uint64_t moving = 0;
@@ -133,7 +137,8 @@ static bool is_name_char(char c)
     return (c >= 'a' && c <= 'z') || c == '_';
 }
 
-/* The length of a name in braces that begins here; 0 when none does. JSON has a quote there. */
+/* The length of the name if a {name} placeholder starts here, else 0. JSON objects cannot match:
+ * their keys are quoted. */
 static size_t name_at(const char *text)
 {
     size_t length = 0;
@@ -154,7 +159,7 @@ static const char *find_value(const struct plan_value *values, size_t count, con
     return NULL;
 }
 
-/* Behind the text that begins at the quote. */
+/* Skip the JSON string that starts at this quote. */
 static const char *skip_text(const char *at)
 {
     at++;

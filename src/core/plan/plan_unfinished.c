@@ -1,12 +1,13 @@
 /*
- * plan_unfinished.c - plan what remains of the moves that earlier runs left unfinished.
+ * plan_unfinished.c - plan the rest of the moves that earlier runs left unfinished.
  *
- * Why:   in the middle of a move a stream or its mirror does not exist, so the model cannot tell what is
- *        missing. The machine that began the move may be gone.
- * How:   each stored record, with the present state of its two streams, gives a stage. Such a stream is
- *        planned from its record alone, by the same functions as a new one, which leave out the steps of
- *        the stages that it has passed.
- * Rules: while nothing is destroyed and the model knows the stream, the model counts: it is newer.
+ * Why:   halfway through a move, a stream or its mirror does not exist, so the model cannot show
+ *        what is missing. The machine that began the move may be gone.
+ * How:   each stored record and the current state of its two streams give a stage. The stream is
+ *        planned from its record alone, by the usual functions, which skip the steps of completed
+ *        stages.
+ * Rules: as long as nothing was deleted and the model knows the stream, the model is used, because
+ *        it is newer.
  * See:   include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
  */
 #include "plan_unfinished.h"
@@ -97,7 +98,7 @@ bool plan_is_past_origins(const struct plan *plan)
 static enum move_stage stage_of(const struct plan_move *move)
 {
     const struct move_head *head = &move->head;
-    if (head->kind == MOVE_RELOCATE) { /* each of its steps finds out what is left to do */
+    if (head->kind == MOVE_RELOCATE) { /* no finer stages: each step checks what is left to do */
         bool is_silent =
             move->stream.presence == MOVE_SILENT || move->mirror.presence == MOVE_SILENT;
         return is_silent                               ? MOVE_UNKNOWN
@@ -150,7 +151,8 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
     case MOVE_UNKNOWN: /* a dead origin that is not fenced yet never responds */
         return !json_has(json_span_text(move->mirror.config), "mirror");
     case MOVE_FOREIGN:
-        return !text_equal(move->stream.region, move->head.from); /* else the region has returned */
+        /* in `from`, it is just the returned origin */
+        return !text_equal(move->stream.region, move->head.from);
     case MOVE_NOT_BEGUN:
         return keeps_names && verb == VERB_FAILOVER && move->stream.presence == MOVE_FENCED &&
                !knows_origin(ctx, move);
@@ -166,7 +168,7 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
     return false;
 }
 
-/* Is the stream planned from this record? */
+/* True if this plan continues the move, and so plans the stream from its record. */
 static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     enum move_stage stage = stage_of(move);
@@ -182,7 +184,7 @@ static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
            ((stage >= MOVE_ERASED && !is_new_swap) || stage == MOVE_UNKNOWN || is_abandoned(move));
 }
 
-void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *way)
+void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *regions)
 {
     const struct plan_moves *moves = &ctx->facts->moves;
     for (size_t i = 0; i < moves->count; i++) {
@@ -191,7 +193,7 @@ void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *way)
         uint32_t to = model_find_region(ctx->model, move->head.to);
         if (from != ROW_NONE && to != ROW_NONE && judge_answers(ctx->model, to) &&
             continues(ctx, move)) {
-            *way = (struct role_pair){.primary = from, .standby = to};
+            *regions = (struct role_pair){.primary = from, .standby = to};
             return;
         }
     }
@@ -288,7 +290,8 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     }
 }
 
-/* A stream that is in the middle of a failover is neither a renamed one nor one that has its name. */
+/* True if a half-finished reclaim blocks this verb: the stream has neither a usable interim name
+ * nor its own yet. */
 static bool blocks(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     enum move_stage stage = stage_of(move);

@@ -6,8 +6,8 @@
 
 #include "plan_impl.h"
 
-/* Replace the regions by those of a move that the verb can finish, if there is one. */
-void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *way);
+/* If there is an unfinished move that the verb can finish, set *regions to that move's regions. */
+void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *regions);
 
 /* Add the streams whose moves the verb continues. Sets plan->lack if another verb must finish one first. */
 void plan_take_unfinished(struct plan_ctx *ctx);
@@ -20,13 +20,13 @@ struct json_out plan_begin_record(struct plan_ctx *ctx, const struct plan_stream
                                   enum move_kind kind, struct strbuf *text);
 void plan_end_record(struct plan *plan, struct plan_stream *stream, struct json_out *out);
 
-/* A member of a record: a name, "" if it is missing; an object, "{}" if it is missing. */
+/* Read a string or an object from a record. A missing one gives "" or "{}". */
 const char *plan_read_name(struct plan *plan, struct json_span record, const char *member);
 const char *plan_read_object(struct plan *plan, struct json_span record, const char *member);
 
-/* plan_move.c: fill in the record of a stream that changes roles with its mirror. */
+/* Build the move record of a stream that swaps roles with its mirror (plan_move.c). */
 void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream);
-/* Complete a stream of a switchover, demote or failback that is planned from its record. */
+/* Finish the plan entry of a stream that a switchover, demote or failback plans from its record. */
 void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream);
 
 #endif

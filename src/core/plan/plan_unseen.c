@@ -15,7 +15,7 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
 
-#define UNKNOWN_PEER "Server name unknown" /* how a meta leader lists a peer that it never heard */
+#define UNKNOWN_PEER "Server name unknown" /* the meta leader's name for a peer it never saw */
 
 /* ---- files ---- */
 

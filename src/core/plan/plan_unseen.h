@@ -6,16 +6,18 @@
 
 #include "plan_impl.h"
 
-#define PLAN_NEVER_SEEN "config never seen" /* a stream's lack; JSON has it, so it stays */
+#define PLAN_NEVER_SEEN "config never seen" /* a `lack` text; do not change: it is in JSON output */
 
-/* Set plan->lack if a --stream-config does not fit the mirrors. The regions are known. */
+/* Set plan->lack if a --stream-config does not match a mirror's origin. Call after choosing the
+ * regions. */
 void plan_check_files(struct plan_ctx *ctx);
 
-/* What the meta leader reported about a stream; NULL nothing. */
+/* What the meta leader reported about a stream, or NULL. */
 const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const char *account,
                                            const char *stream);
 
-/* The origin's config as the meta leader listed it, and as a file has it; NULL none. */
+/* The origin's config from the meta leader's list, or from a --stream-config file. NULL if there is
+ * none. */
 const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
@@ -23,13 +25,14 @@ const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_strea
 void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
 
-/* Why what is known of an unseen origin cannot be used; NULL if it can. */
+/* Why an unseen origin's --stream-config cannot be used, or NULL if it can. */
 const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/* The first name after this one of a meta peer that may be in the dead region; NULL none. */
+/* The next name after `after`, in sorted order, of a meta peer that may be in the dead region. NULL
+ * at the end. */
 const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after);
 
-/* Has the meta leader flagged one of those peers offline? */
+/* True if the meta leader has flagged offline a peer that may be in the dead region. */
 bool plan_has_offline_peer(const struct plan_ctx *ctx);
 
 #endif
