@@ -18,10 +18,10 @@
 
 struct setup_stream {
     char name[SETUP_NAME_BYTES];
-    char region[SETUP_NAME_BYTES]; /* "" unknown */
-    char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" none */
+    char region[SETUP_NAME_BYTES]; /* "" if unknown */
+    char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" if none */
     char *config;                  /* raw JSON, as STREAM.INFO has it */
-    char *consumers; /* of a work queue: a JSON array of CONSUMER.INFO; NULL unknown */
+    char *consumers; /* of a work queue: a JSON array of CONSUMER.INFO; NULL if unknown */
     uint64_t last_seq;
     bool has_dropped; /* its first messages are gone */
 };
@@ -42,11 +42,11 @@ struct setup_facts {
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
     struct setup_account *accounts;
     size_t account_count;
-    struct account_id system;           /* "" unknown */
+    struct account_id system;           /* "" if unknown */
     unsigned servers, expected_servers; /* with JetStream: responded; in the meta group */
     unsigned primary_servers, standby_servers, lock_servers; /* that responded */
     char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
-    char lowest_version[64];          /* "" unknown */
+    char lowest_version[64];          /* "" if unknown */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
 };

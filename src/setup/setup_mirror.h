@@ -30,7 +30,7 @@ struct setup_mirror {
     const char *region;       /* where it belongs */
     const char *tail_of;      /* of a tail mirror: the name of the origin's mirror; else NULL */
     int64_t tail_bytes;       /* of a tail mirror: its max_bytes */
-    char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" none */
+    char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" if none */
     struct strbuf config;     /* the STREAM.CREATE body, where it was MISSING */
 };
 

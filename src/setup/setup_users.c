@@ -16,7 +16,7 @@
 #define LABEL_BYTES 64
 #define USER_BYTES (LABEL_BYTES + 32)
 #define VARIABLE_BYTES (USER_BYTES + 16)
-#define PEER_REPORT_SUBJECT "farshore.told.>"
+#define OBSERVER_SUBJECT "farshore.told.>"
 #define STATE_GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE."
 
 static const char *const mappings[][2] = {
@@ -150,9 +150,9 @@ static void put_nsc_wallboard(const struct advice_ctx *ctx)
         return;
     }
     put_nsc(out, "add export", account);
-    strbuf_put(out, " --name farshore --service --private --subject '" PEER_REPORT_SUBJECT "'\n");
+    strbuf_put(out, " --name farshore --service --private --subject '" OBSERVER_SUBJECT "'\n");
     put_nsc(out, "generate activation", account);
-    strbuf_put(out, " --subject '" PEER_REPORT_SUBJECT "' --target-account ");
+    strbuf_put(out, " --subject '" OBSERVER_SUBJECT "' --target-account ");
     strbuf_put_shell(out, ctx->facts->system.key);
     strbuf_put(out, " --output-file farshore-activation.jwt\n");
     put_nsc(out, "add import", ctx->system);
@@ -207,7 +207,7 @@ static void put_conf_wallboard(const struct advice_ctx *ctx)
         ctx->out,
         "    # Lets the wallboard read the lock, the current run and the observer's state.\n");
     if (!ctx->facts->has_no_system_account) {
-        strbuf_put(ctx->out, "    exports: [ { service: \"" PEER_REPORT_SUBJECT "\", accounts: [");
+        strbuf_put(ctx->out, "    exports: [ { service: \"" OBSERVER_SUBJECT "\", accounts: [");
         put_quoted(ctx->out, ctx->system, strlen(ctx->system), '\\');
         strbuf_put(ctx->out, "] } ]\n");
     }
@@ -287,7 +287,7 @@ static void put_conf_system(const struct advice_ctx *ctx)
     if (ctx->first != NULL && strcmp(ctx->first->key, ACCOUNT_GLOBAL) != 0) {
         strbuf_put(out, "    imports: [ { service: { account: ");
         put_quoted(out, ctx->first->name, strlen(ctx->first->name), '\\');
-        strbuf_put(out, ", subject: \"" PEER_REPORT_SUBJECT "\" } } ]\n");
+        strbuf_put(out, ", subject: \"" OBSERVER_SUBJECT "\" } } ]\n");
     }
     strbuf_put(out, "  }\n");
 }

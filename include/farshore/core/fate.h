@@ -81,8 +81,8 @@ struct stream_fate {
     const char *other_mirror; /* FATE_NO_MIRROR: a mirror that cannot be promoted, or NULL */
     const char *other_region; /* its region; NULL if in another account or domain */
     const char *sources;      /* space-separated names, or NULL */
-    const char *sourcer;      /* a stream in another region that sources it; NULL none */
-    int64_t msgs;             /* in the stream; -1 unknown */
+    const char *sourcer;      /* a stream in another region that sources it; NULL if none */
+    int64_t msgs;             /* in the stream; -1 if unknown */
     struct loss_view loss;    /* the messages that `to` would lack */
     bool is_loss_accepted;    /* by objectives.accept_loss */
     bool has_successor;       /* one of its mirrors was promoted in `to` at some time */
@@ -96,8 +96,7 @@ struct fate_options {
     size_t mirror_count;
 };
 
-/* Options for a failover from the primary to the standby. May scan all mirrors, so reuse the
- * result. */
+/* Options for failing over the primary. May scan all mirrors, so reuse the result. */
 struct fate_options fate_as_configured(const struct model *model);
 
 /*

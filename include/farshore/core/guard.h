@@ -35,8 +35,7 @@ enum guard_check {
     GUARD_NOT_APPLICABLE, /* only the JSON lists it */
 };
 
-/* When a finding may clear by itself. A run that has already sent a change then waits instead of
- * stopping. */
+/* When a finding may clear by itself, so that a run in progress waits instead of stopping. */
 enum guard_retry {
     GUARD_RETRY_NEVER,
     GUARD_RETRY_ALWAYS,
@@ -91,8 +90,7 @@ struct guard_report {
 void guard_evaluate(const struct model *model, const struct plan_facts *facts,
                     const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                     struct guard_report *out);
-/* Check that the region is dead. For a step that deletes an origin and got no response from the
- * origin's region. */
+/* Check that the region is dead, before deleting an origin that does not respond. */
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                           const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                           struct guard_report *out);
@@ -107,15 +105,13 @@ const char *guard_result_name(const struct guard_finding *finding);
 /* The worst finding that is neither GO nor waived, or NULL. Ties go by the table's order. */
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report);
 
-/* List the ids of all waivable WARNs, for the confirmation phrase, and return their number. `out`
- * borrows from the report. */
+/* List the ids of all waivable WARNs, and return their number. `out` borrows from report. */
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most);
 /* Like guard_waivable(), but if worst is GUARD_STOP, waivable STOPs are listed too. */
 size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
                             struct plan_waiver *out, size_t most);
 
-/* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a guard stops it, 3 could not be
- * planned. */
+/* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 cannot be planned. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);
 
 /* Generate docs/GUARDS.md from the guard table. */

@@ -76,8 +76,7 @@ struct plan_request {
     bool is_without_steps;
 };
 
-/* How far an earlier run got with moving a stream. All zero if the plan is based on the model
- * alone. */
+/* How far an earlier run moved a stream. All zero if the plan is based on the model alone. */
 struct plan_earlier {
     enum move_stage stage;
     struct move_side stream, mirror;    /* current state of both streams */
@@ -88,7 +87,7 @@ struct plan_earlier {
 struct plan_stream {
     const char *account, *account_key, *origin;
     const char *name;      /* used in step ids: "ORDERS", or "APP/ORDERS" with several accounts */
-    const char *mirror;    /* in the region `to`; NULL none */
+    const char *mirror;    /* in the region `to`; NULL if none */
     const char *successor; /* the stream that finally accepts the writes; usually the mirror */
     const char *subjects;  /* JSON array of the subjects that clients publish to; NULL if unknown */
     enum plan_recipe recipe;
@@ -96,7 +95,7 @@ struct plan_stream {
     int64_t holes;         /* messages missing inside the mirror, on top of `loss`; -1 if unknown */
     const char *lack;      /* why this stream cannot be planned; NULL if it can */
     const char *note;      /* nudge only: the mirror's state, and why it needs no step; or NULL */
-    const char *retention; /* "limits"; NULL unknown */
+    const char *retention; /* "limits"; NULL if unknown */
     int64_t config_age_ns; /* age of the config that the requests use; -1 if never seen */
     int64_t again;         /* acknowledged messages that the mirror still stores */
     const char *read_config; /* the mirror's config if it came from the facts, else NULL */
@@ -126,7 +125,7 @@ struct plan {
     struct plan_stream *streams; /* sorted by rank, account and name */
     struct plan_step *steps;     /* in execution order */
     struct plan_lead *leads;     /* DNS records, in the order of the configuration */
-    /* failover only: all streams of `from`, or the requested ones; sorted */
+    /* of the dead region's streams; sorted */
     struct stream_fate *fates;
     uint32_t stream_count, step_count, lead_count, fate_count;
     int64_t standby_servers;       /* number of JetStream servers in `to` */
@@ -159,8 +158,7 @@ bool plan_reclaims(const struct plan_stream *stream);
 
 /* Is the stream planned from the record of an earlier run? */
 bool plan_continues(const struct plan_stream *stream);
-/* True if an earlier run deleted the origin. The remaining steps then do not involve the old
- * region. */
+/* True if an earlier run deleted the origin, so that no remaining step needs the old region. */
 bool plan_is_past_origin(const struct plan_stream *stream);
 /* True if the plan has streams, and plan_is_past_origin() holds for all of them. */
 bool plan_is_past_origins(const struct plan *plan);
@@ -179,8 +177,7 @@ bool plan_is_about(const struct plan_step *step, const struct plan_stream *strea
  */
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count);
 
-/* Fill in the account keys that steps from an older journal lack. The keys are borrowed from the
- * plan. */
+/* Fill in the account keys that steps from older journals lack. They borrow from the plan. */
 void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, size_t count);
 
 /* The order of plan_facts.configs: as strcmp(), by account and then by stream. */

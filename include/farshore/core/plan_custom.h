@@ -51,7 +51,7 @@ struct custom_steps {
 struct custom_plan {
     size_t configured;
     const char *left_out; /* why they are omitted, e.g. "--streams was given"; or NULL */
-    const char *problem;  /* the first step that cannot be started, and why; NULL none */
+    const char *problem;  /* the first step that cannot be started, and why; NULL if none */
     bool is_checked;      /* the programs were checked for existence */
     bool is_without;      /* --without-steps */
     bool has_moved;       /* an earlier run has moved streams, and may have run the steps */

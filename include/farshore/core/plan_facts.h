@@ -39,16 +39,14 @@ struct plan_journal {
 
 /* The most recent run in the local journal or the journal stream. */
 struct plan_last_run {
-    const char *run;       /* NULL none */
+    const char *run;       /* NULL if none */
     const char *from, *to; /* regions that the run moved writes from and to; NULL if unknown */
     int64_t age_ns;        /* since the run ended or last wrote to its journal */
     bool is_unfinished, is_acknowledged;
     const char *custom_step; /* the id of a command or HTTP step that it may have run; NULL none */
 };
 
-/*
- * A stream's config: either the journaled one from before a fence, or one just read from a server.
- */
+/* A stream's config: journaled before a fence, or just read from a server. */
 struct plan_original {
     const char *account, *stream, *raw;
 };
@@ -67,14 +65,12 @@ struct plan_owner {
     const char *stream; /* NULL in the single row of a subject without an owner */
 };
 
-/* The accounts that the `operator.app` logins were verified to be in. Requests go to no other
- * account. */
+/* The verified accounts of the `operator.app` logins. Requests go to no other account. */
 struct plan_logins {
     bool is_asked;
     const char *const *keys;
     size_t count;
-    const char
-        *home; /* key of the first login's account, which has farshore's buckets; NULL unknown */
+    const char *home;    /* account key of the first login, which has farshore's buckets; or NULL */
     const char *unknown; /* why a login's account is unknown; NULL if all are known */
     const struct login_permissions *permissions; /* plan_permissions.h */
     size_t permission_count;
@@ -102,8 +98,7 @@ struct plan_move {
 struct plan_moves {
     const struct plan_move *rows;
     size_t count;
-    const char
-        *error; /* why move records cannot be read or stored; NULL if they can, or not queried */
+    const char *error; /* why move records cannot be read or stored, or NULL */
 };
 
 struct plan_waiver {
@@ -115,7 +110,7 @@ struct plan_facts {
     bool is_dry; /* a dry run: the operator's authorisation is checked only in a real run */
     bool is_armed;
     int64_t armed_left_ns;    /* until the arm expires */
-    const char *reason;       /* --reason, or the incident of the arm; NULL none */
+    const char *reason;       /* --reason, or the incident of the arm; NULL if none */
     const char *typed;        /* the confirmation phrase as entered; NULL if not entered yet */
     const char *death_reason; /* --assert-death; NULL if not given */
     const struct plan_waiver *waivers;
@@ -132,7 +127,7 @@ struct plan_facts {
     /* Consumers of the streams that move. Sorted like `configs`, then by consumer name. */
     const struct plan_consumer *consumers;
     size_t consumer_count;
-    /* sorted like `configs`; only origins that the model never saw */
+    /* unseen origins only; sorted like `configs` */
     const struct plan_origin *origins;
     size_t origin_count;
     const struct plan_owner *owners; /* valid only for the next step */

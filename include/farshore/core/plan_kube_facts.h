@@ -62,7 +62,7 @@ struct kube_plan {
     uint32_t action_count, action_capacity, note_count, note_capacity;
     uint32_t object_count; /* the number in the confirmation phrase of a Kubernetes verb */
     const char *backup;    /* the backup to restore, or NULL */
-    int64_t backup_age_ns; /* since it started; -1 unknown */
+    int64_t backup_age_ns; /* since it started; -1 if unknown */
     bool was_restored;     /* an earlier run's Restore of it exists, and has not failed */
     bool is_unfinished;    /* a workload or a secret of the target is not ready */
     const char *paused; /* target Applications that were already paused and stay paused, or NULL */
@@ -71,8 +71,7 @@ struct kube_plan {
 /* The actions of one kind that are steps of the plan. */
 uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind);
 
-/* Append the Applications that these steps leave paused, and how to resume them. False if there are
- * none. */
+/* Append the Applications that these steps leave paused, and how to resume them. False if none. */
 bool kube_put_left_paused(const struct plan_step *steps, size_t count, struct strbuf *out);
 
 /* True if planning should keep waiting for a cluster's first report. The wait is short for an
@@ -102,9 +101,7 @@ struct kube_probe {
 struct kube_facts {
     struct kube_probe probes[KUBE_PROBES_MOST];
     size_t count;
-    /*
-     * Why an operator's context could not be verified to reach its region's cluster; "" if it was.
-     */
+    /* Why an operator's context may not reach its region's cluster; "" if verified. */
     char unverified[KUBE_PROBE_TEXT_BYTES];
     int64_t read_mono_ns;
 };

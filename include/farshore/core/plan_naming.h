@@ -33,14 +33,14 @@ struct plan_naming {
 
     /* Set only if the name is not reclaimed; each may be NULL. */
     const char *stays_down; /* the clients that do not work after the run */
-    /* how the promoted stream's retention and limits differ from the origin's */
+    /* retention and limits that differ from the origin's */
     const char *differences;
 
     /* Set only if the name is reclaimed. */
     enum plan_tail_state tail;
     /* Upper bounds for the messages that only the origin has; -1 if unknown. */
     int64_t recoverable, unrecoverable;
-    const char *ahead; /* another copy that may have more than the promoted one; NULL none */
+    const char *ahead; /* another copy that may have more than the promoted one; NULL if none */
     int64_t older;     /* upper bound for messages that the mirror has and the origin had dropped */
     bool is_in_memory;
     int64_t replicas;

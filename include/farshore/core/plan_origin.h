@@ -25,7 +25,7 @@ enum plan_floors {
 };
 extern const struct name_table names_plan_floors;
 
-/* step value of a CONSUMER with an unknown ack floor: the plan_floors choice */
+/* CONSUMER with an unknown ack floor: the plan_floors choice */
 #define PLAN_FLOOR "floor"
 
 /* One --stream-config. */
@@ -35,7 +35,7 @@ struct plan_config_file {
     const char *stream;
     const char *raw;     /* the config: the file's own bytes, without white space between tokens */
     const char *cluster; /* the cluster named in the file, or NULL */
-    const char *servers; /* JSON array of the names of its replicas; "[]" none */
+    const char *servers; /* JSON array of the names of its replicas; "[]" if none */
 };
 
 /* What the meta leader reports about a stream that the model may not know. */

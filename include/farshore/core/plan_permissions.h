@@ -35,8 +35,7 @@ struct need_search {
     void *context;
 };
 
-/* Check the subjects that every run needs, then those of each step. Subjects whose login is not
- * connected are skipped. */
+/* Check the subjects of every run, then of each step. Skips logins that are not connected. */
 void plan_search_needs(const struct need_search *search, const struct plan_step *steps,
                        size_t count);
 

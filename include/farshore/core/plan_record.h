@@ -1,9 +1,7 @@
 /*
- * plan_record.h - the DNS records that a plan points to another region, before and after the
- * change.
+ * plan_record.h - the DNS records that a plan points to another region.
  *
- * Value lists are sorted and have no duplicates. Only values from the configuration are ever
- * written.
+ * Value lists are sorted and unique. Only values from the configuration are ever written.
  */
 #ifndef FARSHORE_CORE_PLAN_RECORD_H
 #define FARSHORE_CORE_PLAN_RECORD_H
@@ -25,15 +23,14 @@ struct plan_doubt {
     char text[192]; /* "" if there is no problem */
 };
 
-/* The parts of a record set that an earlier flip changed, and that a flip back to this target
- * restores. */
+/* What a flip back to this target restores of the record set from before an earlier flip. */
 struct plan_restore {
     const char *run; /* the earlier flip; if NULL, only values change and only `text` is valid */
-    /* the target's values, except those that were parked before that flip */
+    /* the target's values, without the parked ones */
     const char *const *values;
     size_t value_count;
     int64_t ttl_s;
-    const char *note, *detail; /* NULL none */
+    const char *note, *detail; /* NULL if none */
     bool is_warning;
     char text[320]; /* what is restored, or what is not and why; may be "" */
 };

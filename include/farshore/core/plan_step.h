@@ -6,39 +6,39 @@
  *
  *   RESCUE     there is a meta leader in contact with a quorum
  *   ANNOUNCE   the announcement was sent. It is skipped while view_fence() is OPEN or ALWAYS; a
- *   fence that is still refused with 10118 repeats this step once
+ *              fence that is still refused with 10118 repeats this step once
  *   FENCE      STREAM.NAMES: `expect` owns the parking subject in `body`, and not its old subjects
  *   UNFENCE    STREAM.NAMES: `expect` owns the subjects in `body`
- *   PROMOTE, GIVE, OPEN
- *              STREAM.INFO: `stream` is not a mirror, has the subjects in `body`, and has a leader
+ *   PROMOTE    STREAM.INFO: `stream` is not a mirror, has the subjects in `body`, and has a leader.
+ *              GIVE and OPEN have the same goal
  *   RESTORE    like PROMOTE, and `stream` has the snapshot's state
  *   SOURCE     STREAM.INFO: `stream` has as many messages as the mirror
  *   CONSUMER   CONSUMER.INFO: the consumer has the config in `body` and the planned ack floor
  *   VERIFY     the write probe's error 10071 names `expect`
  *   DRAIN      each replica of `stream` shows the fence in its own config; then two reads, 500 ms
- *   apart, give the same last_seq and count for `stream` and `expect`
+ *              apart, give the same last_seq and count for `stream` and `expect`
  *   COPY       `expect` has every message of `stream` (docs/OPERATIONS.md "Reconcile")
  *   REMOVE     STREAM.INFO: `stream` is gone or is now a mirror. Sent only while `stream` holds
- *   exactly what DRAIN or COPY found, and `expect` has all its durable consumers. Consumers that
- *   read a mirror are exempt: their positions are journaled, and CONSUMER steps recreate them after
- *   MIRROR
+ *              exactly what DRAIN or COPY found, and `expect` has all its durable consumers.
+ *              Consumers that read a mirror are exempt: their positions are journaled, and CONSUMER
+ *              steps recreate them after MIRROR
  *   MIRROR     STREAM.INFO: `stream` mirrors `expect`, and has caught up with a recent read of it
  *   FOLLOW     STREAM.INFO: `stream` is in region `expect`, with a leader and all replicas. Also
- *   met if it does not exist, is placed by tags, or is in neither region of the run
+ *              met if it does not exist, is placed by tags, or is in neither region of the run
  *   HOME       STREAM.INFO: the PLAN_HOME metadata of `stream` is as in `body` (null: absent)
  *   DETACH     STREAM.INFO: `stream`, a mirror or tail mirror, is gone
  *   MOVE       STREAM.INFO: `stream` is in region `expect`, with a leader and no replica elsewhere
- *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region in `body`
+ *   RENEW_TAIL STREAM.INFO: the tail mirror `stream` follows its origin, in the region in `body`
  *   SETUP      the lock bucket exists, and the run holds the lock
  *   HOLD       STREAM.NAMES: the tail mirror `stream` owns the subject in `body`
  *   TRIAL      the servers accepted, on a trial stream, each config that the new `stream` will have
  *   ERASE      STREAM.NAMES: `stream` is gone. Sent only while `stream` is fenced, and either its
- *   region is dead or `expect` has all its messages
+ *              region is dead or `expect` has all its messages
  *   CLONE      STREAM.INFO: `stream` mirrors `expect` on all replicas, caught up if PLAN_CATCH_UP
  *   PRUNE      the chunks of replaced and deleted objects were purged from `stream`
  *   ALIGN      `expect` has the last sequence of `stream`, although that message has expired
  *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
- *   this applies to every consumer of the interim stream
+ *              this applies to every consumer of the interim stream
  *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
@@ -74,7 +74,7 @@ struct plan_value {
 #define PLAN_RESTORED "_RESTORED." /* subject prefix of a restored stream; its name follows */
 
 #define PLAN_NO_ACK "no_ack" /* VERIFY: read the config, because the stream sends no acks */
-/* UTC time at which a failover changed the stream's config */
+/* UTC time of a failover's config change */
 #define PLAN_CONFIGURED_NS "configured_ns"
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
@@ -83,8 +83,7 @@ struct plan_value {
 /* The system account's request that cancels a move; the account's key and the stream follow. */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
 
-/* Metadata key on a mirror: its origin's placement before the origin left its region, as JSON in a
- * string. */
+/* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048
 
@@ -94,7 +93,7 @@ struct plan_value {
 #define PLAN_TAIL "tail"           /* ERASE, and a COPY from the tail mirror: that mirror's name */
 #define PLAN_CATCH_UP "catch_up"   /* CLONE: "true" to wait for all messages */
 #define PLAN_FIRST_SEQ "first_seq" /* CLONE: messages before this one were consumed */
-/* CLONE: messages that this consumer acked were consumed too */
+/* CLONE: skip what this consumer acked */
 #define PLAN_SOLE_CONSUMER "sole_consumer"
 #define PLAN_COMPARES "compares"   /* REMOVE without a DRAIN: compare the streams itself */
 #define PLAN_CAN_RESET "can_reset" /* ADOPT: the servers support CONSUMER.RESET */
@@ -114,9 +113,9 @@ struct plan_step {
     const char *request; /* FLIP: the provider request, for display; otherwise NULL */
     const char *expect;  /* what the step verifies, usually a stream name; see above */
     const char *undo;    /* describes how to undo the step; NULL if irreversible */
-    /* the undo request; NULL if none, or another verb undoes it */
+    /* NULL if no single request undoes the step */
     const char *undo_subject, *undo_body;
-    /* values known at planning time, from the dead region's last samples */
+    /* values known at planning time */
     struct plan_value values[PLAN_VALUES_MOST];
     size_t value_count;
 };
@@ -161,14 +160,12 @@ enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, co
 enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* Like plan_renew(), to set or remove a mirror's PLAN_HOME. plan_find_home() returns that metadata
- * entry. */
+/* Like plan_renew(), to set or remove a mirror's PLAN_HOME, which plan_find_home() reads. */
 enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err);
 struct json_span plan_find_home(struct json_span config);
 
-/* Like plan_renew(), to relocate a stream. They change only `retention` and `placement`,
- * respectively. */
+/* Like plan_renew(), for a relocation: they change only `retention`, or only `placement`. */
 enum fs_status plan_renew_retention(const char *current, size_t current_bytes, const char *config,
                                     size_t config_bytes, struct strbuf *out, struct err *err);
 enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,

@@ -1,6 +1,5 @@
 /*
- * plan_tail.h - per-subject counts of the messages that a fenced stream has and its successor may
- * lack.
+ * plan_tail.h - count by subject the messages of a fenced stream that its successor may lack.
  *
  * The counts are queried only for display. They do not affect the plan.
  */

@@ -31,9 +31,7 @@ void return_commands(const struct model *model, size_t region, enum return_host 
 /* Append one line about what to do now. */
 void return_advice(const struct model *model, size_t region, struct strbuf *out);
 
-/*
- * Append the full instructions: the current stage, each server's state, the steps and the commands.
- */
+/* Append everything: the current stage, each server's state, the steps and the commands. */
 void return_text(const struct model *model, size_t region, struct strbuf *out);
 
 #endif

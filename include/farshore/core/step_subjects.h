@@ -20,8 +20,7 @@ enum subject_login {
 };
 
 struct step_subject {
-    /* A token in braces names a member of struct subject_names. A wildcard is a name that the
-     * server picks. */
+    /* {token} names a member of struct subject_names. A wildcard is a server-chosen name. */
     const char *pattern;
     enum subject_login login;
     bool is_required;    /* the step cannot succeed without it; else only some situations need it */
@@ -41,12 +40,11 @@ struct step_subjects {
     bool republishes;                /* it publishes messages to the stream's own subjects */
     bool deletes_stream;
 
-    /* Sets of subject_role for `check`, which has no plan: the streams that this kind of step acts
-     * on. */
+    /* For `check`, which has no plan: the sets of subject_role that the step acts on. */
     unsigned failover; /* in every failover */
     unsigned reclaim;  /* additionally, in a failover that keeps names */
     unsigned any;      /* in any verb; 0: origin and mirror */
-    /* a failover uses the step only with this recipe; RECIPE_BY_VERSION: with any */
+    /* used only with this recipe; RECIPE_BY_VERSION: with any */
     enum plan_recipe recipe;
 };
 

@@ -36,8 +36,6 @@ bool canary_is_reserved(const char *name)
     return after(name, CANARY_PREFIX) != NULL;
 }
 
-/* ---- requests ---- */
-
 static bool names_stream(struct json_span from, const char *path)
 {
     return json_is_text(from, path, CANARY_STREAM) || json_is_text(from, path, CANARY_MIRROR);
@@ -119,8 +117,6 @@ bool canary_may_send(const char *subject, const char *body)
     return (dot != NULL && canary_is_stream(dot + 1)) || strcmp(subject, CANARY_SUBJECT) == 0 ||
            strcmp(subject, CANARY_RESULT_SUBJECT) == 0;
 }
-
-/* ---- the result ---- */
 
 void canary_result_print(const struct canary_result *result, struct strbuf *out)
 {

@@ -56,15 +56,11 @@
 
 static const struct step_subject none[] = {{0}};
 
-/* ---- the meta group and dead servers ---- */
-
 DECLARE(rescue, LIST(SYS(REQUIRED, "$JS.API.META.RESCUE"), JSZ(REQUIRED)));
 DECLARE(lead, LIST(SYS(REQUIRED, "$JS.API.META.LEADER.STEPDOWN"), JSZ(REQUIRED)));
 DECLARE(announce, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.STATSZ")), .failover = ORIGIN);
 DECLARE(withdraw, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.SHUTDOWN")), .failover = ORIGIN);
 DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_RESTORE);
-
-/* ---- fence and promotion ---- */
 
 #define SETS_SUBJECTS                                                                              \
     STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES"),                                \
@@ -97,8 +93,6 @@ DECLARE(consumer,
         .failover = MIRROR);
 DECLARE(verify, LIST(STREAM(SOMETIMES, "INFO.{expect}")), .probes = true, .failover = MIRROR);
 
-/* ---- switchover and failback ---- */
-
 DECLARE(drain,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), COUNTS("{expect}"),
              STREAM(SOMETIMES, "MSG.GET.{expect}")),
@@ -116,8 +110,6 @@ DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVE
                      JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(wake, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
 DECLARE(follow, LIST(UPDATES));
-
-/* ---- keeping names ---- */
 
 DECLARE(hold, LIST(STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES")), .reclaim = TAIL,
         .any = TAIL);
@@ -159,8 +151,6 @@ DECLARE(renew_tail,
         .any = TAIL);
 DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
-
-/* ---- the rest ---- */
 
 DECLARE(setup, LIST(OWN(REQUIRED, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),
                     OWN(REQUIRED, "$JS.API.STREAM.CREATE.KV_FARSHORE_LOCK"),

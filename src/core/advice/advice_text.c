@@ -67,8 +67,7 @@ static void text_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-/* Append a text such as "lose 1,204-1,814 messages (+320/s), including 1 stream without a mirror:
- * AUDIT". */
+/* Append a text such as "lose 1,204-1,814 messages (+320/s)". */
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
     bool has_range = loss->unknown < loss->mirrors || loss->mirrors == 0;
@@ -124,8 +123,7 @@ void step_text_refilling(const struct situation *now, const struct step_region *
     text(out, "wait: this process was suspended, and is polling all regions again");
 }
 
-/* The loss is precomputed only for a region that is down. For any other region, this scans all
- * streams. */
+/* The loss is precomputed only for a region that is down. Otherwise this scans all streams. */
 static struct total_loss_view region_loss(const struct situation *now,
                                           const struct step_region *region)
 {

@@ -207,8 +207,7 @@ void step_text_unserved(const struct situation *now, const struct step_region *r
     COST(out, "until then writes to its fenced streams are failing");
 }
 
-/* Append how many messages only the old region may have: unreplicated plus split-brain writes.
- * Unknown is never shown as 0. */
+/* Append the number of unreplicated and split-brain messages. Unknown is never shown as 0. */
 static void text_unrecovered(struct step_view *out, const struct moved_view *moved)
 {
     bool is_known = moved->tail >= 0 && moved->strays >= 0;
@@ -242,8 +241,7 @@ void step_text_parted(const struct situation *now, const struct step_region *reg
     }
     TEXT(out, ": ");
     text_unrecovered(out, moved);
-    /* "May", because messages that were resent, or written while the gateways were up, are in the
-     * promoted streams too. */
+    /* Only "may": resent messages, and those written while gateways were up, exist in both. */
     TEXT(out, " may exist only there");
     COST(out, "failback and demote copy those messages first; delete nothing there by hand");
     cost_split_brain_writes(out, moved);

@@ -27,8 +27,7 @@ bool kube_is_down(const struct evt_kube_workload *workload)
     return workload != NULL && workload->replicas > 0 && workload->ready <= 0;
 }
 
-/* True if the standby's API server is at fault. Being unreachable does not count if this machine's
- * own link is down. */
+/* True if the standby's API server is at fault, and not merely this machine's own link. */
 static bool add_api_failure(const struct model *model, const struct kube_api_view *api,
                             struct clauses out)
 {

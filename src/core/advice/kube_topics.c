@@ -186,8 +186,7 @@ static void read_gateways(const struct kube_gateways_view *gateways, struct kube
     }
 }
 
-/* Controllers come from several lists. The topic has the age of the oldest list, and notes if any
- * was never read. */
+/* Controllers come from several lists, so the topic has the age of the oldest list. */
 static void read_controllers(const struct model *model, size_t region,
                              struct kube_topic_view *topic)
 {

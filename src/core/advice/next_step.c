@@ -92,9 +92,7 @@ static bool fits_unserved(const struct situation *now, const struct step_region 
     return region->moved.state == MOVED_UNSERVED && now->has_quorum != TRI_NO;
 }
 
-/*
- * Resume a stopped run even if its streams have moved: DNS, Kubernetes and custom steps may remain.
- */
+/* Resume a stopped run even if its streams moved: DNS, Kubernetes or custom steps may remain. */
 static bool fits_open(const struct situation *now, const struct step_region *region)
 {
     (void)region;
@@ -169,8 +167,7 @@ static bool fits_flapping(const struct situation *now, const struct step_region 
     return region->verdict == VERDICT_FLAPPING && is_concerned(region);
 }
 
-/* True if all its mirrored streams were failed over. A hold-down timer that restarted with this
- * process is then irrelevant. */
+/* True if all its mirrored streams were failed over, so its hold-down timer is irrelevant. */
 static bool is_failed_over(const struct step_region *region)
 {
     return region->moved.state == MOVED_AWAY && region->successor != NULL && !region->has_origins;

@@ -83,8 +83,7 @@ static void report_lost(const struct model *model, struct quorum_advice *out)
     line_add(out->text, sizeof(out->text), rescue_text(out->has_rescue));
 }
 
-/* Report the regions whose loss would break the quorum. Returns true if there is one, or if that is
- * unknown. */
+/* Report regions whose loss would break the quorum. True if there are any, or it is unknown. */
 static bool report_fragile(const struct model *model, struct quorum_advice *out)
 {
     bool is_any = false;

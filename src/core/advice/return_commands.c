@@ -90,8 +90,7 @@ static size_t stem_of(const char *name)
     return is_pod ? length - digits - 1 : 0;
 }
 
-/* Derive the StatefulSet and its ordinals from server names such as NAME-0, NAME-1. Otherwise
- * assume "nats", numbered from 0. */
+/* Derive the StatefulSet from server names such as NAME-0, NAME-1. The default is "nats". */
 static void put_pods(const struct command_ctx *ctx)
 {
     struct return_server_view server;

@@ -15,8 +15,6 @@
 #define NAMES_MOST 4
 #define COLUMN 10
 
-/* ---- the current stage ---- */
-
 /* The condition that makes a server safe, as a phrase to follow "it" or "each server". */
 static const char *proof_of(const struct return_view *view, const char *of_fences)
 {
@@ -135,8 +133,6 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
     }
 }
 
-/* ---- servers ---- */
-
 static void put_cell(struct strbuf *out, const char *text)
 {
     strbuf_put(out, text);
@@ -175,8 +171,6 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
         STRBUF_PUT(out, "\n");
     }
 }
-
-/* ---- the procedure ---- */
 
 static void put_procedure(const struct return_view *view, struct strbuf *out)
 {

@@ -63,8 +63,6 @@ static bool is_refused(enum step_kind kind)
            kind != STEP_FLIP;
 }
 
-/* ---- virtual streams ---- */
-
 static void cost_unreplicated(const struct model *model, const char *from, const char *to,
                               struct step_view *out)
 {
@@ -158,8 +156,6 @@ static void virtual_next_step(const struct model *model, const struct situation 
         advise_virtual_down(model, now, dead, other, out);
     }
 }
-
-/* ---- any topology ---- */
 
 void topology_next_step(const struct model *model, struct situation *now, struct step_view *out)
 {

@@ -6,8 +6,7 @@
 
 #include "next_step.h"
 
-/* Like next_step(), but never recommends a verb that view_topology_refusal() refuses. May modify
- * *now. */
+/* Like next_step(), but without verbs that view_topology_refusal() refuses. May modify *now. */
 void topology_next_step(const struct model *model, struct situation *now, struct step_view *out);
 
 #endif

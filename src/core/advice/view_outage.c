@@ -23,8 +23,7 @@ static void read_outage(const struct model *model, const struct situation *now,
 {
     for (uint32_t r = 0; r < now->region_count; r++) {
         const struct step_region *region = &now->regions[r];
-        /* In a stretch cluster, replicas span regions, so a stream may survive the loss of its
-         * region. */
+        /* In a stretch cluster, replicas span regions, so a stream may outlive its region. */
         bool is_down = region->verdict == VERDICT_DOWN && !wiring_is_stretched(model);
         bool has_moved = region->successor != NULL;
         if (has_moved) {

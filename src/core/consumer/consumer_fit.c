@@ -1,6 +1,5 @@
 /*
- * consumer_fit.c - check a consumer's config and position against the stream that replaces its
- * origin.
+ * consumer_fit.c - check a consumer's config and position against its new stream.
  *
  * See:   consumer_fit.h; tests/unit/core/consumer/test_consumer_fit.c
  */
@@ -109,8 +108,7 @@ void consumer_adapt(const struct consumer_target *target, const struct consumer_
     for (size_t i = 0; i < CONSUMER_EDITS_MOST; i++) {
         enum consumer_issue issue = members[i].issue;
         if (consumer_has(row, issue)) {
-            /* With num_replicas 0 the consumer inherits its stream's replica count, even if that
-             * grows later. */
+            /* With num_replicas 0, a consumer always follows its stream's replica count. */
             number_print_i64(out->values[out->count],
                              issue == CONSUMER_REPLICAS ? 0 : consumer_limit(target, issue));
             out->edits[out->count] = (struct edit){members[i].member, out->values[out->count]};
@@ -198,8 +196,7 @@ static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
     note(row, CONSUMER_FLOOR_AHEAD, !ctx->is_queue && row->done_seq > target->last_seq);
 }
 
-/* Estimate the mirror's messages up to seq, assuming that they are spread evenly over its
- * sequences. */
+/* Estimate the mirror's messages up to seq, assuming an even spread over its sequences. */
 static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
 {
     if (seq == 0 || seq < target->first_seq || target->last_seq < target->first_seq) {
@@ -213,8 +210,7 @@ static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
     return count > 0 ? count : 1; /* the first sequence always holds a message */
 }
 
-/* Why a consumer must switch to by_start_sequence although its stream keeps its name
- * (step_adopt.c). NULL if it need not. */
+/* Why a reclaimed stream's consumer needs by_start_sequence (step_adopt.c), or NULL. */
 static const char *policy_obstacle(const struct consumer_target *target,
                                    const struct consumer_fit *row)
 {
@@ -257,8 +253,7 @@ static void fit_policy(const struct fit_ctx *ctx, struct consumer_fit *row)
 
 /* ---- all consumers of a stream ---- */
 
-/* Flag the issues that leave rows[at] out. `taken` is the number of consumers that the stream has
- * before it. */
+/* Flag the issues that leave rows[at] out. `taken` counts the stream's earlier consumers. */
 static void find_obstacle(const struct fit_ctx *ctx, struct consumer_fit *rows, uint32_t at,
                           int64_t taken)
 {

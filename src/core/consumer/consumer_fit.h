@@ -53,13 +53,13 @@ struct consumer_target {
     const char *mirror_config; /* likewise, of the mirror or the promoted stream */
     bool keeps_name;           /* the target is a new stream with the origin's name and config */
     int64_t replicas;          /* of the target stream; 0 if unknown */
-    /* other history: the origin was recreated or rolled back */
+    /* the origin was recreated or rolled back */
     bool is_origin_queue, has_other_history;
     uint64_t origin_first_seq;
     uint64_t first_seq, last_seq; /* range of the origin's messages in the mirror */
     int64_t msgs, bytes;
     int64_t own_consumers; /* consumers that the mirror already has */
-    /* server limits; max_consumers is a default */
+    /* server limits */
     int64_t max_ack_pending, max_batch, max_consumers;
     bool can_reset; /* the servers support CONSUMER.RESET */
 };
@@ -84,7 +84,7 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
 bool consumer_has(const struct consumer_fit *row, enum consumer_issue issue);
 bool consumer_is_left_out(const struct consumer_fit *row);
 
-/* The value that goes with an issue, such as the limit that was exceeded; 0 none. */
+/* The value that goes with an issue, such as the limit that was exceeded; 0 if none. */
 int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue);
 
 #define CONSUMER_EDITS_MOST 4

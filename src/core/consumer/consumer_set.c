@@ -24,8 +24,6 @@ static const struct stream_row *find_row(const struct model *model, const char *
     return row != ROW_NONE ? &model->streams[row] : NULL;
 }
 
-/* ---- the target ---- */
-
 static int64_t lower_limit(int64_t limit, int64_t other)
 {
     return other > 0 && (limit == 0 || other < limit) ? other : limit;
@@ -102,8 +100,6 @@ void consumer_set_end(struct consumer_set *set)
     *set = (struct consumer_set){0};
 }
 
-/* ---- the consumers ---- */
-
 static void add_row(struct consumer_set *set, const struct consumer_fit *given)
 {
     struct consumer_fit *row =
@@ -178,8 +174,6 @@ void consumer_set_fit(struct consumer_set *set)
         set->has_failed = true;
     }
 }
-
-/* ---- completeness of the samples ---- */
 
 bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
                            const char **server)

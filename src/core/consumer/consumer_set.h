@@ -32,7 +32,7 @@ struct consumer_set {
     struct consumer_fit *rows; /* by name, after consumer_set_fit() */
     uint32_t count, capacity;
     struct text_chunk *texts;
-    int64_t age_ns;  /* of the oldest sampled position; -1 none */
+    int64_t age_ns;  /* of the oldest sampled position; -1 if none */
     bool has_failed; /* memory ran out: consumers may be missing */
 };
 

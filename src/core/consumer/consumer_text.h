@@ -9,9 +9,7 @@
 /* The issue's permanent name, which journals store: "over-limit". */
 const char *consumer_issue_id(enum consumer_issue issue);
 
-/*
- * How to fix the issue while the origin is up, as a clause. NULL if the consumer is simply adapted.
- */
+/* How to fix the issue while the origin is up. NULL if the consumer is simply adapted. */
 const char *consumer_issue_remedy(enum consumer_issue issue);
 
 /*

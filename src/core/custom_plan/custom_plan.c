@@ -1,8 +1,7 @@
 /*
  * custom_plan.c - add the user-configured (custom) steps to a plan.
  *
- * Rules: like DNS changes, custom steps are omitted when only some streams move. The plan records
- *        why.
+ * Rules: like DNS changes, they are omitted when only some streams move. The plan records why.
  * See:   include/farshore/core/plan_custom.h; tests/unit/core/custom_plan/test_custom_plan.c
  */
 #include <string.h>
@@ -68,9 +67,7 @@ static void take_custom(struct plan_ctx *ctx)
     }
 }
 
-/*
- * Fill in the placeholders of a display text. {run} stays, because the run's id is not known yet.
- */
+/* Fill in a display text's placeholders, except {run}: the run's id is not known yet. */
 static const char *keep_filled(struct plan *plan, const struct custom_step *row, const char *text)
 {
     const char *verb = name_of(&names_plan_verb, plan->verb), *from = plan->from, *to = plan->to;

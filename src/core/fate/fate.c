@@ -36,8 +36,6 @@ static const struct stream_row *linked(const struct model *model, uint64_t link)
     return row != NULL && row->account != NULL && row->gone_mono_ns == NEVER ? row : NULL;
 }
 
-/* ---- streams with a mirror ---- */
-
 static void add_content_reasons(const struct model *model, const struct mirror_row *row,
                                 struct stream_fate *out)
 {
@@ -91,8 +89,6 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     }
 }
 
-/* ---- streams without a mirror ---- */
-
 static void find_other_mirror(const struct model *model, const struct stream_row *row,
                               struct stream_fate *out)
 {
@@ -133,7 +129,7 @@ static bool evaluate_sourced(const struct model *model, const struct stream_row 
     }
     bool is_virtual = sourcing_is_virtual(model);
     out->sourcer = sourcer->stream;
-    /* stays unknown until the source is reported */
+    /* unknown until the source reports */
     (void)sourcing_loss(model, row, to, &out->loss);
     add_if(out, true, is_virtual ? FATE_VIRTUAL : FATE_ONLY_SOURCED);
     add_if(out, out->loss.is_partial, FATE_SOURCE_PARTIAL);
@@ -158,8 +154,6 @@ static void evaluate_unmirrored(const struct model *model, const struct stream_r
     find_other_mirror(model, row, out);
     loss_of_whole(model, row, &out->loss);
 }
-
-/* ---- any stream ---- */
 
 /* True if the stream has a fate: an application's stream outside `to`, or an origin that is known
  * only from its mirror's config. */

@@ -14,8 +14,7 @@
 
 #define PREFIXES 16u
 
-/* API prefixes of external mirrors whose origins are unknown. Thousands of mirrors usually share a
- * few. */
+/* API prefixes of external mirrors with unknown origins. Many mirrors share a few prefixes. */
 struct prefixes {
     const char *names[PREFIXES];
     uint32_t count;
@@ -33,8 +32,7 @@ static void note_prefix(struct prefixes *prefixes, const char *prefix)
     }
 }
 
-/* Link the sourcer to each of its sources in another region. A sourcer in the standby takes
- * precedence. */
+/* Link the sourcer to its sources in other regions. A sourcer in the standby takes precedence. */
 static void link_sources(struct model *model, uint32_t sourcer, uint32_t standby)
 {
     const struct stream_row *row = &model->streams[sourcer];
@@ -77,8 +75,7 @@ static void link_copies(struct model *model, uint32_t standby, struct prefixes *
     }
 }
 
-/* Link an external mirror whose origin has this stream's name. It may really mirror another stream
- * of that name. */
+/* Link an external mirror whose origin has this name, although that may be another stream. */
 static void link_foreign_mirror(const struct model *model, const struct prefixes *prefixes,
                                 struct stream_row *row)
 {
@@ -90,8 +87,7 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
     }
 }
 
-/* True if the stream's mirror was promoted and the stream is fenced or unreachable, so it needs no
- * mirror. */
+/* True if the stream was failed over and is fenced or unreachable, so it needs no mirror. */
 static bool is_replaced(const struct model *model, const struct stream_row *row)
 {
     return row->successor != NULL &&

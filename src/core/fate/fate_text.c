@@ -18,9 +18,7 @@ const struct name_table names_fate_action = {action_names, ARRAY_COUNT(action_na
 static const char *const level_names[] = {"note", "change", "loss"};
 const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names)};
 
-/*
- * In an explanation, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail.
- */
+/* In the texts, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail. */
 /* clang-format off */
 #define REASONS(X)                                                                                 \
     X(NO_MIRROR, "no-mirror", LOSS, "no mirror", "{s} has no mirror in {t}{d}",                    \

@@ -71,16 +71,14 @@ static int64_t end_of_life(const struct model *model, const struct stream_row *o
             row->watch_mono_ns > row->quiet_mono_ns; /* silence not confirmed yet */
         int64_t unseen_ns = is_unconfirmed ? row->watch_mono_ns : row->unseen_mono_ns;
         sign = wide_later(sign, wide_later(life_ns, unseen_ns));
-        /* A region that was partitioned while alive may still serve its clients, even if it is not
-         * visible. */
+        /* A region that was partitioned while alive may still be serving its clients. */
         sign = row->was_apart ? wide_later(sign, model->mono_ns) : sign;
     }
     sign = wide_add(sign, judge_streams_interval(model, origin->region));
     return life_ns == NEVER ? wide_add(sign, model->hold_ns) : sign;
 }
 
-/* How stale responses from the origin's region are: a round trip, plus farshore's own scheduling
- * delay. */
+/* How stale the region's responses are: a round trip, plus farshore's own scheduling delay. */
 static int64_t delay_of(const struct model *model, const struct stream_row *origin)
 {
     bool is_placed = origin->sample_server != ROW_NONE;
@@ -103,8 +101,7 @@ static int64_t unacknowledged(const struct model *model, const struct stream_row
                                     (uint64_t)NS_PER_S, (uint64_t)NS_PER_S / 2));
 }
 
-/* How many messages the mirror may have copied since its last sample. 0 if it was disconnected
- * then. */
+/* How many messages the mirror may have copied since its last sample; 0 if disconnected. */
 static int64_t arrived_since(const struct model *model, const struct mirror_row *row, int64_t peak)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -233,8 +230,7 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     if (broken == ORIGIN_RECREATED) {
         lose_all(origin, mirror, unseen, out);
     } else if (broken == ORIGIN_THROWN_BACK) {
-        /* Add the messages that the origin wrote after its rollback, under sequences that the
-         * mirror already has. */
+        /* Add the messages written after the rollback, whose sequences the mirror already has. */
         int64_t again = origin_rewritten(origin, row);
         int64_t before_seen =
             wide_scale(peak, judge_streams_interval(model, origin->region), NS_PER_S);

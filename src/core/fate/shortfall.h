@@ -1,15 +1,12 @@
 /*
- * shortfall.h - the origin's messages that a mirror lacks, although its last sequence is beyond
- * them.
+ * shortfall.h - the origin's messages that a mirror lacks before its own last sequence.
  */
 #ifndef FARSHORE_CORE_SHORTFALL_H
 #define FARSHORE_CORE_SHORTFALL_H
 
 #include "core/model/rows_stream.h"
 
-/*
- * Both streams must have been sampled, and the origin must not have been recreated or rolled back.
- */
+/* Both streams must have been sampled, and the origin not recreated or rolled back. */
 struct shortfall shortfall_of(const struct model *model, const struct mirror_row *row);
 
 #endif

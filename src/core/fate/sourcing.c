@@ -23,8 +23,6 @@
 #define PATTERN_BYTES 256
 #define LAG_HIDES 2 /* up to 2 messages may be missing when the reported lag is 0 */
 
-/* ---- one source ---- */
-
 static bool is_recent(const struct model *model, const struct stream_row *stream, int64_t mono_ns)
 {
     return stream != NULL &&
@@ -116,8 +114,6 @@ void sourcing_backlog(const struct model *model, const struct sourcing_row *row,
     }
 }
 
-/* ---- all sources of an origin ---- */
-
 /* The adjacent rows by which one stream sources one origin. */
 struct group {
     const struct sourcing_row *rows;
@@ -179,8 +175,7 @@ static enum tri starts_at_beginning(const struct stream_row *stream,
     return stream->raw_config != NULL ? TRI_YES : TRI_UNKNOWN;
 }
 
-/* Each source's upper bound counts all of the origin's sequences, so the group takes the maximum,
- * not the sum. */
+/* Each source's upper bound counts all of the origin's sequences, so take the maximum. */
 static void loss_of_group(const struct model *model, struct group group,
                           const struct stream_row *stream, const struct stream_row *origin,
                           struct loss_view *out)
@@ -256,8 +251,6 @@ bool sourcing_is_skipping(const struct model *model, const struct stream_row *or
     }
     return false;
 }
-
-/* ---- the deployment ---- */
 
 bool sourcing_is_derived(const struct model *model, const struct stream_row *stream, uint32_t to)
 {

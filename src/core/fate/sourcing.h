@@ -9,8 +9,7 @@
 #include "core/health/sourcing_rows.h"
 #include "farshore/core/view_mirror.h"
 
-/* If a source reports no lag, messages that the origin stored at least this long before are assumed
- * to have arrived. */
+/* If a source reports no lag, messages at least this old are assumed to have arrived. */
 #define SOURCING_TRANSIT_NS (2 * INT64_C(1000000000))
 
 /*
@@ -26,7 +25,7 @@ bool sourcing_loss(const struct model *model, const struct stream_row *origin, u
  * read stream has no messages of its own; sourcing_loss() of its sources covers what `to` lacks. */
 bool sourcing_is_derived(const struct model *model, const struct stream_row *stream, uint32_t to);
 
-/* A stream of the region `to` that sources this one; NULL none. */
+/* A stream of the region `to` that sources this one; NULL if none. */
 const struct stream_row *sourcing_copy_in(const struct model *model,
                                           const struct stream_row *origin, uint32_t to);
 

@@ -12,8 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/core/view_account.h"
 
-/* The key omits the stream suffix of an id such as "G23:JOBS", because its spelling depends on the
- * plan's other streams. */
+/* Omit the stream in an id such as "G23:JOBS": its spelling depends on the other streams. */
 static void build_key(const struct model *model, const struct guard_finding *finding,
                       struct strbuf *out)
 {

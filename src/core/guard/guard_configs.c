@@ -30,8 +30,7 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     }
 }
 
-/* True if the run may continue without this stream. It may not if the operator named the stream or
- * gave its config file. */
+/* True if the run may skip this stream. Not if the operator named it or gave its config file. */
 static bool may_leave_out(const struct plan *plan, const struct plan_stream *stream,
                           bool has_others)
 {

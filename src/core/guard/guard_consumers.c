@@ -14,8 +14,6 @@ struct tally {
     bool is_all_ok;  /* all consumers are known, and keep their positions */
 };
 
-/* ---- consumers that are not known ---- */
-
 static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     FIND_REASON(ctx, "unlisted", stream->account, stream->origin, GUARD_WARN, -1,
@@ -87,8 +85,6 @@ static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_strea
     return false;
 }
 
-/* ---- consumers that do not fit ---- */
-
 /* Report the consumers that have this issue. Returns true if that is a WARN. */
 static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
                        const struct consumer_set *set, enum consumer_issue issue)
@@ -117,8 +113,7 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
     tally->is_all_ok = check_consumers_known(ctx, stream, set.count) && tally->is_all_ok;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
-        /* CONSUMER_POLICY affects the consumers of all renamed streams, so it is reported once, in
-         * the summary. */
+        /* For renamed streams, CONSUMER_POLICY is reported once, in the summary. */
         if (issue != CONSUMER_POLICY || stream->naming.is_reclaimed) {
             tally->is_all_ok = !find_issue(ctx, stream, &set, issue) && tally->is_all_ok;
         }
@@ -132,8 +127,7 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     consumer_set_end(&set);
 }
 
-/* Only count the consumers in an earlier run's record: they were checked when that run was
- * confirmed. */
+/* Only count an earlier run's recorded consumers: they were checked when it was confirmed. */
 static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stream,
                            struct tally *tally)
 {

@@ -34,7 +34,7 @@ static bool changes_streams(const struct guard_ctx *ctx)
     return guard_will(ctx, STEP_CHANGES_META) && !plan_is_only_dns(ctx->plan);
 }
 
-/* The plan's record or stream that the controller manages; NULL none. */
+/* The plan's record or stream that the controller manages; NULL if none. */
 static const char *find_managed(const struct plan *plan, bool is_dns, const char *targets)
 {
     for (uint32_t i = 0; is_dns && i < plan->lead_count; i++) {

@@ -36,11 +36,10 @@ struct guard {
     enum guard_retry retry;
     bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
     bool is_root_cause;    /* reported before other findings of the same state */
-    /* The default advice to the operator, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides
-     * it for one finding. */
+    /* Default advice, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides it. */
     const char *remedy;
     const char *go, *warn, *stop,
-        /* For docs/GUARDS.md: when the guard gives each result. NULL if it never does. */
+        /* for the manual; NULL if never reported */
         *not_checked;
 };
 
@@ -117,9 +116,7 @@ struct guard_ctx {
     const char *next_step;     /* id of the next step that the guard protects, or NULL */
 };
 
-/*
- * Add a finding for the current guard. parts is a NULL-terminated list of strings to concatenate.
- */
+/* Add a finding for the current guard. Its text is the NULL-terminated parts, joined. */
 void guard_add_finding(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                        const char *const *parts);
 #define FIND(ctx, state, age_ns, ...)                                                              \

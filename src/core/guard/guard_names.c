@@ -1,8 +1,7 @@
 /*
- * guard_names.c - guards for plans that delete origins or mirrors so that streams keep their names.
+ * guard_names.c - guards for plans that delete origins or mirrors to keep stream names.
  *
- * Rules: if a plan does not keep names, these guards stay silent, except that G36 warns if nothing
- *        would be promoted.
+ * Rules: without keep_names they report nothing, unless no stream at all would be promoted.
  * See:   guard_impl.h; include/farshore/core/plan_naming.h;
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
@@ -118,8 +117,7 @@ struct need {
     int64_t largest;  /* bytes reserved by the largest single replica */
 };
 
-/* Sum the space that reclaimed streams need. account and replicas filter the streams; NULL and 0
- * match all. */
+/* Sum the space for reclaimed streams with this account and replicas; NULL and 0 match all. */
 static struct need space_needed(const struct plan *plan, bool is_in_memory, const char *account,
                                 int64_t replicas)
 {
@@ -181,9 +179,7 @@ static void find_full_accounts(struct guard_ctx *ctx)
     }
 }
 
-/*
- * Report a STOP if the standby's servers lack space. Returns the number of servers that responded.
- */
+/* Report a STOP if the standby's servers lack space. Returns how many servers responded. */
 static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
     const struct need need = space_needed(ctx->plan, is_in_memory, NULL, 0);

@@ -26,8 +26,7 @@ static void check_lock_holder(struct guard_ctx *ctx)
     struct ready_number age;
     switch (lock->state) {
     case LOCK_UNASKED:
-        /* A run always queries the lock before a step. A preview may lack the credentials to, so it
-         * only warns. */
+        /* A run always queries the lock before a step. A preview may be unable to. */
         FIND(ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
              "the lock was not queried: ",
              lock->why != NULL ? lock->why : "a run acquires it first");
@@ -140,9 +139,7 @@ static const struct guard *find_guard(const char *id)
     return NULL;
 }
 
-/*
- * Report a waiver whose stream name matches streams in several accounts. Returns true if it does.
- */
+/* Report a waiver whose stream name exists in several accounts. Returns true if so. */
 static bool find_ambiguous(struct guard_ctx *ctx, const char *id, const char *clean)
 {
     struct strbuf candidates;
@@ -348,9 +345,7 @@ const struct guard guard_readiness = {
     .warn = "One of these checks did not pass.",
 };
 
-/*
- * Warn if move records cannot be stored: a step that needs one would refuse to delete its stream.
- */
+/* Warn if move records cannot be stored: steps then refuse to delete their streams. */
 static void find_no_store(struct guard_ctx *ctx)
 {
     const char *error = ctx->facts->moves.error;
@@ -377,7 +372,7 @@ static void check_journal(struct guard_ctx *ctx)
              is_known ? ", free space " : "",
              is_known ? ready_print_bytes(&room, journal->free_bytes) : "");
     } else if (journal->is_recorded == TRI_NO && !ctx->facts->is_dry &&
-               /* not checked mid-run: an unrecorded failover beats a half-finished one */
+               /* never stop a run halfway for lack of a recording */
                ctx->step == GUARD_ALL) {
         FIND(ctx, GUARD_WARN, 0, "the journal is writable, but the session is not recorded: ",
              or_unknown(journal->unrecorded));

@@ -16,8 +16,7 @@ struct findings {
     const struct login_permissions *unreported;
 };
 
-/* True the first time that an account and subject are seen. Several steps may need the same
- * subject. */
+/* True the first time that an account and subject occur. Steps may share a subject. */
 static bool is_new(struct findings *findings, const struct step_need *need)
 {
     const char *key = need->login->account_key;

@@ -26,9 +26,7 @@ static enum verdict verdict_of(const struct guard_ctx *ctx)
     return ctx->model->regions[ctx->from].verdict;
 }
 
-/*
- * True if the plan only fences, and all its origins have already been replaced by promoted mirrors.
- */
+/* True if the plan only fences, and all its origins were replaced by promoted mirrors. */
 static bool ends_split_brain(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -130,8 +128,7 @@ static void remedy_life(struct guard_ctx *ctx)
     }
 }
 
-/* True if some servers are up, but no majority. Such a region allows neither a failover nor a
- * switchover. */
+/* True if only a minority of servers is up, which allows neither failover nor switchover. */
 static bool has_lost_most(const struct guard_ctx *ctx)
 {
     struct region_view view;
@@ -241,9 +238,7 @@ const struct guard guard_hold = {
     .stop = "The hold is still running, or the region is flapping.",
 };
 
-/*
- * How long farshore has been observing since it started, or since this process was last suspended.
- */
+/* How long farshore has been observing since it started or was last suspended. */
 static int64_t observed_ns(const struct model *model)
 {
     int64_t since_ns = wide_later(model->begun_mono_ns, model->refill_mono_ns);
@@ -324,8 +319,7 @@ static bool find_obsolete_run(struct guard_ctx *ctx, const struct plan_stream *s
     return true;
 }
 
-/* Report a STOP if the origin accepts writes, or might, although its mirror is promoted. Returns
- * true if so. */
+/* Report a STOP, and return true, if the origin of a promoted mirror may accept writes. */
 static bool find_split_brain(struct guard_ctx *ctx, const struct plan_stream *stream,
                              const struct stream_row *origin)
 {
@@ -384,8 +378,7 @@ const struct guard guard_return = {
 
 /* ---- meta quorum and standby ---- */
 
-/* Without the system account, a response proves little: a leader responds for seconds after losing
- * quorum. */
+/* Without the system account, quorum is unproven: a leader responds for seconds after losing it. */
 static void check_meta_leader(struct guard_ctx *ctx)
 {
     if (ctx->model->meta.has_quorum == TRI_YES) {
@@ -398,15 +391,13 @@ static void check_meta_leader(struct guard_ctx *ctx)
                "servers to restore the quorum: a rescue needs the system account.");
 }
 
-/* Without the system account, stream leaders are the only evidence that enough of a region's
- * servers are up. */
+/* Without the system account, only stream leaders show whether enough servers are up. */
 static void check_stream_leaders(struct guard_ctx *ctx, uint32_t region)
 {
     const struct reach_row *poll = model_find_reach(ctx->model, region, ROW_NONE);
     const char *name = ctx->model->regions[region].name;
     struct ready_number led, all;
-    /* During a run, new and moved streams are briefly leaderless, so this is checked only
-     * beforehand. */
+    /* Check only before a run: during it, new and moved streams are briefly leaderless. */
     if (ctx->step != GUARD_ALL || poll == NULL || poll->responses >= poll->requests) {
         NOT_CHECKED(ctx, name, " responds, but its servers are " NO_SYSTEM_ACCOUNT_TEXT);
         return;
@@ -475,8 +466,7 @@ static void check_standby(struct guard_ctx *ctx)
     struct ready_number all;
     struct ready_number age;
     view_region(model, region, &view);
-    /* Time during which this process was suspended counts too, because the data may have gone stale
-     * meanwhile. */
+    /* The age includes time when this process was suspended: data goes stale then too. */
     int64_t age_ns = row->last_mono_ns == NEVER ? -1 : model->mono_ns - row->last_mono_ns;
     if (age_ns < 0 || age_ns > FRESH_NS || !view_region_responds(model, region)) {
         FIND(ctx, GUARD_STOP, age_ns, view.name, age_ns < 0 ? " has " : " last responded ",
@@ -527,9 +517,7 @@ static void check_both(struct guard_ctx *ctx)
              name_of(&names_verdict, view.verdict), ": this plan needs both regions to be healthy");
         return;
     }
-    /*
-     * Wait for verdict.clear only before the run starts. Once it has started, finishing is safer.
-     */
+    /* Wait for verdict.clear only before a run starts. After that, it is safer to finish. */
     bool is_home = ctx->step == GUARD_ALL && verb_has(ctx->plan->verb, VERB_DEMOTES);
     if (is_home && ctx->verdict.clear_left_ns >= 0) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name,

@@ -78,8 +78,7 @@ static void find_unneeded(struct guard_ctx *ctx)
 
 /* ---- the fence ---- */
 
-/* Report a STOP if an unseen origin's servers are flagged offline, and so refuse the fence. Returns
- * true if so. */
+/* Report a STOP, and return true, if an unseen origin's offline servers prevent the fence. */
 static bool find_unopened(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -101,8 +100,7 @@ static bool find_unopened(struct guard_ctx *ctx)
     return true;
 }
 
-/* Without the system account, a closed fence window cannot be reopened. Returns true if that caused
- * a finding. */
+/* Without the system account, the fence window cannot be reopened. True if that was reported. */
 static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
 {
     if (window == FENCE_CLOSED) {
@@ -247,8 +245,7 @@ static const char *find_overlap(const struct guard_ctx *ctx, const struct plan_s
     return NULL;
 }
 
-/* Check that no other stream owns the subjects. Returns true if the servers reported all their
- * owners. */
+/* Check that no other stream owns the subjects. Returns true if all owners were reported. */
 static bool check_writer(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct owners owners = owners_of(ctx, stream);
@@ -349,8 +346,7 @@ static uint64_t last_acked_seq(const struct model *model, const struct stream_ro
     return floor >= origin->first_seq ? floor : origin->first_seq - 1;
 }
 
-/* Report redeliveries for a reclaimed stream, whose consumers restart at their last sampled ack
- * floors. */
+/* Report redeliveries for a reclaimed stream, whose consumers restart at sampled ack floors. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
@@ -433,8 +429,7 @@ static int64_t bytes_of(const struct guard_ctx *ctx, const char *account, const 
     return row != ROW_NONE ? ctx->model->streams[row].bytes : 0;
 }
 
-/* Local disk space for this stream's snapshots: of an origin before deletion, and of a mirror to be
- * restored. */
+/* Disk space for snapshots of this stream: its origin before deletion, its mirror to restore. */
 static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     enum plan_verb verb = ctx->plan->verb;
@@ -487,8 +482,7 @@ const struct guard guard_room = {
     .stop = "There is less free space than that.",
 };
 
-/* Relocated streams keep their subjects, and reclaimed buckets are verified by their config, so
- * neither is probed. */
+/* Relocated streams keep their subjects; reclaimed buckets are verified by their config. */
 static bool needs_no_probe(const struct plan *plan, const struct plan_step *step)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {

@@ -79,8 +79,7 @@ static void test_step(const struct need_search *search, const struct plan_step *
                                         .interim = read_name(step, PLAN_INTERIM, interim),
                                         .tail = read_name(step, PLAN_TAIL, tail),
                                         .trial = trial};
-    /* Nothing is required of a step that only waits for another step's effect, or that adopts
-     * consumers not yet known. */
+    /* A step that only waits, or adopts consumers not yet known, may send no request. */
     bool may_send_nothing = (step->is_read && step_kind_has(step->kind, STEP_SENDS)) ||
                             (step->kind == DO_ADOPT && step->consumer == NULL);
     for (const struct step_subject *entry = step_subjects_of(step->kind)->list;

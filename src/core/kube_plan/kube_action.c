@@ -122,8 +122,7 @@ static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
     return plan_keep_end(ctx->plan, &text);
 }
 
-/* Format the request for display, with placeholders for values read at run time. NULL if the step
- * sends nothing. */
+/* Format the request for display, with placeholders for run-time values. NULL if it has none. */
 static const char *print_request(struct plan *plan, const struct plan_step *step)
 {
     static const struct kube_step_input input = {

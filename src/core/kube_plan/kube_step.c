@@ -27,8 +27,6 @@ DEFINE_KUBE_KIND(kube_refresh, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS)
 DEFINE_KUBE_KIND(kube_scale, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
 DEFINE_KUBE_KIND(kube_ready, STEP_SENDS_NOTHING, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
 
-/* ---- the body ---- */
-
 static bool is_name_part(const char *text, size_t length)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
@@ -93,8 +91,6 @@ void kube_step_put_path(const struct kube_step *step, struct strbuf *out)
     strbuf_put_char(out, '/');
     strbuf_put(out, step->name);
 }
-
-/* ---- requests ---- */
 
 static void put_patch_metadata(const struct kube_step *step, const struct kube_step_input *input,
                                struct json_out *out)

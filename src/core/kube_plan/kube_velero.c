@@ -85,8 +85,7 @@ static void note_age(struct kube_ctx *ctx, const struct evt_kube_backup *backup)
     }
 }
 
-/* Make the backup's storage location read-only, so that Velero cannot write or expire backups there
- * during the restore. */
+/* Make the storage location read-only, so that Velero cannot write or expire backups there. */
 static void take_location(struct kube_ctx *ctx, const struct evt_kube_backup *backup)
 {
     const struct kube_side *side = &ctx->kube->target;

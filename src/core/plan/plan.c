@@ -21,8 +21,6 @@
 #include "plan_select.h"
 #include "plan_unseen.h"
 
-/* ---- texts ---- */
-
 const char *plan_keep(struct plan *plan, const char *text)
 {
     const char *copy = texts_keep(plan->alloc, &plan->chunks, text, strlen(text));
@@ -91,8 +89,6 @@ const char *plan_with_placeholder(struct plan *plan, const char *object, const c
     strbuf_put_parts(&text, (const char *const[]){",\"", member, "\":{", value, "}}", NULL});
     return plan_keep_end(plan, &text);
 }
-
-/* ---- steps ---- */
 
 struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
                                 const char *title)
@@ -173,15 +169,11 @@ size_t plan_find_step(const struct plan *plan, const char *id)
     return SIZE_MAX;
 }
 
-/* ---- the plan ---- */
-
-/* Refuse to repeat a failover that has nothing left to do: it would only add a run that might stop
- * halfway. */
+/* Refuse a failover that has nothing left to do: it would only add a run that might fail. */
 static void refuse_if_already_failed_over(struct plan *plan)
 {
     bool is_left = plan->kube != NULL && plan->kube->is_unfinished, is_any_moved = false;
-    /* Only the operator knows whether custom steps still have to run, so assume that they do; G47
-     * warns. */
+    /* Assume that custom steps still have to run. G47 makes the operator decide. */
     is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];

@@ -63,9 +63,7 @@ const char *plan_home_account(const struct plan_ctx *ctx)
     return name != NULL ? plan_keep(ctx->plan, name) : NULL;
 }
 
-/*
- * Caches the last account's key, so that consecutive streams and steps of one account share a copy.
- */
+/* Caches the last account's key, so that consecutive streams and steps share one copy. */
 struct last_key {
     const char *account, *key;
 };

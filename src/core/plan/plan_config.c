@@ -35,9 +35,7 @@ static bool is_empty(const char *object)
     return json_next(&in) == JSON_OBJECT && !json_key(&in) && !in.has_failed;
 }
 
-/*
- * Append the config with its metadata edited. The `metadata` member is omitted if it ends up empty.
- */
+/* Append the config with its metadata edited. An empty `metadata` is omitted. */
 static enum fs_status edit_metadata(const char *config, size_t config_bytes,
                                     const struct edit *edits, size_t count, struct strbuf *out,
                                     struct err *err)
@@ -84,8 +82,7 @@ const char *plan_edit_metadata(struct plan *plan, const char *config, const char
     return plan_keep_end(plan, &text);
 }
 
-/* Append the reported config without the server-added metadata, and with the planned config's
- * PLAN_READERS. */
+/* Append the reported config without server-added metadata, and with the plan's PLAN_READERS. */
 static enum fs_status normalise_reported(const char *reported, size_t reported_bytes,
                                          const char *config, size_t config_bytes,
                                          struct strbuf *out, struct err *err)

@@ -114,8 +114,7 @@ static enum fs_status take_parts(struct json_span file, struct plan_config_parts
     if (!text_is_clean(config.text, config.length)) {
         return invalid(err, "the config contains control characters or invalid UTF-8");
     }
-    /* Trust cluster.name only if there is a leader: for an offline stream, STREAM.LIST gives the
-     * meta leader's cluster. */
+    /* Without a leader, cluster.name is wrong: STREAM.LIST gives the meta leader's cluster. */
     if (!put_name(&out->cluster, json_get(config, "placement.cluster")) &&
         json_has(cluster, "leader")) {
         (void)put_name(&out->cluster, json_get(cluster, "name"));

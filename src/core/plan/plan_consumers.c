@@ -12,16 +12,13 @@
 #include "farshore/core/stream_limits.h"
 #include "plan_impl.h"
 
-/* ---- one consumer ---- */
-
 static const char *create_body(struct plan *plan, const char *target, const char *config)
 {
     return JOIN(plan, "{\"stream_name\":", plan_quote(plan, target), ",\"config\":", config,
                 ",\"action\":\"create\"}");
 }
 
-/* A create request with the consumer's own config, changed only to start at the named value
- * start_seq. */
+/* A create request with the consumer's own config, but starting at the named value start_seq. */
 static const char *resuming_body(struct plan *plan, const char *target, const char *raw)
 {
     struct edit edits[] = {{"opt_start_time", NULL},
@@ -96,8 +93,6 @@ void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
 {
     step->title = JOIN(plan, step->title, describe_adapted(plan, set, row));
 }
-
-/* ---- consumers of a dead origin ---- */
 
 static bool has_policy(const char *config, const char *policy)
 {
@@ -207,8 +202,7 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
         if (consumer_is_left_out(row)) {
             continue;
         }
-        /* Cap the ack floor at `replicated`: higher sequences now belong to new messages, which
-         * must be delivered. */
+        /* Cap the ack floor: new messages reuse higher sequences, and must be delivered. */
         uint64_t done_seq = done_seq_of(plan, row);
         json_open(out, NULL, '{');
         json_text(out, "name", row->name);

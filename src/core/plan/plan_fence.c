@@ -44,9 +44,7 @@ static struct peers count_peers(const struct plan_ctx *ctx)
     return peers;
 }
 
-/*
- * Decide by peer counts, not by the current meta state: a dead leader is still reported for 17 s.
- */
+/* Decide by peer counts, not by the meta state: a dead leader is still reported for 17 s. */
 static bool needs_rescue(const struct plan_ctx *ctx, const struct peers *peers)
 {
     return peers->elsewhere <= peers->all / 2 &&
@@ -128,7 +126,7 @@ static bool is_one_enough(struct plan_ctx *ctx)
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         uint64_t replicas = 0;
         bool is_reported = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
-        /* a tail mirror has one replica */
+        /* tails are R1 */
         bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING;
         is_enough = is_enough && (!is_reported || replicas >= servers) && !has_tail;
     }
@@ -196,8 +194,7 @@ static void add_announcement(struct plan_ctx *ctx, const struct announcement *an
     step->undo_body = is_undo ? NULL : "{server}";
 }
 
-/* Announce a server that has no recorded STATSZ. Servers identify a peer by name, and accept any
- * ID. */
+/* Announce a server without a recorded STATSZ. Servers match peers by name, and accept any ID. */
 static void add_announcement_by_name(struct plan_ctx *ctx, const char *name, uint64_t index,
                                      bool is_undo)
 {
@@ -212,8 +209,7 @@ static void add_announcement_by_name(struct plan_ctx *ctx, const char *name, uin
     add_announcement(ctx, &announcement, is_undo, false);
 }
 
-/* For a region that was never seen: announce all unresponsive meta peers, because any of them may
- * hold the streams. */
+/* The region was never seen, so announce every unresponsive meta peer: any may hold streams. */
 static void add_silent_peers(struct plan_ctx *ctx, bool is_undo)
 {
     const char *name = plan_next_silent_peer(ctx, "");
@@ -291,8 +287,7 @@ static const char *parking(struct plan *plan, const char *stream)
     return JOIN(plan, "[", plan_quote(plan, JOIN(plan, "_FENCED.", stream, ".>")), "]");
 }
 
-/* A UTC time during the outage of the origin's region, which has since returned. 0 if there was
- * none, or it is unknown. */
+/* A UTC time during the past outage of the origin's region. 0 if none is known. */
 static uint64_t outage_time_of(const struct model *model, const struct plan_stream *stream)
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
@@ -352,8 +347,7 @@ static void add_watchdog(struct plan_ctx *ctx)
     step->undo = "the watchdog exits when it is done, or after an unfence";
 }
 
-/* A promoted stream's origin is already fenced if this is a `reclaim`, or the plan continues an
- * earlier run. */
+/* In a `reclaim` or a continued run, a promoted stream's origin is already fenced. */
 static bool needs_fence(const struct plan *plan, const struct plan_stream *stream)
 {
     return plan_takes_over(stream) &&

@@ -71,7 +71,7 @@ void plan_add_follows(struct plan_ctx *ctx)
     static const char *const streams[] = {"KV_FARSHORE_STATE", "FARSHORE_JOURNAL",
                                           "KV_FARSHORE_LOCK"};
     const struct plan *plan = ctx->plan;
-    /* after a failback, `to` is the standby */
+    /* then `to` is the standby */
     bool is_home = verb_has(plan->verb, VERB_RETURNS_HOME);
     const char *account = NULL;
     for (uint32_t i = 0; i < plan->stream_count && account == NULL; i++) {

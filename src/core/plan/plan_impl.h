@@ -29,7 +29,7 @@ struct plan_ctx {
     struct plan *plan;
     uint32_t from, to; /* region rows */
     const char *way;   /* the region that the steps being added send their requests to */
-    /* if set, overrides plan_raws_of(), for a stream that earlier steps change */
+    /* if set, overrides plan_raws_of() */
     const struct plan_raws *raws;
     struct plan_step nowhere; /* dummy step that is returned when memory runs out */
 };
@@ -44,8 +44,7 @@ static inline struct plan_wave plan_all_streams(const struct plan *plan)
     return (struct plan_wave){0, plan->stream_count};
 }
 
-/* The JSON configs that a stream's requests are built from; each is NULL if unknown. Borrowed from
- * the model, facts or plan. */
+/* Borrowed JSON configs that a stream's requests are built from; each is NULL if unknown. */
 struct plan_raws {
     const char *now;  /* the origin's config as last reported, possibly fenced */
     const char *own;  /* the origin's config with its real subjects */
@@ -69,9 +68,7 @@ const char *plan_quote(struct plan *plan, const char *text);
 /* Apply edits to a JSON config. On failure, returns "" and sets plan->has_failed. */
 const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edits, size_t count);
 
-/*
- * Add "member":{value} to a JSON object that lacks the member, as a placeholder for a named value.
- */
+/* Add the placeholder "member":{value} to a JSON object that lacks the member. */
 const char *plan_with_placeholder(struct plan *plan, const char *object, const char *member,
                                   const char *value);
 
@@ -92,8 +89,7 @@ void plan_take_streams(struct plan_ctx *ctx);
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream);
 /* Explain why the stream's fate excludes it from this verb. NULL if it is not excluded. */
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream);
-/* Binary search in the first `count` streams, which must be sorted by account and name. NULL if not
- * found. */
+/* Binary search in the first `count` streams, sorted by account and name. NULL if not found. */
 const struct plan_stream *plan_find_sorted(const struct plan *plan, uint32_t count,
                                            const struct stream_row *row);
 /* Set plan->lack unless each --mirror is the mirror of exactly one of the plan's streams. */
@@ -102,9 +98,7 @@ void plan_check_mirrors(struct plan_ctx *ctx);
 void plan_take_inventory(struct plan_ctx *ctx);
 void plan_add_up_loss(struct plan *plan);
 
-/*
- * An error text if streams may be missing because their servers have not reported yet, else NULL.
- */
+/* An error text if a region's servers have not listed their streams yet, else NULL. */
 const char *plan_lack_of_news(struct plan_ctx *ctx);
 /* Set each stream's `name`, which step ids use. The streams must be sorted by account. */
 void plan_name_streams(struct plan *plan);
@@ -136,18 +130,14 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
                               const char *config);
 /* Add steps that recreate the followers on the successor. */
 void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream);
-/* The readers to recreate when the origin becomes a mirror: their names as a JSON array (or NULL),
- * and their steps. */
+/* List (as a JSON array, or NULL) and recreate the readers of an origin that becomes a mirror. */
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/*
- * Write the readers of the origin, or of the mirror if is_mirror, as member `key` of a move record.
- */
+/* Write the origin's or the mirror's readers as member `key` of a move record. */
 void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_mirror,
                       const char *key, struct json_out *out);
-/* The readers in the record's member `key`: their names as a JSON array (or NULL), and their steps,
- * whose ids start with `id`. */
+/* Likewise for the readers in the record's member `key`. The step ids start with `id`. */
 const char *plan_list_recorded_readers(struct plan *plan, const struct plan_stream *stream,
                                        const char *key);
 void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -176,8 +166,7 @@ const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *se
                                 const struct consumer_fit *row);
 void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
                         const struct consumer_fit *row, struct plan_step *step);
-/* Collect a dead origin's consumers, and check how each fits the new stream. The caller calls
- * consumer_set_end(). */
+/* Collect a dead origin's consumers and check their fit. Call consumer_set_end() afterwards. */
 void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
                         const struct fs_alloc *alloc, struct consumer_set *out);
 /* Write those consumers as the member "consumers" of a reclaim record. */
@@ -204,8 +193,7 @@ void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
-/* Add the steps that move traffic: the Kubernetes and custom steps that DNS waits for, the DNS
- * flips, and the Argo CD unfreezes. */
+/* Move traffic: the Kubernetes and custom steps before DNS, the DNS flips, then the unfreezes. */
 void plan_add_cutover(struct plan_ctx *ctx);
 
 void plan_add_failover(struct plan_ctx *ctx);
@@ -219,18 +207,15 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
 bool plan_takes_over(const struct plan_stream *stream);
 /* The sequence of the last message that the mirror received from the origin. */
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream);
-/* The first sequence to copy into the new stream; the origin had dropped earlier ones. 0 to copy
- * all. */
+/* The first sequence to copy, as the origin had dropped earlier ones. 0 to copy everything. */
 uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream *stream,
                            const char *config);
-/* The name of the origin's tail mirror in the region `from`, or NULL. *config is its config, or
- * NULL if unknown. */
+/* The name and *config of the origin's tail mirror in region `from`. Either may be NULL. */
 const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
                              const char **config);
 int64_t plan_count_servers(const struct model *model, uint32_t region);
 
-/* Add steps that delete each origin and recreate it in the standby, then turn the interim streams
- * into its mirrors. */
+/* Recreate each origin in the standby, then turn its interim stream into its mirror. */
 void plan_add_reclaims(struct plan_ctx *ctx);
 /* Add only the steps that recreate the origins which an earlier run has already deleted. */
 void plan_add_unfinished_reclaims(struct plan_ctx *ctx);
@@ -242,13 +227,11 @@ void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* ---- Kubernetes ---- */
 
-/* A hook into a higher-level folder that builds part of the plan, and may define its own verbs and
- * step kinds. */
+/* A hook for a part of the plan that a higher-level folder builds. */
 struct plan_part {
     void (*take)(struct plan_ctx *ctx);
 };
-/* Fills in plan->kube if the plan involves Kubernetes. May set plan->lack for a Kubernetes-only
- * verb. */
+/* Fills in plan->kube if Kubernetes is involved. May set plan->lack for Kubernetes-only verbs. */
 extern const struct plan_part plan_part_kube;
 
 /* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */

@@ -117,8 +117,6 @@ void plan_check_mirrors(struct plan_ctx *ctx)
     }
 }
 
-/* ---- fates ---- */
-
 static void add_fate(struct plan *plan, const struct stream_fate *fate)
 {
     struct stream_fate *copy = table_add(plan->alloc, (void **)&plan->fates, &plan->fate_count,

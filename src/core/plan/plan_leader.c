@@ -23,8 +23,6 @@
 
 static const char connected_note[] = "the mirror is connected to its origin";
 
-/* ---- mirrors ---- */
-
 /* True if the mirror is in back-off or stalled. A new leader would reconnect at once. */
 static bool is_idle(const struct mirror_row *mirror)
 {
@@ -108,8 +106,7 @@ static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
     return idle;
 }
 
-/* Use the mirrors in `to`. If no region was named and only `from` has idle mirrors, swap the
- * regions. */
+/* Use the mirrors in `to`, unless no region was named and only `from` has idle mirrors. */
 static void take_region(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -153,8 +150,6 @@ static void take_mirrors(struct plan_ctx *ctx)
             plan->lack != NULL ? plan->lack : JOIN(plan, "there is no mirror in ", plan->to);
     }
 }
-
-/* ---- steps ---- */
 
 /* STREAM.LEADER.STEPDOWN of a mirror that is in back-off. */
 DEFINE_STEP_KIND(wake, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
@@ -206,8 +201,6 @@ static void add_nudges(struct plan_ctx *ctx)
     }
 }
 
-/* ---- the meta group ---- */
-
 static bool can_lead(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
@@ -226,7 +219,7 @@ DEFINE_STEP_KIND(lead, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits =
 static void add_leader(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    /* the console parses an unknown region name as a stream */
+    /* an unknown region is parsed as a stream */
     if (ctx->request->stream_count > 0) {
         plan->lack = JOIN(plan, "there is no region named ",
                           plan_keep_clean(plan, ctx->request->streams[0]));
@@ -250,8 +243,6 @@ static void add_leader(struct plan_ctx *ctx)
     step->expect = plan->to;
     step->undo = "move the meta leader to another region with `leader`";
 }
-
-/* ---- verbs ---- */
 
 const struct verb verb_nudge = {
     .traits = VERB_ONLY_ELECTS | VERB_LISTS_MIRRORS,

@@ -1,6 +1,5 @@
 /*
- * plan_members.h - read and edit members of stream configs, and list those that a mirror cannot
- * have.
+ * plan_members.h - read and edit stream config members, and list those that a mirror lacks.
  */
 #ifndef FARSHORE_CORE_PLAN_MEMBERS_H
 #define FARSHORE_CORE_PLAN_MEMBERS_H

@@ -128,8 +128,7 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
 
 /* ---- steps for one stream ---- */
 
-/* True if the stream gets a complete swap: it is plannable, not relocated, and not left over from
- * an earlier run. */
+/* True if the stream gets a full swap: it is plannable, not relocated and not half-moved. */
 static bool is_swapped(const struct plan_stream *stream)
 {
     return stream->lack == NULL && !stream->is_relocated && !plan_continues(stream);
@@ -186,8 +185,7 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
 /* Poll until the mirror has all of its origin's messages. */
 DEFINE_STEP_KIND(drain, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
-/* Compare before the fence, so that a mirror that can never match is found while the origin still
- * accepts writes. */
+/* Compare before the fence, to find a mirror that can never match while writes still work. */
 static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -251,8 +249,7 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers)
 {
     struct plan *plan = ctx->plan;
-    /* The restore recipe has already added the proof. In-place plans skip the search, as they may
-     * have thousands of steps. */
+    /* The restore recipe has already added the proof. In-place plans skip the slow search. */
     if (stream->recipe == RECIPE_IN_PLACE ||
         plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
         plan_add_proof(ctx, stream);
@@ -402,8 +399,7 @@ static struct plan_stream reverse_roles(struct plan_ctx *ctx, const struct plan_
     return back;
 }
 
-/* Add one of the two passes of a stream's failback: move the writes back or, if is_moved, demote
- * the standby's stream. */
+/* One pass of a failback: move the writes back or, if is_moved, demote the standby's stream. */
 static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_moved)
 {
     struct plan_raws raws;
@@ -434,8 +430,7 @@ static void add_returns(struct plan_ctx *ctx)
 
 /* ---- finishing an interrupted run ---- */
 
-/* Add the remaining steps of a swap. pair->origin had the writes. key is the record member that
- * lists its readers. */
+/* Add the rest of a swap. pair->origin had the writes; record member `key` lists its readers. */
 static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key)
 {
     static const struct plan_value compares = {PLAN_COMPARES, "true"};

@@ -1,6 +1,5 @@
 /*
- * plan_naming.c - decide whether a stream can keep its name, at what cost, and which clients fail
- * if it does not.
+ * plan_naming.c - decide whether a stream can keep its name, and which clients fail if not.
  *
  * See:   include/farshore/core/plan_naming.h; plan_reclaim.c;
  *        tests/unit/core/plan/test_plan_reclaim.c
@@ -373,7 +372,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
         plan_record_reclaim(ctx, stream);
         return;
     }
-    /* a sealed stream with an obstacle is left out */
+    /* e.g. a sealed stream with an obstacle */
     stream->lack = plan_why_left_out(ctx, stream);
     stream->is_left_out = stream->lack != NULL;
     if (stream->is_left_out) {

@@ -52,8 +52,7 @@ int64_t plan_read_number(const char *raw, const char *name)
     return json_get_i64(json_span_text(raw), name, &number) ? number : 0;
 }
 
-/* The origin's duplicate_window, capped at the mirror's max_age because servers reject a longer
- * one. */
+/* The origin's duplicate_window, capped at the mirror's max_age, as servers require. */
 static const char *window_of(struct plan *plan, const struct plan_raws *raws)
 {
     char text[NUMBER_TEXT_BYTES];
@@ -138,7 +137,7 @@ DEFINE_STEP_KIND(prove, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits 
  * so it updates the lock bucket, which every run has. */
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    /* the canary drill may not change the lock bucket */
+    /* may not touch the lock bucket */
     bool is_canary = canary_is_stream(stream->origin);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_PROVE, "prove",
@@ -198,8 +197,7 @@ DEFINE_STEP_KIND(open, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_SOURCES);
 
-/* Create a stream that sources the mirror, and give it the subjects once it has caught up. The
- * mirror is not deleted. */
+/* Create a stream that sources the mirror, and give it the subjects once it has caught up. */
 static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct plan_raws *raws)
 {
@@ -246,8 +244,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     case RECIPE_BY_VERSION:
         return;
     }
-    /* Journal the mirror's last sequence. Without an observer, a failback has no other source for
-     * it. */
+    /* Journal the mirror's last sequence: without an observer, a failback needs it. */
     struct plan *plan = ctx->plan;
     uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
     if (plan->has_failed || copy == ROW_NONE) {
@@ -288,8 +285,7 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
 
 /* ---- checks ---- */
 
-/* The subject for a write probe, derived from the stream's first subject. NULL if that cannot be
- * probed. */
+/* The subject for a write probe, based on the first subject. NULL if that cannot be probed. */
 static const char *probe_subject(struct plan *plan, const char *subjects)
 {
     struct json_list list = json_list(json_span_text(subjects), "");
@@ -316,8 +312,7 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
             : JOIN(plan, "verify that ", target, " accepts writes for ", stream->origin,
                    " (the probe stores nothing)"));
     step->stream = target;
-    /* Do not probe a no_ack stream: it would not reply, and the service that subscribes to its
-     * subjects would get the probe. */
+    /* A no_ack stream would not reply to a probe, and the service on its subjects would get it. */
     bool is_silent = json_is_true(json_span_text(plan_raws_of(ctx, stream).own), "no_ack");
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {
@@ -380,8 +375,7 @@ static void add_wave(struct plan_ctx *ctx, struct plan_wave wave)
     add_consumers(ctx, wave);
 }
 
-/* Streams listed in failover.priority form a first wave, so that they do not wait for the other
- * streams' fences. */
+/* The streams in failover.priority go first, without waiting for the other streams' fences. */
 void plan_add_failover(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;

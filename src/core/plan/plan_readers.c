@@ -19,9 +19,7 @@
 
 /* ---- consumers in the facts ---- */
 
-/*
- * Find the marker row that precedes a stream's consumers. NULL if its consumers were not queried.
- */
+/* The marker row before a stream's consumers, or NULL if its consumers were not queried. */
 static const struct plan_consumer *find_marker_row(const struct plan_facts *facts,
                                                    const char *account, const char *stream)
 {
@@ -49,8 +47,7 @@ static const struct plan_consumer *next_of(const struct plan_facts *facts,
     return next < facts->consumers + facts->consumer_count && next->consumer != NULL ? next : NULL;
 }
 
-/* The mirror's first consumer. NULL if ctx->raws is set, because a mirror that this plan creates
- * has none yet. */
+/* The mirror's first consumer. NULL with ctx->raws: a mirror that this plan creates has none. */
 static const struct plan_consumer *first_reader(const struct plan_ctx *ctx,
                                                 const struct plan_stream *stream)
 {
@@ -66,8 +63,7 @@ static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
-/* The origin's PLAN_READERS time: consumers created up to then are readers. INT64_MIN if it is not
- * set. */
+/* The origin's PLAN_READERS time, up to which consumers are readers. INT64_MIN if not set. */
 static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const char *config = plan_raws_of(ctx, stream).now;
@@ -76,8 +72,7 @@ static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *s
                                                                                : INT64_MIN;
 }
 
-/* Collect the followers, and check how each fits the successor. The caller calls
- * consumer_set_end(). */
+/* Collect the followers and check their fit. The caller calls consumer_set_end(). */
 static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct consumer_set *out)
 {
@@ -100,8 +95,7 @@ static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *
 
 /* ---- the stream ---- */
 
-/* Refuse the move if a consumer would lose its position: with both regions up, there is time to fix
- * the cause first. */
+/* Refuse a move that would cost a consumer its position: there is time to fix the cause. */
 static const char *lack_of_fit(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const enum consumer_issue fatal[] = {CONSUMER_NEEDS_ACKS, CONSUMER_OVERLAPS,
@@ -180,7 +174,7 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
     if (newest_ns == INT64_MIN) {
         return plan_edit_mark(plan, config, NULL);
     }
-    /* round up: only whole milliseconds are printed */
+    /* round up to a millisecond */
     (void)time_print_iso(text, newest_ns + NS_PER_MS);
     return plan_edit_mark(plan, config, plan_quote(plan, text));
 }
@@ -236,8 +230,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- readers in the record of a move ---- */
 
-/* True if the consumer was on the mirror before the origin went down. Later consumers are
- * followers. */
+/* True if the consumer was on the mirror before the origin went down, and so is a reader. */
 static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct plan_consumer *row)
 {
@@ -255,8 +248,7 @@ static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stre
            (origin->end.away_at_ns != 0 ? origin->end.away_at_ns : origin->last_ts_ns);
 }
 
-/* The consumer's last sampled ack floor, or 0. The step that deletes its stream reads a fresher
- * one. */
+/* The consumer's last sampled ack floor, or 0. The step that deletes its stream rereads it. */
 static uint64_t sampled_floor(const struct model *model, const struct plan_consumer *row)
 {
     uint32_t stream = model_find_stream(model, row->account, row->stream);

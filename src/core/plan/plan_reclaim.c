@@ -126,7 +126,7 @@ void plan_recall_naming(struct plan_stream *stream)
                                        wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
-    /* at later stages the copy's space is already allocated */
+    /* later, the space is already in use */
     if (stream->earlier.stage <= MOVE_ERASED) {
         naming->bytes = wide_signed(recorded(stream, "bytes"));
         naming->max_bytes = wide_signed(recorded(stream, "config.max_bytes"));
@@ -135,13 +135,11 @@ void plan_recall_naming(struct plan_stream *stream)
 
 /* ---- the dead origin ---- */
 
-/* STREAM.UPDATE that stops a tail mirror from following its origin, and records where reconcile
- * must start. */
+/* STREAM.UPDATE that stops a tail mirror, and records where reconcile must start. */
 DEFINE_STEP_KIND(hold, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_UPDATES_DEAD | STEP_KEEPS_NAMES | STEP_BEFORE_STREAMS);
 
-/* A config without limits, for a tail mirror whose real config is unknown, so that the update drops
- * no message. */
+/* A config without limits for a tail mirror whose config is unknown, so that nothing is dropped. */
 static const char *unlimited_tail_config(struct plan *plan, const struct plan_stream *stream,
                                          const char *name)
 {
@@ -203,8 +201,7 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- configs ---- */
 
-/* The new stream's final config: the origin's, with the mirror's placement and the planned replica
- * count. */
+/* The new stream's final config: the origin's, with the standby's placement and replicas. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
@@ -218,8 +215,7 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
     return plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
 }
 
-/* The config for accepting writes: the final one, without the settings that the CONFIGURE step
- * applies later. */
+/* The final config without the settings that the CONFIGURE step applies later. */
 static const char *open_config(struct plan *plan, const struct plan_stream *stream,
                                const char *config)
 {
@@ -234,8 +230,7 @@ static const char *open_config(struct plan *plan, const struct plan_stream *stre
     return plan_edit(plan, config, edits, count);
 }
 
-/* True if the copied messages might exceed this limit of the origin, which would stall the copy or
- * drop messages. */
+/* True if the copy might exceed this limit of the origin, and so stall or drop messages. */
 static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws *raws,
                         const char *limit)
 {
@@ -297,8 +292,7 @@ static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream 
     return configs;
 }
 
-/* The config for recreating the mirror, with the origin's home placement in its metadata
- * (PLAN_HOME). */
+/* The config for recreating the mirror, with the origin's placement in PLAN_HOME. */
 static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const struct plan_raws *raws)
 {
@@ -310,8 +304,7 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     if (plan_read_set(plan, config, here.name) == NULL) {
         config = plan_edit(plan, config, &here, 1);
     }
-    /* Allow roll-ups: the mirror may start with one replica, which rejects a roll-up that three
-     * replicas would store. */
+    /* The mirror may start with one replica, which rejects roll-ups that three would store. */
     const struct edit rollups = {"allow_rollup_hdrs", "true"};
     if (json_is_true(json_span_text(raws->own), rollups.name) &&
         plan_wants_member(config, rollups.name)) {
@@ -359,8 +352,7 @@ static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
 }
 
-/* STREAM.CREATE of a mirror that has limits of its own, and so may hold fewer messages than its
- * origin. */
+/* STREAM.CREATE of a mirror whose own limits may leave it fewer messages than its origin. */
 DEFINE_STEP_KIND(clone, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_COPIES_DATA);
 
@@ -395,8 +387,7 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
     }
 }
 
-/* STREAM.PURGE of the chunks that no object refers to. They remain because mirrors do not replicate
- * purges. */
+/* STREAM.PURGE of unreferenced object chunks, which remain because mirrors ignore purges. */
 DEFINE_STEP_KIND(prune, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
@@ -453,8 +444,7 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 /* ---- consumers ---- */
 
-/* CONSUMER.CREATE with the consumer's original deliver policy, then advance the consumer to its ack
- * floor. */
+/* CONSUMER.CREATE with the original deliver policy, then advance it to its ack floor. */
 DEFINE_STEP_KIND(adopt, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_CREATES_CONSUMER | STEP_KEEPS_NAMES);
 
@@ -523,8 +513,7 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
 
 /* ---- all streams ---- */
 
-/* Tag the steps from `first` on with PLAN_INTERIM. Guards, steps and the fence watchdog then ignore
- * the old region for them. */
+/* Tag steps with PLAN_INTERIM, so that guards and the fence watchdog ignore the old region. */
 static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stream *stream)
 {
     for (uint32_t i = first; i < plan->step_count; i++) {
@@ -569,9 +558,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     mark_steps(plan, first, stream);
 }
 
-/*
- * Replace the interim stream with a mirror of the new stream, which by now has all of its messages.
- */
+/* Replace the interim stream with a mirror of the new stream, which has all its messages. */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const struct plan_value compares = {PLAN_COMPARES, "true"};

@@ -39,7 +39,7 @@ static bool has_home(const char *config, const char *region)
     return read_home(config, home) && json_is_text(json_span_text(home), "cluster", region);
 }
 
-/* The row of an origin's tail mirror; NULL none. */
+/* The row of an origin's tail mirror; NULL if none. */
 static const struct stream_row *find_tail(const struct model *model, const char *account,
                                           const char *origin)
 {
@@ -388,7 +388,7 @@ static const char *goal_in_record(struct plan *plan, const struct plan_stream *s
                             is_mirror ? "mirror_placement" : "placement");
 }
 
-/* The name of the tail mirror that the origin had when its move began; NULL none. */
+/* The name of the tail mirror that the origin had when its move began; NULL if none. */
 static const char *tail_in_record(struct plan *plan, const struct plan_stream *stream)
 {
     char name[STREAM_NAME_BYTES];

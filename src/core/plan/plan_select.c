@@ -60,7 +60,7 @@ static const char *matching_name(const struct plan *plan, const struct plan_stre
                : NULL;
 }
 
-/* The first stream that the reference matches; NULL none. */
+/* The first stream that the reference matches; NULL if none. */
 static const struct plan_stream *find(const struct plan *plan, const char *ref, bool *is_ambiguous)
 {
     const struct plan_stream *first = NULL;
@@ -132,8 +132,6 @@ void plan_waiver_id(const struct plan *plan, const char *waiver, char *out, size
         line_add(out, out_bytes, stream->name);
     }
 }
-
-/* ---- failover.priority ---- */
 
 /* A switchover swaps origin and mirror, so the name of either one matches. */
 static uint32_t rank_of(const struct plan_ctx *ctx, const struct plan_stream *stream)

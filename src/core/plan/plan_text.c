@@ -14,8 +14,6 @@
 #include "farshore/core/plan.h"
 #include "plan_select.h"
 
-/* ---- canonical ---- */
-
 static void put_part(struct strbuf *out, const char *text)
 {
     strbuf_put_char(out, ' ');
@@ -47,8 +45,6 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
     }
     strbuf_put_char(out, '\n');
 }
-
-/* ---- the confirmation phrase ---- */
 
 /* The number in a guard id: 23 for "G23:JOBS". UINT64_MAX for a malformed id, which thus sorts
  * last. */
@@ -129,8 +125,6 @@ void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, siz
         strbuf_put(out, id);
     }
 }
-
-/* ---- templates ---- */
 
 static bool is_name_char(char c)
 {

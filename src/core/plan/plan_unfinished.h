@@ -12,7 +12,7 @@ void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *regi
 /* Add the streams whose moves the verb continues. Sets plan->lack if another verb must finish one first. */
 void plan_take_unfinished(struct plan_ctx *ctx);
 
-/* The stream's config from before its fence, as an earlier run has stored it; NULL none. */
+/* The stream's config from before its fence, as an earlier run has stored it; NULL if none. */
 const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* Write the members that every record has. The caller adds its own, and calls plan_end_record(). */

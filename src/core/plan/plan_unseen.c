@@ -17,8 +17,6 @@
 
 #define UNKNOWN_PEER "Server name unknown" /* the meta leader's name for a peer it never saw */
 
-/* ---- files ---- */
-
 static bool is_file_of(const struct model *model, const struct plan_config_file *file,
                        const char *account, const char *stream)
 {
@@ -92,8 +90,6 @@ const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_strea
     return file != NULL ? file->raw : NULL;
 }
 
-/* ---- what the meta leader reports ---- */
-
 const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const char *account,
                                            const char *stream)
 {
@@ -163,8 +159,6 @@ const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_st
                : JOIN(ctx->plan, "its --stream-config is out of date: the stream does not ",
                       "have the subject ", row->bad_subject);
 }
-
-/* ---- the dead region's servers, by name ---- */
 
 static bool is_next(const struct plan_ctx *ctx, const char *name, const char *after,
                     const char *best)
