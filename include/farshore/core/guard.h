@@ -31,11 +31,11 @@ extern const struct name_table names_guard_state;
 /* Whether the check was performed. A finding that was not checked has the state GUARD_GO. */
 enum guard_check {
     GUARD_CHECKED,
-    GUARD_NOT_CHECKED,    /* its text says why */
-    GUARD_NOT_APPLICABLE, /* only the JSON lists it */
+    GUARD_NOT_CHECKED,    /* could not be checked; the finding's text says why */
+    GUARD_NOT_APPLICABLE, /* irrelevant to this plan; listed only in JSON output */
 };
 
-/* When a finding may clear by itself, so that a run in progress waits instead of stopping. */
+/* When a finding may clear by itself. A run that has sent a change then waits for that. */
 enum guard_retry {
     GUARD_RETRY_NEVER,
     GUARD_RETRY_ALWAYS,
@@ -44,7 +44,7 @@ enum guard_retry {
     GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN, /* STREAM.NAMES did not respond */
 };
 
-#define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
+#define GUARD_ID_BYTES 520 /* fits an id such as "G23:ACCOUNT/STREAM" */
 #define GUARD_REMEDY_BYTES 256
 
 /* Distinguishes findings that share an id, independently of the numbers and ages in their text. */
@@ -64,7 +64,7 @@ struct guard_finding {
     enum guard_retry retry;
     bool is_root_cause;
     bool is_waivable; /* not GO, and the operator may waive it */
-    bool is_waived;   /* facts->waivers names it */
+    bool is_waived;   /* the operator waived it (plan_facts.waivers) */
     bool is_new;      /* the guard was waived, but for another reason (guard_accepted.h) */
     const char *step; /* id of the next step that evaluates this guard, or NULL */
     const char *text; /* the evidence, one line of any length */
@@ -102,7 +102,8 @@ void guard_report_end(struct guard_report *report);
 /* The result as people read it: "GO", "WARN", "STOP" or "NOT CHECKED". NULL: the guard does not apply. */
 const char *guard_result_name(const struct guard_finding *finding);
 
-/* The worst finding that is neither GO nor waived, or NULL. Ties go by the table's order. */
+/* The worst finding that is neither GO nor waived, or NULL. Among equals, root causes come first,
+ * then the table's order. */
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report);
 
 /* List the ids of all waivable WARNs, and return their number. `out` borrows from report. */

@@ -12,7 +12,7 @@
 
 #include "farshore/core/guard.h"
 
-/* Empty when zeroed, apart from alloc. */
+/* To initialise, zero the struct and set alloc. */
 struct guard_accepted {
     const struct fs_alloc *alloc;
     const char *

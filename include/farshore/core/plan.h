@@ -62,7 +62,7 @@ struct plan_request {
     const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
     size_t mirror_count;
     bool is_without_dns; /* do not change DNS records after moving the streams */
-    bool keeps_names;    /* only for a verb with VERB_TAKES_KEEP_NAMES */
+    bool keeps_names;    /* set only if the verb has VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
@@ -125,7 +125,7 @@ struct plan {
     struct plan_stream *streams; /* sorted by rank, account and name */
     struct plan_step *steps;     /* in execution order */
     struct plan_lead *leads;     /* DNS records, in the order of the configuration */
-    /* of the dead region's streams; sorted */
+    /* all or the requested streams of a dead region */
     struct stream_fate *fates;
     uint32_t stream_count, step_count, lead_count, fate_count;
     int64_t standby_servers;       /* number of JetStream servers in `to` */
@@ -133,8 +133,8 @@ struct plan {
     const char *lack;              /* why nothing can be planned, e.g. an unknown region; or NULL */
     const struct plan_tail *tails; /* one for each COPY step, in step order; borrowed */
     size_t tail_count;             /* 0 if not queried */
-    int64_t made_mono_ns;          /* on the model's clock */
-    int64_t made_ns;               /* UTC */
+    int64_t made_mono_ns;          /* when the plan was built, on the model's monotonic clock */
+    int64_t made_ns;               /* the same time in UTC */
     struct text_chunk *chunks;     /* storage for the plan's strings */
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */

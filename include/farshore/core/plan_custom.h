@@ -18,7 +18,7 @@
 
 #define CUSTOM_STEP_PREFIX "custom."
 #define APPROVAL_STEP_PREFIX "approval."
-#define CUSTOM_STEPS_MOST 32 /* of one verb */
+#define CUSTOM_STEPS_MOST 32 /* the limit for each verb */
 
 /* A named value of every custom step: its phase, as a JSON string. */
 #define CUSTOM_STEP_PHASE "phase"
@@ -28,15 +28,15 @@ enum custom_phase {
     CUSTOM_BEFORE_FENCE,
     CUSTOM_AFTER_DNS,
 };
-extern const struct name_table names_custom_phase; /* "before-dns" */
+extern const struct name_table names_custom_phase; /* names such as "before-dns" */
 
 /* A configured step, as input to planning. */
 struct custom_step {
     enum plan_kind kind; /* DO_COMMAND, DO_HTTP or DO_APPROVAL */
     enum custom_phase phase;
     const char *name, *title, *body;
-    const char *request; /* what it runs or sends, for people */
-    const char *undo;    /* NULL: it cannot be undone */
+    const char *request; /* the command or HTTP request, for display */
+    const char *undo;    /* how to undo the step; NULL if that is impossible */
 };
 
 struct custom_steps {

@@ -33,7 +33,7 @@ struct plan_journal {
     enum tri is_writable; /* result of a test write with fsync */
     const char *why;      /* why the journal is not writable */
     int64_t free_bytes;   /* on the journal's disk; -1 if unknown */
-    enum tri is_recorded; /* session_keeps_record() */
+    enum tri is_recorded; /* result of session_keeps_record() */
     const char *unrecorded;
 };
 
@@ -43,7 +43,7 @@ struct plan_last_run {
     const char *from, *to; /* regions that the run moved writes from and to; NULL if unknown */
     int64_t age_ns;        /* since the run ended or last wrote to its journal */
     bool is_unfinished, is_acknowledged;
-    const char *custom_step; /* the id of a command or HTTP step that it may have run; NULL none */
+    const char *custom_step; /* id of a command or HTTP step that the run started, or NULL */
 };
 
 /* A stream's config: journaled before a fence, or just read from a server. */
@@ -83,7 +83,7 @@ struct plan_usage {
 
 /* The standby's storage capacity. Queried only for plans that keep stream names. */
 struct plan_room {
-    const char *servers; /* JSON array with the "data" of each server's JSZ; NULL: not asked */
+    const char *servers; /* JSON array of each server's JSZ "data"; NULL if not queried */
     const struct plan_usage *usages;
     size_t usage_count;
 };
@@ -102,14 +102,14 @@ struct plan_moves {
 };
 
 struct plan_waiver {
-    const char *id; /* "G4", or "G18:JOBS" of one stream */
+    const char *id; /* e.g. "G4", or "G23:JOBS" for one stream */
 };
 
 struct plan_facts {
     /* What the operator supplied. */
     bool is_dry; /* a dry run: the operator's authorisation is checked only in a real run */
     bool is_armed;
-    int64_t armed_left_ns;    /* until the arm expires */
+    int64_t armed_left_ns;    /* until the console becomes read-only again */
     const char *reason;       /* --reason, or the incident of the arm; NULL if none */
     const char *typed;        /* the confirmation phrase as entered; NULL if not entered yet */
     const char *death_reason; /* --assert-death; NULL if not given */

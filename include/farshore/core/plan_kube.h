@@ -55,9 +55,8 @@ struct kube_step {
     char name[KUBE_STEP_NAME_BYTES];
     int64_t replicas;                  /* KUBE_SCALE and KUBE_READY */
     char backup[KUBE_STEP_NAME_BYTES]; /* KUBE_RESTORE */
-    struct json_span
-        namespaces;     /* KUBE_RESTORE: an array, which points into the body; missing: all */
-    char verb[16];      /* KUBE_FREEZE: the value of KUBE_PAUSED_BY */
+    struct json_span namespaces;       /* KUBE_RESTORE: array inside the body; empty span for all */
+    char verb[16];                     /* KUBE_FREEZE: the value of KUBE_PAUSED_BY */
     bool is_optional;   /* in the former primary, so a failure does not block the DNS flip */
     int64_t timeout_ns; /* to reach the goal after the request is accepted */
 };
@@ -68,15 +67,14 @@ bool kube_step_read(const struct plan_step *step, struct kube_step *out);
 /* Append the path of the step's object, for a GET. */
 void kube_step_put_path(const struct kube_step *step, struct strbuf *out);
 
-/* What a request needs beside the step. */
+/* Values known only at run time that a request needs. */
 struct kube_step_input {
     const char *resource_version; /* of the object as it was just read; NULL: no precondition */
     /* KUBE_FREEZE: spec.syncPolicy.automated. KUBE_UNFREEZE: what KUBE_PAUSED_POLICY holds; NULL only removes the
      * annotations, for an Application whose automation is on again. Both are JSON objects. */
     const char *policy;
-    const char
-        *token; /* KUBE_SYNC and KUBE_REFRESH: differs from run to run, such as the run's id */
-    const char *user; /* KUBE_SYNC: who Argo CD shows as its initiator; NULL "farshore" */
+    const char *token; /* KUBE_SYNC, KUBE_REFRESH: a value unique to the run, such as its id */
+    const char *user;  /* KUBE_SYNC: the initiator that Argo CD shows; NULL for "farshore" */
 };
 
 /*

@@ -16,12 +16,12 @@
 struct kube_action {
     struct plan_step step;
     const char *object; /* "shop/api"; for a restore, the backup's name */
-    const char *change; /* "1 -> 3 replicas" */
+    const char *change; /* for display, e.g. "1 -> 3 replicas" */
     bool is_left_out;   /* its cluster cannot be used, so it is no step of the plan */
     bool is_new;        /* an earlier step creates the object, so it can have no dry run */
 };
 
-/* What the guards report. */
+/* Problems found while planning, which the Kubernetes guards report. */
 enum kube_issue {
     KUBE_ISSUE_NOT_LISTED,
     KUBE_ISSUE_MISSING,
@@ -46,15 +46,15 @@ struct kube_note {
 };
 
 struct kube_side {
-    const char *region;   /* NULL: the plan has no such side */
+    const char *region;   /* NULL if the plan does not involve this side */
     const char *unusable; /* why this cluster cannot be changed; NULL if it can */
     bool is_unresponsive; /* unusable because its API server does not respond */
     bool has_cluster;
 };
 
 struct kube_plan {
-    const char *operands;        /* the objects that were named, quoted for a shell; "" all */
-    unsigned steps;              /* KUBE_DO_*: what was asked for */
+    const char *operands;        /* the requested objects, shell-quoted; "" for all */
+    unsigned steps;              /* the requested KUBE_DO_* flags */
     struct kube_side target;     /* the region that traffic moves to */
     struct kube_side former;     /* the region that traffic leaves; set only in a move */
     struct kube_action *actions; /* in the order of their steps */
@@ -68,7 +68,7 @@ struct kube_plan {
     const char *paused; /* target Applications that were already paused and stay paused, or NULL */
 };
 
-/* The actions of one kind that are steps of the plan. */
+/* Count the actions of this kind that are not left out. */
 uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind);
 
 /* Append the Applications that these steps leave paused, and how to resume them. False if none. */
@@ -89,12 +89,12 @@ struct kube_probe {
     char id[KUBE_PROBE_ID_BYTES]; /* of the step */
     enum tri is_allowed;          /* TRI_NO also if the operator's context cannot be used at all */
     enum tri is_accepted;
-    char text[KUBE_PROBE_TEXT_BYTES]; /* why either is not TRI_YES */
+    char text[KUBE_PROBE_TEXT_BYTES]; /* why is_allowed or is_accepted is not TRI_YES */
     bool self_heals;                  /* KUBE_UNFREEZE: the saved policy has selfHeal */
     bool was_paused_by_move;  /* KUBE_UNFREEZE: paused by a failover, switchover or failback */
     bool is_wrong_cluster;    /* is_allowed is TRI_NO because the context reaches another cluster */
     bool was_restored;        /* KUBE_RESTORE: as in struct kube_plan */
-    unsigned failed_restores; /* KUBE_RESTORE: names that earlier attempts have used up */
+    unsigned failed_restores; /* KUBE_RESTORE: failed attempts, each of which used up a name */
 };
 
 /* In a large plan only a sample of the actions is probed, from each kind, region and namespace. */
@@ -106,7 +106,7 @@ struct kube_facts {
     int64_t read_mono_ns;
 };
 
-/* NULL: that step was not probed. facts may be NULL. */
+/* The probe of the step with this id, or NULL if it was not probed. facts may be NULL. */
 const struct kube_probe *kube_find_probe(const struct kube_facts *facts, const char *id);
 
 /* The name of a backup's Restore. It is the same in every plan until an attempt has failed. */

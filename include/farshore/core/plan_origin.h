@@ -30,7 +30,7 @@ extern const struct name_table names_plan_floors;
 
 /* One --stream-config. */
 struct plan_config_file {
-    const char *path;    /* clean text, for messages */
+    const char *path;    /* sanitised, for messages */
     const char *account; /* name or key; NULL: inferred from the stream's name */
     const char *stream;
     const char *raw;     /* the config: the file's own bytes, without white space between tokens */

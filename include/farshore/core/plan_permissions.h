@@ -13,14 +13,14 @@
 /* One operator login that is connected. */
 struct login_permissions {
     const char *region;
-    const char *account_key; /* NULL: operator.sys */
-    bool is_first;           /* of the region's operator.app logins */
+    const char *account_key; /* NULL for the operator.sys login */
+    bool is_first;           /* it is the region's first operator.app login */
     const char *publish;     /* result of permission_read(); NULL if the server did not report it */
 };
 
 /* One subject that one step needs. */
 struct step_need {
-    const struct plan_step *step; /* NULL: every run needs it */
+    const struct plan_step *step; /* NULL if every run needs the subject */
     const struct login_permissions *login;
     const char *subject;
     bool is_required;
@@ -29,7 +29,7 @@ struct step_need {
 struct need_search {
     const struct login_permissions *logins;
     size_t login_count;
-    const char *lock_region; /* NULL: any */
+    const char *lock_region; /* the lock bucket's region; NULL for any */
     /* Called for each subject that is denied, and each whose login's permissions are unknown. */
     void (*found)(void *context, const struct step_need *need);
     void *context;

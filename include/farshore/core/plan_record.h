@@ -37,9 +37,8 @@ struct plan_restore {
 
 /* A configured DNS record, as just read from its provider. Part of struct plan_facts. */
 struct plan_record {
-    const char *name, *type,
-        *provider;    /* "api.example.org.", "A"; the provider's configured name */
-    bool is_atomic;   /* the provider changes all of its records atomically */
+    const char *name, *type, *provider; /* provider: its name in the configuration */
+    bool is_atomic;                     /* the provider changes all of its records atomically */
     bool is_compared; /* the provider itself checks the old values (compare-and-swap) */
     const struct plan_target *targets; /* the only values that may be written */
     size_t target_count;
@@ -47,9 +46,9 @@ struct plan_record {
         *lacks; /* per target, why the provider cannot write it, or NULL; the array may be NULL */
     const char *why; /* why the read failed; the members below are valid only if NULL */
     const char *const *values;
-    size_t value_count; /* 0: there is no such record */
+    size_t value_count; /* 0 if the record does not exist */
     int64_t ttl_s;
-    const char *how; /* "simple", "failover", "switch", "weighted", "alias", "proxied", "pool" */
+    const char *how; /* "simple", "failover", "switch", "weighted", "alias", "proxied" or "pool" */
     bool is_proxied, is_flattened, is_private; /* as in struct record_set */
     const char *switch_id; /* id of the health check that is inverted to switch it, or NULL */
     const char *detail;    /* driver-specific JSON object, or NULL */

@@ -61,7 +61,7 @@
 
 /* A named value of a request's template. */
 struct plan_value {
-    const char *name; /* "start_seq" */
+    const char *name; /* e.g. "start_seq" */
     const char *json; /* one JSON value: "12762" */
 };
 
@@ -80,7 +80,7 @@ struct plan_value {
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
 
-/* The system account's request that cancels a move; the account's key and the stream follow. */
+/* Subject prefix of the system request that cancels a move. Append "ACCOUNT_KEY.STREAM". */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
 
 /* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
@@ -110,7 +110,7 @@ struct plan_step {
     const char *region;  /* the region whose connection carries the requests */
     const char *subject; /* request subject; NULL if the step has no fixed request */
     const char *body;    /* template of the request body; NULL if empty */
-    const char *request; /* FLIP: the provider request, for display; otherwise NULL */
+    const char *request; /* for display, if the request does not go to NATS; else NULL */
     const char *expect;  /* what the step verifies, usually a stream name; see above */
     const char *undo;    /* describes how to undo the step; NULL if irreversible */
     /* NULL if no single request undoes the step */
@@ -120,7 +120,7 @@ struct plan_step {
     size_t value_count;
 };
 
-/* What identifies the step's account: its key, else its name. NULL: the system account. */
+/* The key of the step's account, or else its name. NULL for the system account. */
 const char *plan_step_key(const struct plan_step *step);
 
 /* The JSON of the step's named value, or NULL. */

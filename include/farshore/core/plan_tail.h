@@ -18,7 +18,7 @@ struct plan_tail_subject {
 
 struct plan_tail {
     const char *account, *account_key, *stream, *successor;
-    const char *name; /* as in the step's id: with the account where a plan has several */
+    const char *name; /* as in step ids: "STREAM" or "ACCOUNT/STREAM" */
     char why[200];    /* why the counts are unknown; "" if they are known */
     uint64_t messages, there, missing;
     uint64_t old; /* skipped: the successor has newer ones, and keeps only the last per subject */

@@ -59,7 +59,7 @@ struct consumer_target {
     uint64_t first_seq, last_seq; /* range of the origin's messages in the mirror */
     int64_t msgs, bytes;
     int64_t own_consumers; /* consumers that the mirror already has */
-    /* server limits */
+    /* The servers' limits. Their max_consumers is only a default. */
     int64_t max_ack_pending, max_batch, max_consumers;
     bool can_reset; /* the servers support CONSUMER.RESET */
 };

@@ -96,9 +96,7 @@ static const char *store_parts(struct guard_report *report, const char *const *p
     return copy;
 }
 
-/*
- * If stream is not NULL, it is appended to the finding's id, so that it can be waived separately.
- */
+/* A non-NULL stream is appended to the finding's id, so that it is waived separately. */
 static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_reason reason,
                         enum guard_state state, int64_t age_ns, const char *const *parts)
 {

@@ -10,7 +10,7 @@
 
 struct findings {
     struct guard_ctx *ctx;
-    bool wants_required; /* STOPs are reported first, and hide a WARN about the same subject */
+    bool wants_required; /* first pass: STOPs, which hide a WARN about the same subject */
     uint64_t *hashes;    /* hash of account and subject for each finding, to skip duplicates */
     uint32_t count, capacity;
     const struct login_permissions *unreported;

@@ -126,7 +126,7 @@ static bool is_one_enough(struct plan_ctx *ctx)
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         uint64_t replicas = 0;
         bool is_reported = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
-        /* tails are R1 */
+        /* A tail mirror has only one replica, which may be on any server. */
         bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING;
         is_enough = is_enough && (!is_reported || replicas >= servers) && !has_tail;
     }

@@ -200,7 +200,6 @@ void plan_add_failover(struct plan_ctx *ctx);
 
 /* ---- keeping names: plan_naming.c, plan_reclaim.c ---- */
 
-/* Fill in stream->naming. */
 void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
 /* True if the plan fails this stream over. */
@@ -251,7 +250,7 @@ extern const struct plan_custom_part plan_part_custom;
 void plan_take_leads(struct plan_ctx *ctx);
 /* Select the streams in `to` that should accept writes once DNS points there. */
 void plan_take_writers(struct plan_ctx *ctx);
-/* The selection and the steps of a failover of virtual streams. */
+/* Select the streams, and add the steps, for a failover of virtual streams. */
 void plan_take_virtual(struct plan_ctx *ctx);
 void plan_add_virtual(struct plan_ctx *ctx);
 /* The facts about this DNS record. Returns a zeroed record if there are none. */

@@ -197,7 +197,7 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
     step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
 }
 
-/* Publish one message to a fenced stream, and purge it from its mirror. */
+/* Advance a mirror's sequence: publish a message to its fenced origin, then purge the copy. */
 DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
 /* A new mirror's sequence stops at the last message that it could copy. If later messages have

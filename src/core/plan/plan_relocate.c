@@ -23,9 +23,7 @@
 
 /* ---- finding pairs ---- */
 
-/*
- * Read the PLAN_HOME placement from a mirror's config. False if it is missing or names no cluster.
- */
+/* Read a mirror's PLAN_HOME placement. False if it is missing or names no cluster. */
 static bool read_home(const char *config, char out[PLAN_HOME_BYTES])
 {
     struct json_span value = plan_find_home(json_span_text(config));
@@ -183,9 +181,7 @@ static bool is_settled_in(struct site site, const char *region)
     return text_equal(site.region, region) && is_placed_in(site, region);
 }
 
-/*
- * A placement in the region. It keeps the stream's tags only if the stream is already placed there.
- */
+/* A placement in the region. The stream's tags are kept only if it is placed there now. */
 static const char *placement_of(struct plan *plan, struct site site, const char *region)
 {
     struct json_span placement = json_get(json_span_text(site.config), "placement");
@@ -196,7 +192,7 @@ static const char *placement_of(struct plan *plan, struct site site, const char 
     return plan_edit(plan, raw != NULL ? raw : "{}", &edit, 1);
 }
 
-/* The placement that the pair has, or had, in the region. */
+/* The region's placement, taken from the origin, else from PLAN_HOME, else from the mirror. */
 static const char *placement_in(struct plan *plan, const struct pair *pair, const char *region)
 {
     char home[PLAN_HOME_BYTES];

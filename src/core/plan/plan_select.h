@@ -6,9 +6,7 @@
 
 #include "plan_impl.h"
 
-/*
- * True if --streams names this stream. Without --streams, true for all but farshore's own streams.
- */
+/* True if --streams names this stream. By default, true for all but farshore's own. */
 bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row);
 
 /* Like plan_is_asked(), for a stream that may not be in the model. */

@@ -326,7 +326,7 @@ static enum tri promoted_filter(const struct plan_ctx *ctx)
 {
     enum plan_verb verb = ctx->request->verb;
     bool is_fence = verb_has(verb, VERB_ONLY_FENCES);
-    uint32_t counts[2] = {0}; /* not promoted, promoted */
+    uint32_t counts[2] = {0}; /* [0] not promoted, [1] promoted */
     if (ctx->request->stream_count > 0 || (!is_fence && !verb_has(verb, VERB_ONLY_UNFENCES)) ||
         (is_fence && !judge_answers(ctx->model, ctx->from))) {
         return TRI_UNKNOWN;

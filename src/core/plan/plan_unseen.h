@@ -21,7 +21,6 @@ const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const
 const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/* Fill in stream->unseen. */
 void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
 
