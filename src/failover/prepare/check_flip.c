@@ -1,10 +1,11 @@
 /*
- * check_flip.c - would the DNS providers take a flip to the standby?
+ * check_flip.c - test whether the DNS providers would accept a flip to the standby.
  *
- * Why:   a wrong key, or one that may only read, otherwise shows after the streams have moved.
- * How:   the records are read and planned by the code that `plan flip` uses. Then each provider tests
- *        write permission for the changes of that plan.
- * Rules: nothing is changed. If the records already point to the standby, the way back is tested.
+ * Why:   a wrong or read-only key would otherwise be noticed only after the streams have moved.
+ * How:   the records are read and planned by the code that `plan flip` uses. Then each provider
+ *        tests write permission for the changes of that plan.
+ * Rules: nothing is changed. If the records already point to the standby, a flip to the primary is
+ *        tested.
  * See:   core/readiness/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
  */
 #include "check_flip.h"
@@ -37,10 +38,10 @@ struct check_flip {
     struct dns_records *records;
     struct dns_readings reported;
     const char *to; /* NULL: the configuration has no such region */
-    /* One for each record. */
+    /* One result for each DNS record. */
     struct record_test *outcomes;
-    struct record_change *changes; /* of one request */
-    size_t *rows;                  /* of those changes */
+    struct record_change *changes; /* the changes of the request under test */
+    size_t *rows;                  /* the record index of each of those changes */
     int64_t end_ns;
     atomic_bool is_over;
     pthread_t thread;
@@ -60,7 +61,7 @@ static const char *region_with_role(const struct config *config, enum region_rol
     return NULL;
 }
 
-/* The region whose targets the record has; NULL none. Both lists are sorted. */
+/* The region whose targets equal the record's values, or NULL. Both lists are sorted. */
 static const char *region_of(const struct plan_record *record)
 {
     for (size_t i = 0; record->why == NULL && i < record->target_count; i++) {
@@ -175,7 +176,7 @@ static void test_request(struct check_flip *flip, const struct run_provider *pro
     }
 }
 
-static void *ask_providers(void *context)
+static void *test_providers(void *context)
 {
     struct check_flip *flip = context;
     size_t count = 0;
@@ -196,7 +197,7 @@ static void *ask_providers(void *context)
 
 /* ---- the facts ---- */
 
-static const char *keep_values(const struct plan_record *record, struct ready_facts *facts)
+static const char *store_values(const struct plan_record *record, struct ready_facts *facts)
 {
     struct strbuf values;
     strbuf_init(&values, alloc_heap());
@@ -220,7 +221,7 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
                                .flip = flip->outcomes[index].flip,
                                .why = ready_text(facts, flip->outcomes[index].why)};
     if (set != NULL) {
-        row.values = keep_values(record, facts);
+        row.values = store_values(record, facts);
         row.region = region_of(record);
         row.is_indirect = set->is_proxied || set->is_flattened || text_equal(set->how, "pool") ||
                           (set->value_count > 0 && alias_is(set->values[0]));
@@ -273,9 +274,9 @@ struct check_flip *check_flip_begin(const struct config *config, struct ready_fa
         free_flip(flip);
         return NULL;
     }
-    flip->has_thread = thread_start(&flip->thread, ask_providers, flip, NULL) == ST_OK;
+    flip->has_thread = thread_start(&flip->thread, test_providers, flip, NULL) == ST_OK;
     if (!flip->has_thread) {
-        (void)ask_providers(flip);
+        (void)test_providers(flip);
     }
     return flip;
 }
@@ -291,7 +292,7 @@ void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
             atomic_store(&flip->is_over, true);
         }
     }
-    atomic_store(&flip->is_over, true); /* cancels a read that was left behind */
+    atomic_store(&flip->is_over, true); /* cancels a timed-out read that is still running */
     facts->flip_region = flip->to;
     facts->has_failed = facts->has_failed || flip->reported.count == 0;
     for (size_t i = 0; i < flip->reported.count; i++) {

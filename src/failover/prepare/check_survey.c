@@ -1,11 +1,9 @@
 /*
- * check_survey.c - what a check needs from this machine and its configuration, and then the survey.
+ * check_survey.c - collect the local facts of a readiness check, then survey the servers.
  *
- * Why:   feeds knows servers and not where secrets come from; this is the wiring between both.
- * How:   logins are fetched all at the same time, each on a thread of its own; places are looked at
- *        meanwhile; then one survey asks everything.
- * Rules: an operator's login is fetched only to be tested, and wiped right after. A place is never
- *        made here: what counts is whether it could be.
+ * Why:   src/feeds can query servers, but does not know where credentials come from.
+ * Rules: an operator's credentials are fetched only to be tested, and wiped right afterwards. No
+ *        directory is created here; the check only tests whether it could be.
  * See:   docs/SETUP.md "Check readiness"
  */
 #include "report/status/check.h"
@@ -29,10 +27,10 @@
 
 #define PATH_BYTES 4096
 
-/* ---- places ---- */
+/* ---- directories ---- */
 
-/* folder: "" when nothing names a home. */
-static void look_at_place(struct ready_facts *facts, const char *purpose, const char *folder)
+/* `folder` is "" if the environment names no home directory. */
+static void check_directory(struct ready_facts *facts, const char *purpose, const char *folder)
 {
     struct place place;
     struct ready_place *row = ready_add_place(facts);
@@ -50,11 +48,11 @@ static void look_at_place(struct ready_facts *facts, const char *purpose, const 
     }
 }
 
-static void look_at_places(const struct config *config, struct ready_facts *facts)
+static void check_directories(const struct config *config, struct ready_facts *facts)
 {
     char path[PATH_BYTES];
-    look_at_place(facts, "journal", state_folder("runs", path, sizeof(path)) ? path : "");
-    look_at_place(facts, "recordings", recording_folder(config, path, sizeof(path)) ? path : "");
+    check_directory(facts, "journal", state_folder("runs", path, sizeof(path)) ? path : "");
+    check_directory(facts, "recordings", recording_folder(config, path, sizeof(path)) ? path : "");
 }
 
 /* ---- logins ---- */
@@ -67,7 +65,7 @@ struct fetch_job {
     bool is_started;
 };
 
-struct fetching {
+struct fetch_ctx {
     const struct config *config;
     const char *untested;
     int cancel_fd;
@@ -84,30 +82,30 @@ static void *resolve_entry(void *context)
     return NULL;
 }
 
-/* which: NULL for the region's view. */
-static void add_login(struct fetching *fetching, size_t region, enum survey_use use, size_t index,
+/* `which` is NULL for the region's read-only (view) login. */
+static void add_login(struct fetch_ctx *fetch_ctx, size_t region, enum survey_use use, size_t index,
                       const struct config_login *which)
 {
-    const struct config_region *regions = fetching->config->regions.rows;
-    struct survey_login *asked = &fetching->asked[fetching->count];
-    struct fetch_job *job = &fetching->jobs[fetching->count];
+    const struct config_region *regions = fetch_ctx->config->regions.rows;
+    struct survey_login *asked = &fetch_ctx->asked[fetch_ctx->count];
+    struct fetch_job *job = &fetch_ctx->jobs[fetch_ctx->count];
     bool is_operator = use == SURVEY_SYS || use == SURVEY_APP;
-    fetching->count++;
+    fetch_ctx->count++;
     *asked = (struct survey_login){
         .region = region, .use = use, .index = (uint32_t)index, .state = READY_LOGIN_WORKS};
-    job->config_path = fetching->config->path;
+    job->config_path = fetch_ctx->config->path;
     job->login.region = &regions[region];
     job->login.which = which;
-    job->login.cancel_fd = fetching->cancel_fd;
+    job->login.cancel_fd = fetch_ctx->cancel_fd;
     if (which != NULL && which->place.line == 0) {
         asked->state = READY_LOGIN_ABSENT;
-    } else if (is_operator && fetching->untested != NULL) {
+    } else if (is_operator && fetch_ctx->untested != NULL) {
         asked->state = READY_LOGIN_UNTESTED;
-        asked->why = fetching->untested;
+        asked->why = fetch_ctx->untested;
     }
 }
 
-/* As many as add_logins() adds at most. */
+/* An upper bound on the number of logins that add_logins() adds. */
 static size_t count_logins(const struct config *config)
 {
     const struct config_region *regions = config->regions.rows;
@@ -118,37 +116,37 @@ static size_t count_logins(const struct config *config)
     return count;
 }
 
-static void add_logins(struct fetching *fetching)
+static void add_logins(struct fetch_ctx *fetch_ctx)
 {
-    const struct config_region *regions = fetching->config->regions.rows;
-    for (size_t i = 0; i < fetching->config->regions.count; i++) {
+    const struct config_region *regions = fetch_ctx->config->regions.rows;
+    for (size_t i = 0; i < fetch_ctx->config->regions.count; i++) {
         const struct config_nats *nats = &regions[i].nats;
         const struct config_list *apps = &nats->operator_login.app;
-        fetching->regions[i] =
+        fetch_ctx->regions[i] =
             (struct survey_region){.name = regions[i].name,
                                    .role = (enum region_role)regions[i].role,
                                    .has_no_urls = !config_region_has_urls(&regions[i])};
-        if (fetching->regions[i].has_no_urls) {
+        if (fetch_ctx->regions[i].has_no_urls) {
             continue;
         }
-        add_login(fetching, i, SURVEY_VIEW, 0, NULL);
-        if (!fetching->config->has_no_system_account) {
-            add_login(fetching, i, SURVEY_SYS, 0, &nats->operator_login.sys);
+        add_login(fetch_ctx, i, SURVEY_VIEW, 0, NULL);
+        if (!fetch_ctx->config->has_no_system_account) {
+            add_login(fetch_ctx, i, SURVEY_SYS, 0, &nats->operator_login.sys);
         }
-        add_login(fetching, i, SURVEY_APP, 0, config_first_login(apps));
+        add_login(fetch_ctx, i, SURVEY_APP, 0, config_first_login(apps));
         for (size_t k = 1; k < apps->count; k++) {
-            add_login(fetching, i, SURVEY_APP, k, (const struct config_login *)apps->rows + k);
+            add_login(fetch_ctx, i, SURVEY_APP, k, (const struct config_login *)apps->rows + k);
         }
-        add_login(fetching, i, SURVEY_OBSERVE, 0, config_first_login(&nats->observe));
+        add_login(fetch_ctx, i, SURVEY_OBSERVE, 0, config_first_login(&nats->observe));
     }
 }
 
-/* All at the same time, so that one slow command costs only itself. */
-static void resolve_all(struct fetching *fetching)
+/* Fetch all credentials in parallel, so that a slow secret command does not delay the others. */
+static void resolve_all(struct fetch_ctx *fetch_ctx)
 {
-    for (size_t i = 0; i < fetching->count; i++) {
-        struct fetch_job *job = &fetching->jobs[i];
-        if (fetching->asked[i].state != READY_LOGIN_WORKS) {
+    for (size_t i = 0; i < fetch_ctx->count; i++) {
+        struct fetch_job *job = &fetch_ctx->jobs[i];
+        if (fetch_ctx->asked[i].state != READY_LOGIN_WORKS) {
             continue;
         }
         job->is_started = thread_start(&job->thread, resolve_entry, job, NULL) == ST_OK;
@@ -156,11 +154,11 @@ static void resolve_all(struct fetching *fetching)
             resolve_entry(job);
         }
     }
-    for (size_t i = 0; i < fetching->count; i++) {
-        struct login *login = &fetching->jobs[i].login;
-        struct survey_login *asked = &fetching->asked[i];
-        if (fetching->jobs[i].is_started) {
-            pthread_join(fetching->jobs[i].thread, NULL);
+    for (size_t i = 0; i < fetch_ctx->count; i++) {
+        struct login *login = &fetch_ctx->jobs[i].login;
+        struct survey_login *asked = &fetch_ctx->asked[i];
+        if (fetch_ctx->jobs[i].is_started) {
+            pthread_join(fetch_ctx->jobs[i].thread, NULL);
         }
         if (asked->state == READY_LOGIN_WORKS && login->status != ST_OK) {
             asked->state = READY_LOGIN_REFUSED;
@@ -173,7 +171,7 @@ static void resolve_all(struct fetching *fetching)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- the survey ---- */
 
 void check_take_config(const struct config *config, struct ready_facts *facts)
 {
@@ -191,34 +189,34 @@ enum fs_status check_survey(const struct config *config, const char *untested,
                             struct ready_facts *facts, struct err *err)
 {
     size_t most = count_logins(config);
-    struct fetching fetching = {.config = config,
-                                .untested = untested,
-                                .cancel_fd = cancel_fd,
-                                .jobs = calloc(most, sizeof(*fetching.jobs)),
-                                .asked = calloc(most, sizeof(*fetching.asked))};
-    if (fetching.jobs == NULL || fetching.asked == NULL) {
-        free(fetching.jobs);
-        free(fetching.asked);
+    struct fetch_ctx fetch_ctx = {.config = config,
+                                  .untested = untested,
+                                  .cancel_fd = cancel_fd,
+                                  .jobs = calloc(most, sizeof(*fetch_ctx.jobs)),
+                                  .asked = calloc(most, sizeof(*fetch_ctx.asked))};
+    if (fetch_ctx.jobs == NULL || fetch_ctx.asked == NULL) {
+        free(fetch_ctx.jobs);
+        free(fetch_ctx.asked);
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     check_take_config(config, facts);
     struct check_flip *flip = check_flip_begin(config, facts);
-    look_at_places(config, facts);
-    add_logins(&fetching);
-    resolve_all(&fetching);
-    struct survey_options options = {.regions = fetching.regions,
+    check_directories(config, facts);
+    add_logins(&fetch_ctx);
+    resolve_all(&fetch_ctx);
+    struct survey_options options = {.regions = fetch_ctx.regions,
                                      .region_count = config->regions.count,
-                                     .logins = fetching.asked,
-                                     .login_count = fetching.count,
+                                     .logins = fetch_ctx.asked,
+                                     .login_count = fetch_ctx.count,
                                      .has_no_system_account = config->has_no_system_account,
                                      .is_stopping = is_stopping};
     enum fs_status status = survey_run(&options, facts, err);
-    for (size_t i = 0; i < fetching.count; i++) {
-        login_forget(&fetching.jobs[i].login);
+    for (size_t i = 0; i < fetch_ctx.count; i++) {
+        login_forget(&fetch_ctx.jobs[i].login);
     }
-    explicit_bzero(fetching.jobs, most * sizeof(*fetching.jobs));
-    free(fetching.jobs);
-    free(fetching.asked);
+    explicit_bzero(fetch_ctx.jobs, most * sizeof(*fetch_ctx.jobs));
+    free(fetch_ctx.jobs);
+    free(fetch_ctx.asked);
     check_flip_end(flip, is_stopping, facts);
     return status;
 }

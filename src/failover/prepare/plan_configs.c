@@ -1,10 +1,10 @@
 /*
- * plan_configs.c - configs of mirrors that the model does not keep, asked for when a plan needs them.
+ * plan_configs.c - fetch the mirror configs that a plan needs and the model does not cache.
  *
- * Why:   of thousands of mirrors the model has no configs (core/config_kept.c), and each promotion is made
- *        from one. One after the other over a WAN they would take minutes.
- * Rules: what was read for the plan's last making is not asked for again. A mirror without a leader
- *        answers nothing: some silences are borne, then nobody is waited for any more.
+ * Why:   with thousands of mirrors the model drops their configs (core/config_kept.c), but each
+ *        promotion is built from one. Sequential requests over a WAN would take minutes.
+ * Rules: configs that the plan already has are not fetched again. A mirror without a leader does
+ *        not reply, so fetching stops after several timeouts.
  * See:   plan_query.h; guard G7
  */
 #include <stdio.h>
@@ -18,11 +18,11 @@
 
 #define WAIT_NS (2 * NS_PER_S)
 
-/* The config of one mirror, where it was not told. */
-static bool ask(struct plan_each *each, uint32_t at)
+/* Fetch one mirror's config if the plan lacks it. Returns false if no server replied. */
+static bool fetch_config(struct plan_each *each, uint32_t at)
 {
     const struct plan_stream *stream = &each->plan->streams[at];
-    char **raws = each->context; /* a stream of the plan each; NULL not told */
+    char **raws = each->context; /* one config for each stream of the plan; NULL if not fetched */
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct strbuf config;
@@ -53,8 +53,9 @@ static int compare(const void *a, const void *b)
     return plan_compare_names(first->account, first->stream, second->account, second->stream);
 }
 
-/* Into the rows that the facts have, in their order. */
-static void keep(struct plan_live_facts *received, const struct plan *plan, char *const *raws)
+/* Copy the new configs and those that the plan already had into received->configs, sorted. */
+static void store_configs(struct plan_live_facts *received, const struct plan *plan,
+                          char *const *raws)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
@@ -72,7 +73,7 @@ static void keep(struct plan_live_facts *received, const struct plan *plan, char
 
 void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
-    struct plan_each each = {.api = api, .plan = plan, .ask = ask};
+    struct plan_each each = {.api = api, .plan = plan, .fetch_config = fetch_config};
     size_t unread = 0, read = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         unread += plan->streams[i].is_unread ? 1 : 0;
@@ -86,7 +87,7 @@ void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_li
     if (raws != NULL && received->configs != NULL) {
         each.context = raws;
         plan_ask_each(&each, unread);
-        keep(received, plan, raws);
+        store_configs(received, plan, raws);
     }
     for (uint32_t i = 0; raws != NULL && i < plan->stream_count; i++) {
         free(raws[i]);

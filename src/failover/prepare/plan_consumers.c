@@ -1,9 +1,10 @@
 /*
- * plan_consumers.c - consumers of the streams that a plan moves, and of their mirrors.
+ * plan_consumers.c - fetch the consumers of the streams that a plan moves, and of their mirrors.
  *
- * Why:   one that is left out would lose its place, and whoever works with it. Both regions live: their
- *        streams are asked, and no sample counts.
- * Rules: a stream with all of its consumers, or nothing of it: then the plan has no steps for it.
+ * Why:   a consumer that the plan misses would lose its position and break its clients. Both
+ *        regions are up, so the streams are queried directly and cached samples are not used.
+ * Rules: a stream's consumer list is stored completely or not at all. Without the list, the plan
+ *        has no steps for that stream.
  * See:   plan_query.h; core/plan_readers.c
  */
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 
 #define NAME_BYTES 256
 
-/* Of the stream and its mirror, as api_list_consumers() tells; empty: not told. */
+/* The results of api_list_consumers(): index 0 is for the origin, index 1 for its mirror. */
 struct pair {
     struct strbuf lists[2];
     bool is_reported[2];
@@ -28,7 +29,7 @@ static const char *stream_of(const struct plan_stream *stream, int which)
     return which == 0 ? stream->origin : stream->mirror;
 }
 
-static bool ask(struct plan_each *each, uint32_t at)
+static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
 {
     const struct plan_stream *stream = &each->plan->streams[at];
     struct pair *pair = &((struct pair *)each->context)[at];
@@ -36,10 +37,11 @@ static bool ask(struct plan_each *each, uint32_t at)
     for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->is_unheard; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
-            pair->is_reported[i] = true; /* an earlier run has deleted it */
+            pair->is_reported[i] = true; /* an earlier run deleted this stream */
             continue;
         }
-        /* An old origin's may have no leader any more; their successors are on the other stream. */
+        /* An old origin's consumers may have no leader, so names alone are accepted. Their
+         * replacements are on the promoted stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
         pair->is_reported[i] =
@@ -58,7 +60,7 @@ struct rows {
     size_t capacity;
 };
 
-static bool add(struct rows *rows, const struct plan_consumer *row)
+static bool add_row(struct rows *rows, const struct plan_consumer *row)
 {
     struct plan_live_facts *received = rows->received;
     if (received->consumer_count == rows->capacity) {
@@ -74,7 +76,8 @@ static bool add(struct rows *rows, const struct plan_consumer *row)
     return true;
 }
 
-/* One of the list; one that ends with its client is passed over, as is one that is only named. */
+/* Add one consumer of the list; returns false on error. Ephemeral consumers, a mirror's internal
+ * consumers, and those of which only the name is known are skipped. */
 static bool take_row(struct rows *rows, const struct plan_consumer *stream, struct json_span info)
 {
     struct plan_consumer row = *stream;
@@ -92,7 +95,7 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
     row.raw = is_whole ? ready_text(&rows->received->consumer_texts, raw.text) : NULL;
     strbuf_destroy(&raw);
     return row.consumer != NULL && row.raw != NULL &&
-           json_get_time(info, "created", &row.created_ns) && add(rows, &row);
+           json_get_time(info, "created", &row.created_ns) && add_row(rows, &row);
 }
 
 static void take_list(struct rows *rows, const struct plan_stream *stream, int which,
@@ -104,7 +107,7 @@ static void take_list(struct rows *rows, const struct plan_stream *stream, int w
     const struct plan_consumer row = {.account =
                                           ready_text(&received->consumer_texts, stream->account),
                                       .stream = ready_text(&received->consumer_texts, name)};
-    bool is_whole = row.account != NULL && row.stream != NULL && add(rows, &row);
+    bool is_whole = row.account != NULL && row.stream != NULL && add_row(rows, &row);
     struct json_list infos = json_list(json_span_buf(list), "");
     while (is_whole && json_list_object(&infos)) {
         is_whole = take_row(rows, &row, infos.item);
@@ -128,7 +131,8 @@ static int compare(const void *a, const void *b)
 void plan_fetch_consumers(struct api *api, const struct plan *plan,
                           struct plan_live_facts *received)
 {
-    struct plan_each each = {.api = api, .plan = plan, .ask = ask};
+    struct plan_each each = {
+        .api = api, .plan = plan, .fetch_consumer_lists = fetch_consumer_lists};
     struct rows rows = {.received = received};
     size_t unheard = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {

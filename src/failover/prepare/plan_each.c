@@ -7,14 +7,14 @@
 
 #include "farshore/base/thread.h"
 
-#define ASKERS 16
-#define SILENCES_MOST ASKERS
+#define WORKERS 16
+#define TIMEOUTS_MAX WORKERS
 
-static void *ask_entry(void *context)
+static void *worker_main(void *context)
 {
     struct plan_each *each = context;
     for (unsigned at = atomic_fetch_add(&each->next, 1);
-         at < each->plan->stream_count && atomic_load(&each->silences) < SILENCES_MOST;
+         at < each->plan->stream_count && atomic_load(&each->silences) < TIMEOUTS_MAX;
          at = atomic_fetch_add(&each->next, 1)) {
         if (!each->ask(each, at)) {
             atomic_fetch_add(&each->silences, 1);
@@ -25,13 +25,13 @@ static void *ask_entry(void *context)
 
 void plan_ask_each(struct plan_each *each, size_t questions)
 {
-    pthread_t threads[ASKERS - 1]; /* and this one */
+    pthread_t threads[WORKERS - 1]; /* the calling thread is a worker too */
     size_t started = 0;
-    while (started < ASKERS - 1 && started + 1 < questions &&
-           thread_start(&threads[started], ask_entry, each, NULL) == ST_OK) {
+    while (started < WORKERS - 1 && started + 1 < questions &&
+           thread_start(&threads[started], worker_main, each, NULL) == ST_OK) {
         started++;
     }
-    (void)ask_entry(each);
+    (void)worker_main(each);
     while (started > 0) {
         pthread_join(threads[--started], NULL);
     }

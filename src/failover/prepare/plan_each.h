@@ -1,7 +1,7 @@
 /*
- * plan_each.h - a question about each stream of a plan, some at a time.
+ * plan_each.h - run a query for each stream of a plan, several in parallel.
  *
- * Over a WAN thousands of answers one after the other would take minutes.
+ * Over a WAN, thousands of sequential requests would take minutes.
  */
 #ifndef FARSHORE_FAILOVER_PLAN_EACH_H
 #define FARSHORE_FAILOVER_PLAN_EACH_H
@@ -14,13 +14,14 @@
 struct plan_each {
     struct api *api;
     const struct plan *plan;
-    /* Called for each stream, on several threads. False: nobody answered. */
+    /* Called for each stream, on several threads. Returns false if no server replied. */
     bool (*ask)(struct plan_each *each, uint32_t stream);
     void *context;
-    atomic_uint next, silences; /* begin at 0 */
+    atomic_uint next, silences; /* the next stream, and the timeouts so far; both start at 0 */
 };
 
-/* Returns when all were asked, or too many silences say that nobody answers. questions: about how many. */
+/* Returns when all streams were queried, or early after too many timeouts. `questions` estimates
+ * the number of queries, and limits the number of threads. */
 void plan_ask_each(struct plan_each *each, size_t questions);
 
 #endif

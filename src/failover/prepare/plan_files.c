@@ -20,7 +20,7 @@
 #define NAME_BYTES 256
 
 struct file {
-    char path[NAME_BYTES], account[NAME_BYTES]; /* clean */
+    char path[NAME_BYTES], account[NAME_BYTES]; /* sanitised by text_clean() */
     struct plan_config_parts parts;
 };
 
@@ -79,7 +79,8 @@ static void put_duration(struct strbuf *out, const char *name, int64_t ns)
     }
 }
 
-/* Those that plan_text.c cannot tell from the plan itself. */
+/* Write the options that the printed `farshore run` command must repeat, and that plan_text.c
+ * cannot derive from the plan. */
 static void put_options(const struct options *options, struct strbuf *out)
 {
     put_text(out, "--config", options->config);

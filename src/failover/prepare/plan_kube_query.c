@@ -32,7 +32,7 @@ struct cluster_query {
     pthread_t threads[THREADS];
     size_t thread_count;
     atomic_bool is_check_taken; /* by the one thread that sets `mismatch` */
-    struct err mismatch;        /* ST_OK: the operator's context is of this region's cluster */
+    struct err mismatch; /* ST_OK if the operator's context points to this region's cluster */
 };
 
 struct plan_kube_query {
@@ -53,7 +53,7 @@ struct probe_ctx {
 };
 
 /* Send ctx->path and ctx->body, and empty them. Unless the result is KUBE_OK, the probe's text says why. */
-static enum kube_outcome call(struct probe_ctx *ctx, enum kube_method method)
+static enum kube_outcome send_request(struct probe_ctx *ctx, enum kube_method method)
 {
     const struct kube_request request = {.method = method,
                                          .path = ctx->path.text,
@@ -106,7 +106,7 @@ static enum tri review(struct probe_ctx *ctx, const char *verb, const char *subr
     const struct kube_response *response = &ctx->response;
     strbuf_put(&ctx->path, REVIEWS);
     put_review(&ctx->step, verb, subresource, &ctx->body);
-    if (call(ctx, KUBE_POST) != KUBE_OK) {
+    if (send_request(ctx, KUBE_POST) != KUBE_OK) {
         /* A plugin that is only slow may still succeed within a step's longer timeout. */
         bool is_late = clock_mono_ns() >= ctx->cluster->query->until_ns;
         return response->status == 401 ||
@@ -141,7 +141,7 @@ static enum tri review_step(struct probe_ctx *ctx)
 static enum kube_outcome read_object(struct probe_ctx *ctx)
 {
     kube_step_put_path(&ctx->step, &ctx->path);
-    return call(ctx, KUBE_GET);
+    return send_request(ctx, KUBE_GET);
 }
 
 static enum tri dry_run(struct probe_ctx *ctx, const char *policy)
@@ -149,14 +149,15 @@ static enum tri dry_run(struct probe_ctx *ctx, const char *policy)
     const struct kube_step_input input = {.policy = policy, .token = "dry-run"};
     const char *method = kube_step_put_request(&ctx->step, &input, &ctx->path, &ctx->body);
     strbuf_put(&ctx->path, "?dryRun=All&fieldManager=farshore");
-    enum kube_outcome outcome = call(ctx, strcmp(method, "POST") == 0 ? KUBE_POST : KUBE_PATCH);
+    enum kube_outcome outcome =
+        send_request(ctx, strcmp(method, "POST") == 0 ? KUBE_POST : KUBE_PATCH);
     int status = ctx->response.status;
     bool is_refusal = (outcome == KUBE_REJECTED && status != 409 && status != 429) ||
-                      status == 500; /* which is how a webhook that is down refuses */
+                      status == 500; /* returned if an admission webhook is down */
     return outcome == KUBE_OK ? TRI_YES : is_refusal ? TRI_NO : TRI_UNKNOWN;
 }
 
-/* A Restore that failed keeps its name, so the plan takes the next one. */
+/* A failed Velero Restore still occupies its name, so the plan uses the next free name. */
 static enum tri dry_run_restore(struct probe_ctx *ctx)
 {
     struct kube_probe *probe = ctx->probe;
@@ -190,7 +191,7 @@ static enum tri dry_run_unfreeze(struct probe_ctx *ctx)
     struct json_span verb = json_member(notes, KUBE_PAUSED_BY);
     ctx->probe->was_paused_by_move = verb.length > 0 && !json_is_text(verb, "", "freeze");
     if (saved.length == 0) {
-        return dry_run(ctx, NULL); /* the same plan has yet to pause it */
+        return dry_run(ctx, NULL); /* not paused yet: an earlier step of this plan will do that */
     }
     if (!json_get_text(saved, "", policy, sizeof(policy)) ||
         !json_is_valid(json_span_text(policy)) ||
@@ -254,7 +255,8 @@ static void check_same_cluster(struct cluster_query *cluster)
                           query->until_ns, &cluster->mismatch);
 }
 
-/* Another cluster's responses say nothing about the steps. */
+/* If the operator's context points to the wrong cluster, mark that region's probes as denied. If
+ * the cluster's identity could not be verified, only note that. */
 static void apply_mismatch(const struct cluster_query *cluster)
 {
     struct kube_facts *facts = cluster->query->facts;
@@ -321,7 +323,8 @@ static void start_cluster(struct cluster_query *cluster, const struct config *co
     }
 }
 
-/* Does the action before it have another kind or region; with by_namespace, or another namespace? */
+/* True if action `at` differs from the previous one in kind or region or, with by_namespace, in
+ * namespace. */
 static bool begins_group(const struct kube_plan *kube, uint32_t at, bool by_namespace)
 {
     if (at == 0) {
@@ -333,7 +336,8 @@ static bool begins_group(const struct kube_plan *kube, uint32_t at, bool by_name
            strncmp(action->object, before->object, length) != 0;
 }
 
-/* First one action of each kind, then one of each namespace, then the rest, while there is room. */
+/* Choose up to KUBE_PROBES_MOST actions to probe: first one of each kind, then one of each
+ * namespace, then the rest. */
 static void choose_actions(struct plan_kube_query *query, const struct kube_plan *kube)
 {
     struct kube_facts *facts = query->facts;

@@ -15,9 +15,10 @@ struct plan_kube_query;
 struct plan_kube_query *plan_kube_begin(const struct config *config, const struct plan *plan);
 
 /*
- * Wait for the results, until 2 s after the start in a move and 4 s otherwise, and free the query.
+ * Wait for the results and free the query. The deadline is 4 s after the start for Kubernetes-only
+ * verbs, and 2 s for all others.
  *
- * Returns  the results, for free(); NULL if query is NULL.
+ * Returns the results, which the caller frees with free(); NULL if query is NULL.
  */
 struct kube_facts *plan_kube_finish(struct plan_kube_query *query);
 

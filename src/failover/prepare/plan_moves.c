@@ -8,7 +8,7 @@
 #include "farshore/actions/move_store.h"
 #include "plan_query.h"
 
-static bool keep_side(struct plan_live_facts *received, const struct move_side *side,
+static bool copy_side(struct plan_live_facts *received, const struct move_side *side,
                       struct move_side *out)
 {
     *out = *side;
@@ -37,8 +37,8 @@ static bool query_streams(struct api *api, struct plan_live_facts *received, siz
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count && is_whole; i++) {
         struct plan_move *move = &received->move_rows[i];
-        is_whole = keep_side(received, &pairs[i].stream_now, &move->stream) &&
-                   keep_side(received, &pairs[i].mirror_now, &move->mirror);
+        is_whole = copy_side(received, &pairs[i].stream_now, &move->stream) &&
+                   copy_side(received, &pairs[i].mirror_now, &move->mirror);
     }
     move_pairs_end(pairs, count);
     free(pairs);

@@ -26,7 +26,7 @@
 struct rows {
     struct plan_live_facts *received;
     size_t capacity;
-    bool has_failed; /* out of memory: a stream without a row must not look deleted */
+    bool has_failed; /* out of memory; a missing row must not be mistaken for a deleted stream */
 };
 
 static int compare_rows(const void *a, const void *b)
@@ -43,7 +43,7 @@ static void sort_rows(struct plan_live_facts *received)
     }
 }
 
-/* Among the first `count` rows, which are sorted. */
+/* Searches only the first `count` rows, which must be sorted. */
 static struct plan_origin *find_row(const struct plan_live_facts *received, size_t count,
                                     const char *account, const char *stream)
 {
@@ -94,7 +94,8 @@ static void take_names(struct rows *rows, const char *account, struct json_list 
     }
 }
 
-/* A stream that answers for itself names a leader; the meta leader's stand-in for a dead one does not. */
+/* Store the configs of dead streams only. A live stream's entry names a leader; the entry that the
+ * meta leader generates for a dead stream does not. */
 static void take_configs(struct rows *rows, const char *account, struct json_list *list)
 {
     struct plan_live_facts *received = rows->received;
@@ -115,7 +116,7 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
     }
 }
 
-/* All pages of STREAM.NAMES or STREAM.LIST. False: one was not answered. */
+/* Fetch all pages of STREAM.NAMES or STREAM.LIST. Returns false if any request failed. */
 static bool query_pages(struct api *api, const struct plan *plan, bool is_list, struct rows *rows,
                         const char *account)
 {
@@ -137,7 +138,7 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
     return is_answered;
 }
 
-/* `first` is the first of the plan's streams in its account that was never seen. */
+/* Query the account of plan->streams[first], which is that account's first unseen origin. */
 static void query_account(struct api *root, const struct plan *plan, uint32_t first,
                           struct rows *rows)
 {
@@ -179,7 +180,8 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* A consumer's config begins with its name, and old servers list them in any order. */
+/* Join the configs into a JSON array, sorted because old servers list consumers in any order. Each
+ * config starts with its name, so this sorts by name. */
 static char *join_sorted(char **configs, size_t count)
 {
     struct strbuf list;
@@ -196,7 +198,8 @@ static char *join_sorted(char **configs, size_t count)
     return text;
 }
 
-/* The lasting consumers' configs in a result of api_list_consumers(); NULL unless all are there. */
+/* The durable consumers' configs from a result of api_list_consumers(), as a JSON array. Returns
+ * NULL if any consumer's config is missing. */
 static char *durable_configs(const struct strbuf *list)
 {
     size_t count = 0;
@@ -257,7 +260,8 @@ static enum tri has_subject(struct api *api, const struct plan *plan, const char
     return has;
 }
 
-/* A stream that is fenced already has none of its own subjects: nothing can be checked then. */
+/* Find a subject of the --stream-config file that the stream does not have. A stream that is
+ * already fenced has none of its original subjects, so it is not checked. */
 static void check_subjects(struct api *api, const struct plan *plan,
                            const struct plan_stream *stream, struct answer *answer)
 {

@@ -1,8 +1,8 @@
 /*
- * plan_query.c - what the servers say right now of a plan: who holds the lock, who has its subjects.
+ * plan_query.c - query the servers for the lock holder and the owners of a plan's subjects.
  *
- * How:   one direct get for the lock; STREAM.NAMES for each subject, which the meta leader answers
- *        from its assignments: also for a stream whose region is dead.
+ * How:   one direct get reads the lock. STREAM.NAMES finds each subject's owner; the meta leader
+ *        answers it from its assignments, even for a stream whose region is dead.
  * See:   guard G6, G5 and G8 in docs/GUARDS.md
  */
 #include "plan_query.h"
@@ -18,7 +18,7 @@
 #define WAIT_NS (2 * NS_PER_S)
 #define SUBJECT_MOST 1024
 
-/* False without memory: what is not there is not known, and must not look like nobody's. */
+/* Returns false if out of memory. The subject must then count as unknown, not as unowned. */
 static bool add_owner(struct plan_live_facts *received, const char *account, const char *subject,
                       const char *stream)
 {
@@ -41,7 +41,8 @@ static bool add_owner(struct plan_live_facts *received, const char *account, con
     return true;
 }
 
-/* {"total":1,"streams":["ORDERS"]}, or null where nobody has it. */
+/* The reply is like {"total":1,"streams":["ORDERS"]}; "streams" is null if no stream has the
+ * subject. */
 static void take_names(struct plan_live_facts *received, const char *account, const char *subject,
                        struct json_span reply)
 {
@@ -75,9 +76,11 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
     return is_reported;
 }
 
-/* False when there is no answer: further ones would only wait as long. */
-static bool ask_subject(struct api *api, const struct plan *plan, const char *account,
-                        const char *subject, struct plan_live_facts *received)
+/*
+ * Returns false if the query failed. The caller then stops, as further queries would time out too.
+ */
+static bool query_subject(struct api *api, const struct plan *plan, const char *account,
+                          const char *subject, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     bool is_reported = plan_query_owners(api, plan, subject, &reply);
@@ -89,28 +92,29 @@ static bool ask_subject(struct api *api, const struct plan *plan, const char *ac
     return is_reported;
 }
 
-/* Its first `most` subjects. */
-static void ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
-                       size_t most, struct plan_live_facts *received)
+/* Query the owners of the stream's first `most` subjects. */
+static void query_stream_owners(struct api *api, const struct plan *plan,
+                                const struct plan_stream *stream, size_t most,
+                                struct plan_live_facts *received)
 {
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
         char subject[SUBJECT_MOST];
         if (most-- == 0 || !json_get_text(list.item, "", subject, sizeof(subject)) ||
-            !ask_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
-                         received)) {
+            !query_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
+                           received)) {
             return;
         }
     }
 }
 
-/* One stream's share of the HEAR_SUBJECTS_MOST subjects, and the answers. */
+/* One stream's share of the OWNER_SUBJECTS_MAX subjects, and the results. */
 struct owners_part {
     size_t subjects;
     struct plan_live_facts *received; /* NULL: not queried */
 };
 
-static bool ask_part(struct plan_each *each, uint32_t at)
+static bool query_part(struct plan_each *each, uint32_t at)
 {
     struct owners_part *part = &((struct owners_part *)each->context)[at];
     part->received = part->subjects > 0 ? calloc(1, sizeof(*part->received)) : NULL;
@@ -118,11 +122,12 @@ static bool ask_part(struct plan_each *each, uint32_t at)
         return true;
     }
     ready_facts_begin(&part->received->texts, alloc_heap());
-    ask_stream(each->api, each->plan, &each->plan->streams[at], part->subjects, part->received);
+    query_stream_owners(each->api, each->plan, &each->plan->streams[at], part->subjects,
+                        part->received);
     return !part->received->is_silent;
 }
 
-/* A part is taken whole or not at all: a subject with only some of its owners would look free. */
+/* Merge all of a part's rows or none: a subject with some owners missing could appear free. */
 static void take_part(struct plan_live_facts *received, struct plan_live_facts *part)
 {
     size_t before = received->owner_count;
@@ -138,17 +143,18 @@ static void take_part(struct plan_live_facts *received, struct plan_live_facts *
     free(part);
 }
 
-static void ask_streams(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+static void query_all_owners(struct api *api, const struct plan *plan,
+                             struct plan_live_facts *received)
 {
     struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
-    struct plan_each each = {.api = api, .plan = plan, .ask = ask_part, .context = parts};
+    struct plan_each each = {.api = api, .plan = plan, .ask = query_part, .context = parts};
     size_t count = 0;
     if (parts == NULL) {
         return;
     }
-    for (uint32_t i = 0; i < plan->stream_count && count < HEAR_SUBJECTS_MOST; i++) {
+    for (uint32_t i = 0; i < plan->stream_count && count < OWNER_SUBJECTS_MAX; i++) {
         struct json_list list = json_list(json_span_text(plan->streams[i].subjects), "");
-        while (count < HEAR_SUBJECTS_MOST &&
+        while (count < OWNER_SUBJECTS_MAX &&
                plan_live_facts_has_login(received, &plan->streams[i]) && json_list_string(&list)) {
             parts[i].subjects++;
             count++;
@@ -163,7 +169,7 @@ static void ask_streams(struct api *api, const struct plan *plan, struct plan_li
     free(parts);
 }
 
-static void ask_accounts(struct api *api, const char *region, struct plan_live_facts *received)
+static void query_accounts(struct api *api, const char *region, struct plan_live_facts *received)
 {
     struct api_accounts accounts;
     struct plan_logins *logins = &received->logins;
@@ -205,8 +211,8 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
     if (stream == NULL) {
-        ask_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
-        if (out->lock.state != LOCK_OURS) { /* a run tests them once, before it has the lock */
+        query_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
+        if (out->lock.state != LOCK_OURS) { /* a run tests permissions only before locking */
             api_permissions(api, plan->to != NULL ? plan->to : lock_region, &out->permissions);
             out->logins.permissions = out->permissions.rows;
             out->logins.permission_count = out->permissions.count;
@@ -216,10 +222,11 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_consumers(api, plan, out);
         plan_fetch_origins(api, plan, out);
         plan_fetch_capacity(api, plan, out);
-        ask_streams(api, plan, out);
+        query_all_owners(api, plan, out);
     } else {
-        /* One that cannot be promoted because it has many would have been fenced for nothing. */
-        ask_stream(api, plan, stream, SIZE_MAX, out);
+        /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
+         * be promoted because some owners are unknown. */
+        query_stream_owners(api, plan, stream, SIZE_MAX, out);
     }
 }
 
@@ -227,7 +234,7 @@ void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_liv
 {
     plan_live_facts_end(received);
     ready_facts_begin(&received->texts, alloc_heap());
-    ask_accounts(api, plan->to, received);
+    query_accounts(api, plan->to, received);
     plan_fetch_moves(api, plan->verb, plan->to, received);
     plan_fetch_origins(api, plan, received);
 }

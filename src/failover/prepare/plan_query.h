@@ -1,6 +1,6 @@
 /*
- * plan_query.h - what the servers say right now of a plan: who holds the lock, who has its subjects, and
- * the configs and consumers that it lacks.
+ * plan_query.h - query the servers for a plan's live facts: the lock holder, the owners of its
+ * subjects, and the configs and consumers that the model lacks.
  */
 #ifndef FARSHORE_FAILOVER_PLAN_QUERY_H
 #define FARSHORE_FAILOVER_PLAN_QUERY_H
@@ -9,86 +9,87 @@
 #include "farshore/actions/lock.h"
 #include "farshore/core/plan.h"
 
-#define HEAR_SUBJECTS_MOST 256 /* of all streams; beyond them it is asked at each step */
+#define OWNER_SUBJECTS_MAX 256 /* in total; further subjects are queried at their step */
 
-/* Zero-initialise; then each call fills it anew. */
+/* Zero-initialise; each plan_fetch() replaces the contents. Members marked "replan" are inputs of
+ * the plan, so the plan must be rebuilt after they are fetched. */
 struct plan_live_facts {
     struct lock_view lock;
     struct plan_owner *owners;
     size_t owner_count, capacity;
-    struct plan_original *configs; /* of mirrors; the plan is to be made again with them */
+    struct plan_original *configs; /* mirror configs; replan */
     size_t config_count;
-    struct plan_consumer *consumers; /* of streams that move; made again with them, too */
+    struct plan_consumer *consumers; /* of the streams that move; replan */
     size_t consumer_count;
-    struct plan_origin *origins; /* that the model never saw; made again with them, too */
+    struct plan_origin *origins; /* origins that the model never saw; replan */
     size_t origin_count;
     struct plan_room room;
-    struct plan_moves moves;     /* made again with them, too */
-    struct plan_move *move_rows; /* of moves */
-    struct kube_facts *kube; /* of plan_kube_finish(), set by the caller; made again with it, too */
-    struct plan_usage *usages;          /* of room */
-    const char *lock_region;            /* as it was given */
-    struct plan_logins logins;          /* made again with them, too */
-    const char **keys;                  /* of logins */
-    struct api_permissions permissions; /* of logins */
-    bool is_silent;                     /* who has a subject was asked, and nobody said */
-    struct ready_facts texts;           /* keeps what owners and configs point to */
+    struct plan_moves moves;            /* unfinished moves; replan */
+    struct plan_move *move_rows;        /* storage for `moves` */
+    struct kube_facts *kube;            /* the caller sets it from plan_kube_finish(); replan */
+    struct plan_usage *usages;          /* storage for `room` */
+    const char *lock_region;            /* as passed to plan_fetch() */
+    struct plan_logins logins;          /* replan */
+    const char **keys;                  /* storage for `logins` */
+    struct api_permissions permissions; /* storage for `logins` */
+    bool is_silent;                     /* a query for a subject's owner failed */
+    struct ready_facts texts;           /* owns the strings of `owners` and `configs` */
     struct ready_facts consumer_texts;
 };
 
 /*
- * Ask by reads alone, a few milliseconds each.
+ * Fetch the facts with read-only requests, which take a few milliseconds each.
  *
- * lock_region  by whose connection the lock is asked for; NULL any.
- * run          whose lock is ours; NULL nobody's.
- * stream       whose subjects, however many; NULL all of the plan, and its configs.
- * Thread       any but the loop's, unless it does not run.
+ * lock_region  the region whose connection is used to read the lock; NULL for any.
+ * run          the run whose lock counts as ours; NULL for none.
+ * stream       fetch only the lock and the owners of all of this stream's subjects; NULL fetches
+ *              everything for the whole plan.
+ * Thread       any, but not the event loop's while the loop runs.
  */
 void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
                 const struct plan_stream *stream, struct plan_live_facts *out);
 void plan_live_facts_end(struct plan_live_facts *received);
 
 /*
- * Ask for the configs that the plan lacks (plan_stream.is_unread) and keep those that it was made with.
- * plan_fetch() of a whole plan does so, too. heard has no configs yet, and its texts are begun.
+ * Fetch the configs that the plan lacks (plan_stream.is_unread), and copy those that it has.
+ * plan_fetch() calls this for a whole plan. `received` must have no configs yet, and its `texts`
+ * must be initialised.
  */
 void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* The same for consumers (plan_stream.is_unheard). Where it lacks none, none are asked for. */
+/* Fetch the consumers that the plan lacks (plan_stream.is_unheard), if there are any. */
 void plan_fetch_consumers(struct api *api, const struct plan *plan,
                           struct plan_live_facts *received);
 
-/*
- * Query the meta leader about the origins that the model never saw (plan_stream.unseen). plan_fetch() of
- * a whole plan does so, too. heard has its logins and no origins yet.
- */
+/* Query the meta leader about origins that the model never saw (plan_stream.unseen). plan_fetch()
+ * calls this for a whole plan. `received` must have its logins, and no origins yet. */
 void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* What the standby has room for, if the plan keeps names. plan_fetch() of a whole plan does so, too. */
+/* Fetch the standby's free capacity, if the plan keeps stream names. Part of plan_fetch(). */
 void plan_fetch_capacity(struct api *api, const struct plan *plan,
                          struct plan_live_facts *received);
 
-/* The unfinished moves, if they concern the verb. plan_fetch() of a whole plan does so, too. */
+/* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
                       struct plan_live_facts *received);
 
-/* Only what the model cannot know of a plan's streams: unseen origins and moves. Fills heard anew. */
+/* Replace `received` with only the logins, the unseen origins and the unfinished moves. */
 void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* Consumers that were asked for once go on to what was heard next, unless that has its own. */
+/* Move the consumer lists from `from` to `to`, unless `to` already has some. */
 void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *to);
 
-/* Is one of the logins in the stream's account? */
+/* True if the operator has a login for the stream's account. */
 bool plan_live_facts_has_login(const struct plan_live_facts *received,
                                const struct plan_stream *stream);
 
-/* Is the plan to be made again with what was heard? */
+/* True if the plan must be rebuilt to include the fetched facts. */
 bool plan_live_facts_more(const struct plan_live_facts *received);
 
-/* Into the facts, which borrow them. */
+/* Point `facts` at the fetched data. Nothing is copied, so `received` must outlive that use. */
 void plan_take_live_facts(const struct plan_live_facts *received, struct plan_facts *facts);
 
-/* STREAM.NAMES of one subject. False: there is no answer. */
+/* Send STREAM.NAMES for one subject. Returns false without a successful reply. */
 bool plan_query_owners(struct api *api, const struct plan *plan, const char *subject,
                        struct api_reply *reply);
 

@@ -1,5 +1,6 @@
 /*
- * plan_request.h - what the command lines of `plan` and `run` ask for, and what they know at once.
+ * plan_request.h - the request that `plan` or `run` gets from its command line, and the facts that
+ * need no server.
  */
 #ifndef FARSHORE_FAILOVER_PLAN_REQUEST_H
 #define FARSHORE_FAILOVER_PLAN_REQUEST_H
@@ -18,15 +19,16 @@ struct plan_asked {
     struct plan_request request;
     const char *streams[PLAN_STREAMS_MOST];
     struct plan_waiver waivers[OPTIONS_LIST];
-    char *names; /* the words of --streams */
+    char *names; /* storage for the names of --streams */
     struct plan_files *files;
-    struct custom_problems problems; /* of request.custom */
+    struct custom_problems problems; /* errors found in request.custom */
 };
 
 /*
- * Read verb, streams, recipe and waivers; then, against a configuration, the regions and keep_names.
+ * plan_ask() parses the verb, streams, recipe and waivers. plan_ask_config() then resolves the
+ * regions and keep_names against the configuration.
  *
- * Returns  ST_OK; ST_INVALID with the message for the user.
+ * Both return ST_OK, or ST_INVALID with a message for the user.
  */
 enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err);
 enum fs_status plan_ask_config(const struct options *options, const struct config *config,
@@ -39,22 +41,19 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config);
 /* failover.priority; it borrows from the configuration. */
 struct stream_priority plan_priority_of(const struct config *config);
 
-/* How long to observe at most: --for, or long enough for what the plan is asked to believe. */
+/* The longest time to observe before planning: --for, or a default that suits the options. */
 int64_t plan_look_ns(const struct options *options);
 
-/* What this machine knows beside the options. Zero-initialise but for cluster; plan_here_end() frees. */
+/* Facts from this machine's disk. Zero-initialise, set `cluster`; free with plan_here_end(). */
 struct plan_here {
-    char cluster[PAST_CLUSTER_BYTES]; /* whose runs count: plan_past_cluster() */
+    char cluster[PAST_CLUSTER_BYTES]; /* only this deployment's runs count: plan_past_cluster() */
     struct place journal;
     struct plan_past past;
 };
 void plan_here_end(struct plan_here *here);
 
-/*
- * What the options and this machine's disk say; all else is marked as not queried.
- *
- * at_ns  UTC, now.
- */
+/* Fill `out` from the options and this machine's disk, and mark all other facts as not queried.
+ * `at_ns` is the current UTC time. */
 void plan_take_facts(const struct options *options, const struct plan_asked *asked, int64_t at_ns,
                      struct plan_here *here, struct plan_facts *out);
 

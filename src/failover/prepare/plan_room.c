@@ -1,7 +1,7 @@
 /*
- * plan_room.c - query how much room the standby's servers and the streams' accounts have left.
+ * plan_room.c - query the free capacity of the standby's servers and of the streams' accounts.
  *
- * See: plan_query.h; guard G34
+ * See:   plan_query.h; guard G34
  */
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +47,8 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
     return count;
 }
 
-static void hear_servers(struct api *api, const char *region, int64_t wanted,
-                         struct plan_live_facts *received)
+static void query_server_capacity(struct api *api, const char *region, int64_t wanted,
+                                  struct plan_live_facts *received)
 {
     struct strbuf list;
     strbuf_init(&list, alloc_heap());
@@ -62,8 +62,8 @@ static void hear_servers(struct api *api, const char *region, int64_t wanted,
     strbuf_destroy(&list);
 }
 
-static void hear_account(struct api *api, const char *region, const struct plan_stream *stream,
-                         struct plan_live_facts *received)
+static void query_account_usage(struct api *api, const char *region,
+                                const struct plan_stream *stream, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     const struct api_request request = {.region = region, .subject = "$JS.API.INFO"};
@@ -101,9 +101,9 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_l
         const struct plan_stream *stream = &plan->streams[i];
         if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
             plan_live_facts_has_login(received, stream)) {
-            hear_account(api, plan->to, stream, received);
+            query_account_usage(api, plan->to, stream, received);
         }
         account = stream->account;
     }
-    hear_servers(api, plan->to, plan->standby_servers, received);
+    query_server_capacity(api, plan->to, plan->standby_servers, received);
 }

@@ -1,7 +1,7 @@
 /*
- * plan_tails.c - what only fenced streams have: counted for a plan, or written to a file.
+ * plan_tails.c - count or export the messages that exist only in fenced streams.
  *
- * Rules: messages are people's data: the file is its owner's alone, and no other one is ever written over.
+ * Rules: messages are user data, so only its owner can read the file. No file is overwritten.
  * See:   include/farshore/actions/tail.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "plan_tails.h"

@@ -7,16 +7,19 @@
 #include "farshore/actions/api.h"
 #include "farshore/core/plan.h"
 
-/* Count the tails of all streams that the plan copies, and give them to it; NULL when there are none.
- * plan_tails_end() frees them: the plan must not be printed any more. */
+/*
+ * Count the tail (messages that only the fenced origin has) of each stream that the plan copies,
+ * and attach the counts to the plan; NULL if there are none. Do not print the plan after
+ * plan_tails_end() has freed them.
+ */
 struct plan_tail *plan_tails_count(struct api *api, struct plan *plan);
 void plan_tails_end(struct plan *plan, struct plan_tail *tails);
 
 /*
- * Write what the successors lack to a new file, and say how much of each stream on standard output.
- * The name appears with the first byte; what was written stays there when it fails later.
+ * Write the messages that the promoted streams lack to a new file, and print each stream's count.
+ * If the export fails midway, the partial file remains.
  *
- * Returns  ST_OK; else err says why, ST_IO also for a file that is there already.
+ * Returns ST_OK, or an error in err; ST_IO also if the file already exists.
  */
 enum fs_status plan_tails_export(struct api *api, const struct plan *plan, const char *path,
                                  struct err *err);

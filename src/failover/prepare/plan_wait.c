@@ -1,8 +1,8 @@
 /*
- * plan_wait.c - wait for the hold, for a meta leader, and for the configs of unseen origins.
+ * plan_wait.c - wait for the hold-down time, a meta leader, and the configs of unseen origins.
  *
- * Facts: a server flags a peer offline 150 s after its last STATSZ, and looks for such peers every 90 s.
- * Rules: waiting decides nothing. When it ends, for whatever reason, the guards judge as always.
+ * Facts: a server flags a peer offline 150 s after its last STATSZ, and checks every 90 s.
+ * Rules: however the wait ends, the guards are evaluated as usual afterwards.
  * See:   plan_wait.h; docs/OPERATIONS.md "Without an observer"
  */
 #include "plan_wait.h"
@@ -22,10 +22,10 @@
 #include "farshore/core/plan_pending.h"
 #include "session/run_history.h"
 
-#define FLAGGED_NS (245 * NS_PER_S) /* after a crash, at the latest */
-#define SETTLE_NS (15 * NS_PER_S)   /* for a verdict, or a round of stream configs */
+#define FLAGGED_NS (245 * NS_PER_S) /* longest time until a crashed peer is flagged offline */
+#define SETTLE_NS (15 * NS_PER_S)   /* wait for a verdict, or for one poll of stream configs */
 #define ELECTION_NS (30 * NS_PER_S)
-#define REPEAT_NS (30 * NS_PER_S) /* between two lines that say the same */
+#define REPEAT_NS (30 * NS_PER_S) /* interval for repeating a progress line */
 #define PAUSE_NS (500 * NS_PER_MS)
 
 enum reason {
@@ -61,7 +61,7 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
         bool is_holding = pending->hold_left_ns >= 0;
         int64_t most_ns = SETTLE_NS + (is_holding ? wait->config->verdict.hold_ns : 0);
         if (waited_ns >= most_ns) {
-            return 0; /* the plan stops for the verdict, whatever else comes */
+            return 0; /* the verdict's guard will stop the plan, so further waiting is useless */
         }
         reasons |= is_holding ? FOR_HOLD : FOR_VERDICT;
     }
@@ -141,7 +141,7 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     if (reasons == 0 && kube_plan_is_pending(model, wait->plan, now_ns - wait->begin_ns)) {
         reasons = FOR_KUBERNETES;
     }
-    /* In the middle of a move the model may know no stream, but the records do. */
+    /* During an unfinished move the model may know no stream, so fetch the move records first. */
     bool lacks_moves = wait->polls == 0 && wait->api != NULL && wait->plan->lack != NULL &&
                        verb_has(wait->request->verb, VERB_CHANGES_ROLES);
     wait->is_over = reasons == 0 && !lacks_moves;
@@ -164,7 +164,7 @@ void plan_wait_poll(struct plan_wait *wait)
     for (uint32_t i = 0; i < wait->plan->stream_count; i++) {
         has_unseen = has_unseen || wait->plan->streams[i].unseen.is_unseen;
     }
-    /* Nothing new can come before a peer is flagged offline. */
+    /* A repeated query returns nothing new until the meta leader has flagged a peer offline. */
     bool is_stale = wait->received.origin_count == 0 || wait->plan->has_offline_peer;
     if ((wait->polls == 1 || (has_unseen && is_stale)) && wait->api != NULL) {
         plan_fetch_unseen(wait->api, wait->plan, &wait->received);
@@ -180,7 +180,7 @@ void plan_wait_end(struct plan_wait *wait)
 
 /* ---- for a caller that runs the loop ---- */
 
-struct polling {
+struct poll_ctx {
     struct plan_wait *wait;
     struct ev_loop *loop;
     ev_async done;
@@ -188,9 +188,9 @@ struct polling {
 
 static void *poll_entry(void *context)
 {
-    struct polling *polling = context;
-    plan_wait_poll(polling->wait);
-    ev_async_send(polling->loop, &polling->done);
+    struct poll_ctx *poll_ctx = context;
+    plan_wait_poll(poll_ctx->wait);
+    ev_async_send(poll_ctx->loop, &poll_ctx->done);
     return NULL;
 }
 
@@ -201,8 +201,9 @@ static void on_polled(struct ev_loop *loop, ev_async *done, int events)
     ev_break(loop, EVBREAK_ALL);
 }
 
-/* False: the model does not know yet which servers these are. */
-static bool publish_heirs(struct session *session)
+/* Publish the promoted streams that local journals record. Returns false if the model has not yet
+ * identified the deployment. */
+static bool publish_successors(struct session *session)
 {
     char folder[PLACE_BYTES];
     char cluster[PAST_CLUSTER_BYTES];
@@ -219,22 +220,22 @@ static bool publish_heirs(struct session *session)
 void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct session *session,
                        const bool *is_interrupted)
 {
-    struct polling polling = {.wait = wait, .loop = loop};
+    struct poll_ctx poll_ctx = {.wait = wait, .loop = loop};
     pthread_t thread;
-    bool has_heirs = publish_heirs(session);
-    ev_async_init(&polling.done, on_polled);
-    ev_async_start(loop, &polling.done);
+    bool has_successors = publish_successors(session);
+    ev_async_init(&poll_ctx.done, on_polled);
+    ev_async_start(loop, &poll_ctx.done);
     plan_wait_check(wait, session_model(session));
     while (!wait->is_over && !*is_interrupted &&
-           thread_start(&thread, poll_entry, &polling, NULL) == ST_OK) {
+           thread_start(&thread, poll_entry, &poll_ctx, NULL) == ST_OK) {
         ev_run(loop, 0);
         pthread_join(thread, NULL);
-        has_heirs = has_heirs || publish_heirs(session);
+        has_successors = has_successors || publish_successors(session);
         plan_wait_check(wait, session_model(session));
         if (wait->news[0] != '\0') {
             fprintf(stderr, "farshore: %s\n", wait->news);
         }
     }
-    ev_async_stop(loop, &polling.done);
+    ev_async_stop(loop, &poll_ctx.done);
     plan_wait_end(wait);
 }

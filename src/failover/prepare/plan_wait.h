@@ -24,16 +24,16 @@ struct ev_loop;
 
 struct plan_wait {
     bool is_over;
-    char news[512]; /* of the last check: what it waits for, when that is worth a line; else "" */
+    char news[512]; /* what the last check waits for, as a line to print; "" if none is due */
 
     const struct options *options;
     const struct config *config;
     const struct plan_request *request;
-    struct api *api; /* NULL: no login, so no config can come */
+    struct api *api; /* NULL without a login; configs cannot be fetched then */
     struct plan *plan;
     struct plan_live_facts received;
     int64_t begin_ns, printed_ns; /* monotonic */
-    unsigned polls, printed;      /* printed: the reasons of the last news */
+    unsigned polls, printed;      /* printed: the `enum reason` bits of the last line */
 };
 
 /* All arguments outlive the wait. */
@@ -44,16 +44,17 @@ void plan_wait_begin(struct plan_wait *wait, const struct options *options,
 /* Set is_over and news. Thread: the loop's. */
 void plan_wait_check(struct plan_wait *wait, const struct model *model);
 
-/* Pause, and query the servers. Thread: not the loop's, which must keep observing. */
+/* Sleep briefly, then query the servers. Do not call it on the event loop's thread. */
 void plan_wait_poll(struct plan_wait *wait);
 
 void plan_wait_end(struct plan_wait *wait);
 
 /*
- * All of the above for `plan`, whose thread runs the loop itself; news go to standard error. First the
- * session learns what this machine's journals know about promoted streams.
+ * Run the whole wait for `farshore plan`, whose thread runs the event loop, and print progress to
+ * standard error. It first publishes to the session the promoted streams that this machine's
+ * journals record.
  *
- * is_interrupted  set by a watcher of the loop, which also breaks it.
+ * is_interrupted  set by a watcher of the loop, which also breaks the loop.
  */
 void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct session *session,
                        const bool *is_interrupted);

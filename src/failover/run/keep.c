@@ -1,8 +1,8 @@
 /*
- * keep.c - a run starts its keeper: a process that neither the run's end nor its terminal's touches.
+ * keep.c - start the fence watchdog, a process that outlives the run and its terminal.
  *
- * How:   `farshore keep --detach RUN` prints the number of the process that goes on, and ends.
- * Rules: this is called on a run's thread, where signals are blocked: the keeper takes them again.
+ * How:   `farshore keep --detach RUN` forks, prints the background process's id, and exits.
+ * Rules: the run's thread blocks all signals, so the child's signal mask and handlers are reset.
  * See:   command_keep.c
  */
 #include "keep.h"
@@ -20,8 +20,8 @@
 #include "config/disk_check.h"
 #include "farshore/base/number.h"
 
-/* Returns 0 when it did not start. */
-static pid_t start(char *const arguments[], int out_fd)
+/* Returns the child's process id, or 0 if it did not start. */
+static pid_t spawn_self(char *const arguments[], int out_fd)
 {
     pid_t child = 0;
     sigset_t none, all;
@@ -45,8 +45,10 @@ static pid_t start(char *const arguments[], int out_fd)
     return child;
 }
 
-/* The number that it prints; 0 when it ended otherwise. */
-static int64_t hear(pid_t child, int in_fd)
+/*
+ * Wait for the child to exit. Returns the watchdog's process id that it printed, or 0 on failure.
+ */
+static int64_t read_watchdog_pid(pid_t child, int in_fd)
 {
     char words[NUMBER_TEXT_BYTES + 1] = "";
     int64_t number = 0;
@@ -67,9 +69,9 @@ long keep_leave(const struct config *config, const char *run, char *text, size_t
     char *arguments[] = {(char[]){"farshore"}, (char[]){"--config"},   path, (char[]){"keep"},
                          (char[]){"--detach"}, (char *)(uintptr_t)run, NULL};
     if (realpath(config->path, path) != NULL && pipe2(ends, O_CLOEXEC) == 0) {
-        pid_t child = start(arguments, ends[1]);
+        pid_t child = spawn_self(arguments, ends[1]);
         (void)close(ends[1]);
-        number = child > 0 ? hear(child, ends[0]) : 0;
+        number = child > 0 ? read_watchdog_pid(child, ends[0]) : 0;
         (void)close(ends[0]);
     }
     if (number > 0) {

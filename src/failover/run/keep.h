@@ -1,5 +1,5 @@
 /*
- * keep.h - leave `farshore keep RUN` behind, as a process of its own.
+ * keep.h - start the fence watchdog, `farshore keep RUN`, as a detached process.
  */
 #ifndef FARSHORE_FAILOVER_KEEP_H
 #define FARSHORE_FAILOVER_KEEP_H
@@ -9,11 +9,9 @@
 #include "config/config_types.h"
 
 /*
- * Start it and wait until it has begun.
+ * Start the watchdog and wait until it runs. `text` receives the outcome, for the operator.
  *
- * text  what came of it, for people.
- *
- * Returns  its process; 0 when it did not begin: the run goes on all the same.
+ * Returns the process id, or 0 if it did not start; the run continues in either case.
  */
 long keep_leave(const struct config *config, const char *run, char *text, size_t text_bytes);
 

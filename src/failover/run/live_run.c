@@ -1,8 +1,8 @@
 /*
- * live_run.c - a run's thread and the mailbox between it and the loop.
+ * live_run.c - a run's thread, and the queue through which it calls functions on the event loop.
  *
- * Rules: the loop answers the questions that wait and goes on; each thread waits for its answer. Whoever
- *        waits for the thread's end on the loop's thread goes on answering, or both would wait for ever.
+ * Rules: a thread that queues a call blocks until the loop has run it. While live_run_free() waits
+ *        for the run's thread, it must keep serving the queue, or both would deadlock.
  * See:   live_run.h; live_run_thread.c has what the thread does
  */
 #include "live_run.h"
@@ -12,7 +12,7 @@
 #include "farshore/base/thread.h"
 #include "live_run_impl.h"
 
-/* On the stack of the thread that asks. */
+/* One queued call. It lives on the stack of the thread that waits for it. */
 struct live_question {
     struct live_question *next;
     void (*ask)(struct live_run *live, void *context);
@@ -38,8 +38,9 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
     pthread_cond_destroy(&own.answered);
 }
 
-/* Called and left with the mutex held. Questions that come meanwhile wait for the next call. */
-static void answer(struct live_run *live)
+/* Run the queued calls; those added meanwhile wait for the next round. The mutex is held on entry
+ * and on return. */
+static void run_queued_calls(struct live_run *live)
 {
     struct live_question *question = live->first;
     live->first = live->last = NULL;
@@ -54,7 +55,7 @@ static void answer(struct live_run *live)
     }
 }
 
-static void *work(void *context)
+static void *run_thread_main(void *context)
 {
     struct live_run *live = context;
     live_run_work(live);
@@ -71,7 +72,7 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
     struct live_run *live = mail->data;
     (void)events;
     pthread_mutex_lock(&live->mutex);
-    answer(live);
+    run_queued_calls(live);
     bool has_ended = live->has_ended;
     pthread_mutex_unlock(&live->mutex);
     if (has_ended) {
@@ -105,7 +106,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
     ev_async_init(&live->mail, on_mail);
     live->mail.data = live;
     ev_async_start(order->loop, &live->mail);
-    enum fs_status status = thread_start(&live->thread, work, live, err);
+    enum fs_status status = thread_start(&live->thread, run_thread_main, live, err);
     if (status != ST_OK) {
         ev_async_stop(order->loop, &live->mail);
         pthread_cond_destroy(&live->moved);
@@ -133,7 +134,7 @@ void live_run_free(struct live_run *live)
     live_run_stop(live);
     pthread_mutex_lock(&live->mutex);
     while (!live->has_ended) {
-        answer(live);
+        run_queued_calls(live);
         if (!live->has_ended && live->first == NULL) {
             pthread_cond_wait(&live->moved, &live->mutex);
         }

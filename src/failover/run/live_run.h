@@ -1,14 +1,14 @@
 /*
- * live_run.h - a plan that is run beside a live session: the same in `farshore run` and in the console.
+ * live_run.h - execute a plan alongside a live session, for `farshore run` and for the console.
  *
- * The run has a thread of its own, which asks, locks, writes its journal and sends; the loop only
- * answers what it asks (plan and guards on the live model) and is never waited for longer than that.
- * Each state of the run and of its steps is an event on the session's bus before a hook hears of it:
- * whatever is drawn comes from the model (core/view_run.h, RUN_HERE).
+ * Each run has its own thread, which queries the servers, takes the lock, writes the journal and
+ * sends the requests. The event loop only builds the plan and evaluates guards on the live model
+ * when that thread asks it to.
+ * Every state change of the run or a step is published on the session's bus before a hook is
+ * called, so screens draw from the model alone (core/view_run.h, RUN_HERE).
  *
- *   live_run_begin() … told(), told() … ended(): then live_run_free()
- *
- * Thread  the loop's for everything here, hooks too.
+ * Call order: live_run_begin(), on_progress() repeatedly, ended(), live_run_free().
+ * All functions and hooks run on the event loop's thread, unless noted.
  */
 #ifndef FARSHORE_FAILOVER_LIVE_RUN_H
 #define FARSHORE_FAILOVER_LIVE_RUN_H
@@ -22,21 +22,21 @@
 
 struct live_run;
 
-/* A stream that failed, or whose fence was taken back. */
+/* A stream that failed, or whose fence was reverted. */
 struct live_run_stream {
-    char *stream; /* as in the ids of its steps */
-    char *step;   /* at which it stopped */
+    char *stream; /* the name as it appears in step ids */
+    char *step;   /* id of the step at which the stream stopped */
     char *text;
 };
 
 struct live_run_end {
     enum run_result result; /* REFUSED: nothing was sent, but see has_created */
-    const char *run;        /* its id; "" it came to none */
+    const char *run;        /* the run's id; "" if none was assigned */
     const char *text;
-    long keeper;        /* process that was left behind to fence again; 0 none */
-    const char *remedy; /* of the guard that stopped it; NULL: no guard did */
+    long keeper;        /* process id of the fence watchdog; 0 if none */
+    const char *remedy; /* advice of the guard that stopped the run; NULL if no guard did */
     bool has_created;   /* the step `setup` created one of farshore's own streams */
-    bool is_virtual;    /* its plan was a failover of virtual streams */
+    bool is_virtual;    /* the plan was a failover of virtual streams */
     const struct live_run_stream *unfinished;
     size_t unfinished_count;
 };
@@ -46,87 +46,88 @@ const char *live_run_end_suffix(const struct live_run_end *end);
 
 struct live_run_hooks {
     void *context;
-    /* A step begins, or has ended. NULL: nobody listens. */
+    /* Called when a step begins or ends. May be NULL. */
     void (*on_progress)(void *context, const struct run_news *news);
-    /* A line for the operator: what the run waits for before it plans (plan_wait.h), or a guard's finding
-     * that it accepts or is refused for. NULL: it never waits. */
+    /* Receives a line for the operator: what the run waits for before planning (plan_wait.h), or a
+     * guard finding that is waived or blocks the run. If NULL, the run plans without waiting. */
     void (*waiting)(void *context, const char *text);
-    /* The last call; live_run_free() may be called in it. */
+    /* The last hook to be called. It may call live_run_free(). */
     void (*ended)(void *context, const struct live_run_end *end);
 };
 
-/*
- * What a move of `drill canary` borrows from the rehearsal, which was confirmed as a whole. Such a run
- * publishes neither its state nor its journal.
- */
+/* A move within `drill canary` uses the drill's permit and lock, because the drill was confirmed as
+ * a whole. Such a run publishes neither its state nor its journal. */
 struct live_run_canary {
     const struct permit *permit;
     struct lock *lock;
-    const char *run;    /* that holds the lock */
+    const char *run;    /* id of the run that holds the lock */
     const char *folder; /* for the journal */
 };
 
-/* What is run. All that it points to lives until ended(). */
+/* The parameters of a run. Everything that they point to must stay valid until ended(). */
 struct live_run_order {
     struct ev_loop *loop;
-    struct session *session; /* started, and long enough ago to know something */
+    struct session *session; /* must have run long enough to know the deployment */
     const struct config *config;
-    /* Only these are looked at: reason, confirm (the sentence as it was typed), hash (NULL: any),
-     * assert_death, waive, parallel; with a story also skip and reread. */
+    /* Used here: reason, confirm (the typed confirmation phrase), hash (NULL accepts any plan),
+     * assert_death, waive and parallel; for a resumed run also skip and reread. */
     const struct options *options;
     struct plan_asked *asked;     /* verb, regions, streams, waivers */
-    struct journal_state *logged; /* go on with this one: live_run_find(); NULL: a new run */
-    /* The waived reasons that a form showed (guard_accepted_print()); NULL: those of the run's own plan. */
+    struct journal_state *logged; /* the run to resume, from live_run_find(); NULL for a new run */
+    /* The waived findings that the form showed (guard_accepted_print()). If NULL, waivers cover the
+     * findings of the plan that the run builds. */
     const char *shown;
     const struct live_run_canary *canary; /* NULL: an ordinary run */
     struct live_run_hooks hooks;
 };
 
 /*
- * Begin. Plan and guards are made anew; whatever they refuse comes by ended().
+ * Start the run's thread, which rebuilds the plan and re-evaluates the guards. A refusal is
+ * reported through ended().
  *
- * Returns  ST_OK; ST_NO_MEMORY or ST_IO: there will be no ended().
+ * Returns ST_OK; or ST_NO_MEMORY or ST_IO, in which case ended() is never called.
  */
 enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
                               struct err *err);
 
-/* Stop after the steps in progress. It can go on later. Also from a signal's watcher. */
+/* Stop after the steps in progress; the run can be resumed. A signal watcher may call this. */
 void live_run_stop(struct live_run *live);
 
-/* Free it. One that still runs is stopped and waited for: as long as its step takes. NULL is fine. */
+/* Free the run; NULL is allowed. An active run is stopped first, which blocks until its current
+ * steps end. */
 void live_run_free(struct live_run *live);
 
 /* ---- runs that were interrupted ---- */
 
-/* If this machine has no journal of the run, get it from the servers. Waits; nats_lib_open() came first. */
+/* Download the run's journal from the servers if this machine has none. This blocks, and needs an
+ * earlier nats_lib_open(). */
 enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err);
 
 /*
- * Read a run's journal on this machine, and put its verb and regions into asked.
+ * Read the local journal of the run with id `run`, and copy its verb and regions into `asked`. Free
+ * *out with journal_state_free(), but not before ended().
  *
- * run  its id.
- * Returns  ST_OK: journal_state_free() gives it back, after ended(); ST_NOT_FOUND; ST_CORRUPT;
- *          ST_INVALID for a run that this program cannot go on with.
+ * Returns ST_OK; ST_NOT_FOUND; ST_CORRUPT; ST_INVALID if this program cannot resume the run.
  */
 enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_state **out,
                              struct err *err);
 
-/* Tell a session's bus of such a run: STOPPED, with its steps. For a console that starts. */
+/* Publish an interrupted run and its steps on the bus as STOPPED. A console does so at startup. */
 void live_run_emit_journal(struct session *session, const struct journal_state *logged);
 
 /*
- * End such a run where it stopped: it never goes on. Only its journal is written, nothing is sent; then
- * a session is told.
+ * Abandon an interrupted run, so that it cannot be resumed. This only writes the local journal and
+ * sends nothing. Call live_run_emit_given_up() afterwards.
  *
- * who      of it only operator_ and host are written.
- * out      the run as it was: journal_state_free().
- * Returns  ST_OK; ST_REFUSED while another process makes it; ST_INVALID when it has ended; ST_IO;
- *          ST_NOT_FOUND; ST_CORRUPT.
- * Thread   any, as for live_run_find(): the disk may let it wait.
+ * who      only its operator_ and host are written.
+ * out      the run's state before this call; free it with journal_state_free().
+ * Returns  ST_OK; ST_REFUSED while another process executes the run; ST_INVALID if the run has
+ *          ended; ST_IO; ST_NOT_FOUND; ST_CORRUPT.
+ * Thread   any, like live_run_find(); it may block on the disk.
  */
 enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
                                 struct journal_state **out, struct err *err);
-/* One that another process has ended since: as its journal says by now. */
+/* Publish the final state, taken from its journal, of a run that another process has ended. */
 void live_run_emit_ended(struct session *session, const struct journal_state *logged);
 void live_run_emit_given_up(struct session *session, const struct journal_state *logged);
 

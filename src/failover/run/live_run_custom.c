@@ -14,7 +14,7 @@ static bool is_call(const struct plan_step *step)
     return step->kind == DO_COMMAND || step->kind == DO_HTTP;
 }
 
-/* By its name, or by its id as a run prints it. */
+/* True for a command or HTTP step whose configured name or step id is `name`. */
 static bool is_named(const struct plan_step *step, const char *name)
 {
     return is_call(step) &&

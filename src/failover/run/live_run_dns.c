@@ -1,12 +1,13 @@
 /*
- * live_run_dns.c - a flip as users see it: what the zone's servers answer, and who is there by that name.
+ * live_run_dns.c - confirm a DNS flip as clients see it.
  *
- * Why:   a provider that has the new values says nothing of its secondaries, nor of who answers at them.
- * How:   the live model knows what each server of the zone told last. Once all that answer have the new values, the
- *        region's own probe of the name, which is pinned to its address, is made once more without its pin.
- * Rules: a server that does not answer holds nothing up: it may have died with the old region. What comes by the
- *        name is said and decides nothing, for an old answer in this machine's resolver may still lead elsewhere.
- * See:   live_run.h; core/guard_dns.c asks the same at the pinned address before
+ * Why:   a provider's API may show the new values before the zone's name servers return them.
+ * How:   the model has each authoritative server's last answer. When all responding servers return
+ *        the new values, the region's HTTP probe is sent once by name instead of to its pinned
+ *        address.
+ * Rules: a name server that does not respond is ignored, as it may have died with the old region.
+ *        The probe's result is only reported, because the local resolver may cache the old address.
+ * See:   live_run.h; core/guard_dns.c checks the pinned address before the flip
  */
 #include "live_run_dns.h"
 
@@ -21,7 +22,7 @@
 
 #define ADDRESS_BYTES 512
 #define ANSWER_BYTES ((size_t)65536)
-#define RECORDS_MOST 128 /* as many as the model watches */
+#define RECORDS_MOST 128 /* the number of records that the model can watch */
 
 static const struct config_probe *find_probe(const struct config *config, const char *region,
                                              const char *name)
@@ -39,7 +40,7 @@ static const struct config_probe *find_probe(const struct config *config, const 
     return NULL;
 }
 
-static void ask(const struct config_probe *probe, char *text, size_t text_bytes)
+static void probe_by_name(const struct config_probe *probe, char *text, size_t text_bytes)
 {
     struct http_call_answer answer = {0};
     const struct http_call_request request = {.method = "GET",
@@ -64,15 +65,15 @@ static void ask(const struct config_probe *probe, char *text, size_t text_bytes)
 
 /* ---- the zone's servers ---- */
 
-struct serving {
+struct dns_check {
     const struct record_change *changes;
     size_t count;
     struct dns_servers_view servers;
-    const char *unchecked; /* why DNS cannot show one of the changes; NULL */
+    const char *unchecked; /* why DNS answers cannot confirm a change; NULL if they can */
 };
 
-/* As the model has it: joined by blanks. */
-static const char *join(const struct record_set *set, struct strbuf *out)
+/* Join the values with spaces, which is the form that the model stores. */
+static const char *join_values(const struct record_set *set, struct strbuf *out)
 {
     strbuf_init(out, alloc_heap());
     for (size_t i = 0; i < set->value_count; i++) {
@@ -102,7 +103,7 @@ const char *live_run_dns_wanted(const struct config *config, const struct dns_re
         if (strcmp(record->name, wanted->name) != 0 || strcmp(record->type, wanted->type) != 0) {
             continue;
         }
-        if (found != NULL) { /* the other provider's servers change with a step of their own */
+        if (found != NULL) { /* a separate step changes each provider's servers */
             return "a name with several providers";
         }
         found = record;
@@ -110,7 +111,7 @@ const char *live_run_dns_wanted(const struct config *config, const struct dns_re
     if (found == NULL) {
         return NULL;
     }
-    /* The kind of a record that could not be read for a resumed run is unknown. */
+    /* A resumed run may have failed to read the record; assume then that it is weighted. */
     wanted->is_weighted = found->why != NULL || plan_record_is_weighted(found);
     /* The resolvers of a private zone are caches: they keep the old values for the whole TTL. */
     return found->is_private || is_private_provider(config, found->provider) ? "a private zone"
@@ -139,25 +140,25 @@ void live_run_dns_text(const struct dns_servers_view *servers, const char *unche
     }
 }
 
-static void look(struct live_run *live, void *context)
+static void check_name_servers(struct live_run *live, void *context)
 {
-    struct serving *serving = context;
+    struct dns_check *dns_check = context;
     struct dns_wanted wanted[RECORDS_MOST];
     struct strbuf values[RECORDS_MOST];
     size_t kept = 0;
-    for (size_t i = 0; i < serving->count && kept < RECORDS_MOST; i++) {
-        const struct record_set *after = &serving->changes[i].after;
+    for (size_t i = 0; i < dns_check->count && kept < RECORDS_MOST; i++) {
+        const struct record_set *after = &dns_check->changes[i].after;
         wanted[kept] = (struct dns_wanted){.name = after->name, .type = after->type};
         const char *unchecked =
             live_run_dns_wanted(live->order.config, &live->reported, &wanted[kept]);
         if (unchecked != NULL) {
-            serving->unchecked = unchecked;
+            dns_check->unchecked = unchecked;
         } else {
-            wanted[kept].values = join(after, &values[kept]);
+            wanted[kept].values = join_values(after, &values[kept]);
             kept++;
         }
     }
-    view_dns_servers(session_model(live->order.session), wanted, kept, &serving->servers);
+    view_dns_servers(session_model(live->order.session), wanted, kept, &dns_check->servers);
     while (kept > 0) {
         strbuf_destroy(&values[--kept]);
     }
@@ -168,19 +169,19 @@ enum fs_status live_run_served(void *context, const struct record_change *change
 {
     struct live_run *live = context;
     const char *region = plan_dns_points_to(live->plan);
-    struct serving serving = {.changes = changes, .count = count};
-    live_run_on_loop(live, look, &serving);
-    live_run_dns_text(&serving.servers, serving.unchecked, text, text_bytes);
-    if (serving.servers.agree < serving.servers.reported) {
+    struct dns_check dns_check = {.changes = changes, .count = count};
+    live_run_on_loop(live, check_name_servers, &dns_check);
+    live_run_dns_text(&dns_check.servers, dns_check.unchecked, text, text_bytes);
+    if (dns_check.servers.agree < dns_check.servers.reported) {
         return ST_AGAIN;
     }
     for (size_t i = 0; i < count; i++) {
         const struct config_probe *probe =
             find_probe(live->order.config, region, changes[i].after.name);
         if (probe != NULL) {
-            ask(probe, text, text_bytes);
+            probe_by_name(probe, text, text_bytes);
             break;
         }
     }
-    return serving.servers.reported > 0 ? ST_OK : ST_UNSUPPORTED;
+    return dns_check.servers.reported > 0 ? ST_OK : ST_UNSUPPORTED;
 }

@@ -1,9 +1,10 @@
 /*
- * live_run_guards.c - plan and guards of a run: made on the loop, with what was asked a moment ago.
+ * live_run_guards.c - build a run's plan, and evaluate its guards at the start and before each
+ * step.
  *
- * Why:   a guard that held when the plan was made says nothing of the moment of its step.
- * How:   the run's thread reads disk and servers: who has the subjects and the lock; the loop judges
- *        that together with the live model, and waits for nothing.
+ * Why:   a guard that passed when the plan was built may fail by the time its step runs.
+ * How:   the run's thread does the blocking reads (disk, lock, subject owners). The event loop then
+ *        evaluates those facts together with the live model, without blocking.
  * See:   live_run.h; core/guard.h
  */
 #include <stdio.h>
@@ -20,21 +21,21 @@
 #include "live_run_impl.h"
 
 #define CONNECT_NS (10 * INT64_C(1000000000))
-#define WRITERS_NS (12 * INT64_C(1000000000)) /* configs are told every 10 s */
+#define WRITERS_NS (12 * INT64_C(1000000000)) /* stream configs are polled every 10 s */
 #define AGAIN_NS (200 * INT64_C(1000000))
-#define BEHIND_NS (3 * INT64_C(1000000000))
+#define STALE_READ_NS (3 * INT64_C(1000000000))
 #define ARMED_NS (1800 * INT64_C(1000000000))
 
-struct judging {
-    size_t step;      /* GUARD_ALL: the whole plan, made anew */
-    bool needs_death; /* guard_evaluate_death() */
+struct guard_ctx {
+    size_t step;      /* a step's index, or GUARD_ALL for the whole plan */
+    bool needs_death; /* use guard_evaluate_death() instead of guard_evaluate() */
     const struct plan_live_facts *received;
     enum fs_status status;
-    bool is_of_stream; /* all that is in the way is about the step's stream */
+    bool is_of_stream; /* every blocking finding concerns only the step's stream */
     struct err *err;
 };
 
-/* Does anybody see it alive? What is only not known may be known in a minute. */
+/* True if the region's verdict shows that it is alive. An unknown state gives false. */
 static bool is_alive(const struct model *model, const char *name)
 {
     struct region_view region;
@@ -48,9 +49,9 @@ static bool is_alive(const struct model *model, const char *name)
     return false;
 }
 
-/* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct live_run *live, const struct plan_live_facts *received,
-                     enum guard_retry retry)
+/* True if a guard failure may clear by itself, as after a process stall or a lost reply. */
+static bool may_clear_by_itself(const struct live_run *live, const struct plan_live_facts *received,
+                                enum guard_retry retry)
 {
     switch (retry) {
     case GUARD_RETRY_NEVER:
@@ -67,12 +68,12 @@ static bool may_pass(const struct live_run *live, const struct plan_live_facts *
     return false;
 }
 
-static void set_remedy(struct live_run *live, const struct judging *judging,
+static void set_remedy(struct live_run *live, const struct guard_ctx *guard_ctx,
                        const struct guard_finding *row)
 {
     if (row == NULL || !row->is_new) {
         text_copy(live->remedy, sizeof(live->remedy), row != NULL ? row->remedy : "");
-    } else if (judging->step == GUARD_ALL) {
+    } else if (guard_ctx->step == GUARD_ALL) {
         text_copy(live->remedy, sizeof(live->remedy),
                   "Open the form again, and review the new reason.");
     } else {
@@ -86,7 +87,7 @@ static void set_remedy(struct live_run *live, const struct judging *judging,
     }
 }
 
-/* The stream that the step is about; NULL none. */
+/* The stream that the step acts on, or NULL. */
 static const struct plan_stream *stream_of(const struct plan *plan, const struct plan_step *step)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -97,7 +98,7 @@ static const struct plan_stream *stream_of(const struct plan *plan, const struct
     return NULL;
 }
 
-/* Is all that is in the step's way about its own stream? */
+/* True if every finding that blocks the step concerns the step's own stream. */
 static bool is_own_obstacle(const struct live_run *live, size_t step,
                             const struct guard_report *report)
 {
@@ -113,32 +114,32 @@ static bool is_own_obstacle(const struct live_run *live, size_t step,
     return is_it;
 }
 
-static void say_obstacle(struct live_run *live, struct judging *judging,
-                         struct guard_report *report)
+static void report_obstacle(struct live_run *live, struct guard_ctx *guard_ctx,
+                            struct guard_report *report)
 {
     live_run_limit_waivers(live, report);
     const struct guard_finding *row = guard_first_obstacle(report);
-    set_remedy(live, judging, row);
+    set_remedy(live, guard_ctx, row);
     if (row != NULL) {
         enum fs_status status =
-            may_pass(live, judging->received, row->retry) ? ST_TIMEOUT : ST_REFUSED;
-        judging->status =
-            err_set(judging->err, status, "%s %s: %s%s", row->id, row->title, row->text,
+            may_clear_by_itself(live, guard_ctx->received, row->retry) ? ST_TIMEOUT : ST_REFUSED;
+        guard_ctx->status =
+            err_set(guard_ctx->err, status, "%s %s: %s%s", row->id, row->title, row->text,
                     row->is_new        ? " (new since the confirmation: it needs --waive again)"
                     : row->is_waivable ? " (--waive accepts it)"
                                        : "");
-        judging->is_of_stream = is_own_obstacle(live, judging->step, report);
-        /* Steps in parallel would each list the same. */
-        if (judging->step == GUARD_ALL || (status == ST_REFUSED && !live->has_listed)) {
+        guard_ctx->is_of_stream = is_own_obstacle(live, guard_ctx->step, report);
+        /* List the findings of only one step, since parallel steps would repeat them. */
+        if (guard_ctx->step == GUARD_ALL || (status == ST_REFUSED && !live->has_listed)) {
             live->has_listed = true;
             live_run_list_obstacles(live, report);
         }
     } else if (report->has_failed || report->worst == GUARD_STOP) {
-        judging->status = err_set(judging->err, ST_REFUSED, "cannot evaluate the guards");
+        guard_ctx->status = err_set(guard_ctx->err, ST_REFUSED, "cannot evaluate the guards");
     }
 }
 
-/* What was heard, and what only the loop can say. */
+/* Combine the fetched facts with the recorder's state, which only the loop may read. */
 static void take_facts(struct live_run *live, const struct plan_live_facts *received)
 {
     struct plan_facts *facts = &live->facts;
@@ -150,7 +151,7 @@ static void take_facts(struct live_run *live, const struct plan_live_facts *rece
     facts->journal.unrecorded = live->unrecorded;
 }
 
-/* What it lacks is asked for behind it. */
+/* Build the plan from the facts known so far. A draft shows which facts must still be fetched. */
 static void draft_plan(struct live_run *live, void *context)
 {
     (void)context;
@@ -159,10 +160,11 @@ static void draft_plan(struct live_run *live, void *context)
                            &live->order.asked->request, alloc_heap());
 }
 
-/* The rehearsal's confirmation covers both of its moves, and they reverse no earlier run. */
-static void judge_canary(const struct model *model, const struct plan_facts *facts,
-                         const struct plan *plan, size_t step, const struct fs_alloc *alloc,
-                         struct guard_report *report)
+/* Evaluate the guards for a canary move. The drill's confirmation covers both of its moves, so the
+ * phrase is filled in here, and neither move counts as reversing an earlier run. */
+static void evaluate_canary(const struct model *model, const struct plan_facts *facts,
+                            const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                            struct guard_report *report)
 {
     struct plan_facts confirmed = *facts;
     struct strbuf phrase;
@@ -176,36 +178,36 @@ static void judge_canary(const struct model *model, const struct plan_facts *fac
 
 static void make_plan(struct live_run *live, void *context)
 {
-    struct judging *judging = context;
+    struct guard_ctx *guard_ctx = context;
     const struct model *model = session_model(live->order.session);
     struct guard_report report;
     if (live->plan == NULL) {
         draft_plan(live, NULL);
     } else {
-        take_facts(live, &live->received); /* something was heard since it was drafted */
+        take_facts(live, &live->received); /* facts were fetched after the draft */
     }
     if (live->plan == NULL || live->plan->has_failed) {
-        judging->status = err_set(judging->err, ST_NO_MEMORY, "out of memory for the plan");
+        guard_ctx->status = err_set(guard_ctx->err, ST_NO_MEMORY, "out of memory for the plan");
         return;
     }
     if (live->order.logged != NULL) {
-        return; /* its steps are the journal's, each judged at its turn */
+        return; /* a resumed run uses the journal's steps, and evaluates guards at each step */
     }
     if (live->plan->lack != NULL) {
-        judging->status = err_set(judging->err, ST_REFUSED, "%s", live->plan->lack);
+        guard_ctx->status = err_set(guard_ctx->err, ST_REFUSED, "%s", live->plan->lack);
         return;
     }
     plan_hash(live->plan, live->hash);
     live->facts.hash = live->hash;
     live_run_accept(live, live->plan, GUARD_ALL);
-    (live->order.canary != NULL ? judge_canary : guard_evaluate)(model, &live->facts, live->plan,
-                                                                 GUARD_ALL, alloc_heap(), &report);
-    say_obstacle(live, judging, &report);
+    (live->order.canary != NULL ? evaluate_canary : guard_evaluate)(
+        model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
+    report_obstacle(live, guard_ctx, &report);
     guard_report_end(&report);
 }
 
-/* Connections as young as these may need a moment before anybody answers. */
-static void hear_first(struct live_run *live)
+/* Fetch the lock's state, retrying for up to CONNECT_NS because the connections are still new. */
+static void fetch_lock_with_retry(struct live_run *live)
 {
     const struct plan nothing = {.verb = live->order.asked->request.verb};
     const struct timespec pause = {0, AGAIN_NS};
@@ -218,7 +220,8 @@ static void hear_first(struct live_run *live)
     }
 }
 
-/* Who was promoted may be told a moment after the connections: a flip goes where the writes are. */
+/* Draft the plan. A DNS-only plan must point to the region with the promoted streams, so it is
+ * redrafted for up to WRITERS_NS until the servers have reported those streams. */
 static void draft_first(struct live_run *live)
 {
     const struct timespec pause = {0, AGAIN_NS};
@@ -235,10 +238,10 @@ static void draft_first(struct live_run *live)
 }
 
 /*
- * As `farshore plan` does, so that both judge alike. Who has the subjects of a plan that fences first
- * is asked at its steps: thousands of streams would hold up the fence.
+ * Fetch the same facts as `farshore plan`, so that both reach the same result. If the plan fences,
+ * subject owners are queried at each step instead, as thousands of queries would delay the fence.
  */
-static void hear_plan(struct live_run *live)
+static void fetch_plan_facts(struct live_run *live)
 {
     const struct plan *plan = live->plan;
     struct plan_kube_query *kube = plan_kube_begin(live->order.config, plan);
@@ -257,7 +260,7 @@ static void hear_plan(struct live_run *live)
     live->received.kube = plan_kube_finish(kube);
 }
 
-static void publish_heirs(struct live_run *live, void *context)
+static void publish_successors(struct live_run *live, void *context)
 {
     (void)context;
     plan_past_publish_successors(&live->here.past, session_bus(live->order.session));
@@ -273,7 +276,7 @@ static void check_wait(struct live_run *live, void *context)
     }
 }
 
-/* An interrupted run has its steps, and waits for its guards at each of them. */
+/* A resumed run skips this wait: its steps are fixed, and each step waits for its own guards. */
 static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 {
     const struct live_run_order *order = &live->order;
@@ -295,7 +298,7 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
     const struct options *options = live->order.options;
-    struct judging judging = {.step = GUARD_ALL, .received = &live->received, .err = err};
+    struct guard_ctx guard_ctx = {.step = GUARD_ALL, .received = &live->received, .err = err};
     plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
     live_run_take_waivers(live);
     if (live->order.logged != NULL && live->facts.death_reason == NULL) {
@@ -306,37 +309,39 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     live->facts.reason = options->reason;
     live->facts.typed = options->confirm;
     live->facts.expected_hash = options->hash;
-    live_run_on_loop(live, publish_heirs, NULL);
+    live_run_on_loop(live, publish_successors, NULL);
     if (wait_for_facts(live, err) != ST_OK) {
         return ST_REFUSED;
     }
-    hear_first(live);
+    fetch_lock_with_retry(live);
     dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->reported);
     dns_records_recall(live->records, live->api, live->lock_region, live->here.past.runs,
                        live->here.past.run_count, &live->reported);
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
         dns_records_doubt(live->records, &live->reported);
     }
-    /* A plan made from cancelled reads would leave records out, and could be resumed like that. */
+    /*
+     * Refuse if a stop cancelled the DNS reads: the plan would omit records, even after a resume.
+     */
     if (atomic_exchange(&live->is_dns_settled, true) && live->records != NULL) {
         return err_set(err, ST_REFUSED, "the run was interrupted while it read the DNS records");
     }
     draft_first(live);
     if (live->plan != NULL && live->order.logged == NULL) {
-        hear_plan(live);
+        fetch_plan_facts(live);
     }
     if (plan_live_facts_more(&live->received)) {
         plan_destroy(live->plan);
         live->plan = NULL;
     }
-    live_run_on_loop(live, make_plan, &judging);
-    return judging.status;
+    live_run_on_loop(live, make_plan, &guard_ctx);
+    return guard_ctx.status;
 }
 
 /* ---- before each step ---- */
 
-/* Move the last judgement's remedy to its step. */
-static void keep_remedy(struct live_run *live, size_t step)
+/* Save the remedy of the latest guard evaluation as this step's remedy. */
+static void save_step_remedy(struct live_run *live, size_t step)
 {
     if (live->remedies == NULL && live->remedy[0] != '\0') {
         live->remedies = (char **)calloc(live->judged.step_count, sizeof(*live->remedies));
@@ -360,32 +365,32 @@ void live_run_take_remedy(struct live_run *live)
     live->remedies = NULL;
 }
 
-static void judge_step(struct live_run *live, void *context)
+static void evaluate_step(struct live_run *live, void *context)
 {
-    struct judging *judging = context;
+    struct guard_ctx *guard_ctx = context;
     struct guard_report report;
-    take_facts(live, judging->received);
+    take_facts(live, guard_ctx->received);
     live->facts.hash = live->hash;
-    live_run_accept(live, &live->judged, judging->step);
-    (judging->needs_death ? guard_evaluate_death
-                          : guard_evaluate)(session_model(live->order.session), &live->facts,
-                                            &live->judged, judging->step, alloc_heap(), &report);
-    say_obstacle(live, judging, &report);
+    live_run_accept(live, &live->judged, guard_ctx->step);
+    (guard_ctx->needs_death ? guard_evaluate_death : guard_evaluate)(
+        session_model(live->order.session), &live->facts, &live->judged, guard_ctx->step,
+        alloc_heap(), &report);
+    report_obstacle(live, guard_ctx, &report);
     guard_report_end(&report);
-    keep_remedy(live, judging->step);
-    plan_take_live_facts(&live->received,
-                         &live->facts); /* what the step heard ends with its judgement */
+    save_step_remedy(live, guard_ctx->step);
+    plan_take_live_facts(&live->received, &live->facts); /* drop pointers to step facts */
 }
 
-/* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
-static bool may_be_behind(const struct live_run *live, const struct plan_live_facts *received)
+/* True if a FREE lock may be a stale read. Any replica can answer, and a follower learns of our
+ * lock write only with the next heartbeat. */
+static bool may_be_stale_read(const struct live_run *live, const struct plan_live_facts *received)
 {
     return received->lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
 }
 
-/* Who has the lock, and the stream's subjects if one is given. */
-static void hear_step(const struct live_run *live, const struct plan_stream *stream,
-                      struct plan_live_facts *received)
+/* Fetch the lock's holder and, if `stream` is not NULL, the owners of its subjects. */
+static void fetch_step_facts(const struct live_run *live, const struct plan_stream *stream,
+                             struct plan_live_facts *received)
 {
     if (stream != NULL) {
         plan_fetch(live->api, live->plan, live->lock_region, live->run, stream, received);
@@ -394,59 +399,60 @@ static void hear_step(const struct live_run *live, const struct plan_stream *str
     }
 }
 
-static enum fs_status hear_and_judge(struct live_run *live, struct judging *judging)
+static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx *guard_ctx)
 {
     const struct timespec pause = {0, AGAIN_NS};
-    const struct plan_step *step = &live->judged.steps[judging->step];
-    /* The first judgement of a resumed run may accept findings of the whole plan. */
+    const struct plan_step *step = &live->judged.steps[guard_ctx->step];
+    /* A resumed run needs subject owners for any write step, because its first evaluation may waive
+     * findings of the whole plan. */
     bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
     struct plan_live_facts received = {.lock_region = live->lock_region};
-    int64_t until_ns = clock_mono_ns() + BEHIND_NS;
+    int64_t until_ns = clock_mono_ns() + STALE_READ_NS;
     do {
-        hear_step(live, stream, &received);
-    } while (may_be_behind(live, &received) && clock_mono_ns() < until_ns &&
+        fetch_step_facts(live, stream, &received);
+    } while (may_be_stale_read(live, &received) && clock_mono_ns() < until_ns &&
              nanosleep(&pause, NULL) == 0);
-    judging->received = &received;
-    live_run_on_loop(live, judge_step, judging);
-    judging->received = NULL;
+    guard_ctx->received = &received;
+    live_run_on_loop(live, evaluate_step, guard_ctx);
+    guard_ctx->received = NULL;
     plan_live_facts_end(&received);
-    return judging->status;
+    return guard_ctx->status;
 }
 
 enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
-    struct judging judging = {.step = step, .err = err};
-    enum fs_status status = hear_and_judge(context, &judging);
-    *is_of_stream = judging.is_of_stream;
+    struct guard_ctx guard_ctx = {.step = step, .err = err};
+    enum fs_status status = fetch_and_evaluate(context, &guard_ctx);
+    *is_of_stream = guard_ctx.is_of_stream;
     return status;
 }
 
 enum fs_status live_run_evaluate_death(void *context, size_t step, struct err *err)
 {
-    return hear_and_judge(context,
-                          &(struct judging){.step = step, .needs_death = true, .err = err});
+    return fetch_and_evaluate(context,
+                              &(struct guard_ctx){.step = step, .needs_death = true, .err = err});
 }
 
-/* ---- what a step copies ---- */
+/* ---- the number of bytes that a step copies ---- */
 
-struct weighing {
+struct size_query {
     const struct plan_step *step;
     int64_t bytes;
 };
 
-static void weigh_step(struct live_run *live, void *context)
+static void get_step_bytes(struct live_run *live, void *context)
 {
-    struct weighing *weighing = context;
-    const struct plan_stream *stream = stream_of(live->plan, weighing->step);
-    weighing->bytes =
+    struct size_query *size_query = context;
+    const struct plan_stream *stream = stream_of(live->plan, size_query->step);
+    size_query->bytes =
         stream != NULL ? plan_stream_bytes(session_model(live->order.session), stream) : -1;
 }
 
 int64_t live_run_bytes(void *context, size_t step)
 {
     struct live_run *live = context;
-    struct weighing weighing = {.step = &live->judged.steps[step]};
-    live_run_on_loop(live, weigh_step, &weighing);
-    return weighing.bytes;
+    struct size_query size_query = {.step = &live->judged.steps[step]};
+    live_run_on_loop(live, get_step_bytes, &size_query);
+    return size_query.bytes;
 }

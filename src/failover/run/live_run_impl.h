@@ -1,8 +1,8 @@
 /*
- * live_run_impl.h - what the files of a run share.
+ * live_run_impl.h - the state and functions that the live_run*.c files share.
  *
- * Members of the run's thread are looked at by the loop only while it is asked. While steps run, several
- * threads ask: then only the loop changes them.
+ * The event loop touches the run thread's members only inside a live_run_on_loop() call. While
+ * steps execute, several threads make such calls, and only the loop may change those members.
  */
 #ifndef FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
 #define FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
@@ -29,102 +29,103 @@ struct live_run {
     struct live_run_order order;
     pthread_t thread;
 
-    /* What is asked of the loop, under the mutex. */
+    /* The queue of calls for the event loop, protected by the mutex. */
     pthread_mutex_t mutex;
     pthread_cond_t moved;
     ev_async mail;
     struct live_question *first, *last;
     bool has_ended;
-    atomic_bool is_stopping; /* after the steps in progress; without the mutex */
-    /*
-     * A stop may cancel the plan's DNS reads, but never a step's requests. The first to set
-     * is_dns_settled decides: live_run_stop() cancels, or the run's thread has read all it needs.
-     */
+    atomic_bool is_stopping; /* stop after the steps in progress; needs no mutex */
+    /* A stop may cancel the DNS reads for the plan, but never a step's requests. live_run_stop()
+     * cancels only if it sets is_dns_settled before the run's thread does, after those reads. */
     atomic_bool is_dns_settled;
     atomic_bool is_dns_cancelled; /* the providers' stop flag */
 
-    /* The run's thread's. */
+    /* The remaining members belong to the run's thread. */
     char user[64], host[64];
     struct operator_link *link;
     struct api *api;
-    const char *lock_region;          /* NULL any */
-    struct plan_here here;            /* read once, as the plan borrows of it */
-    struct plan_live_facts received;  /* for the plan */
-    struct dns_records *records;      /* NULL: none is configured, or concerned */
-    struct dns_readings reported;     /* before the plan was made */
-    struct run_kubernetes kubernetes; /* from the confirmation on */
+    const char *lock_region;          /* NULL means any region */
+    struct plan_here here;            /* read only once, because the plan points into it */
+    struct plan_live_facts received;  /* fetched for building the plan */
+    struct dns_records *records;      /* NULL if there are none, or the run changes no DNS */
+    struct dns_readings reported;     /* the DNS records as read before planning */
+    struct run_kubernetes kubernetes; /* set after the confirmation is checked */
     struct run_custom custom;
     struct plan_facts facts;
-    struct plan_waiver
-        waivers[OPTIONS_LIST];      /* of an interrupted run: those it was confirmed with */
-    char *waived;                   /* their words */
-    struct guard_accepted accepted; /* the reasons that the waivers cover */
-    bool has_resumed;               /* the guards of a resumed run's first step were evaluated */
-    bool has_resumed_kube;          /* and those of its first Kubernetes step */
+    struct plan_waiver waivers[OPTIONS_LIST]; /* of a resumed run: new and original waivers */
+    char *waived;                             /* storage for the original waivers' ids */
+    struct guard_accepted accepted;           /* the reasons that the waivers cover */
+    bool has_resumed;      /* the guards of a resumed run's first step were evaluated */
+    bool has_resumed_kube; /* the same for its first Kubernetes step */
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
-    char remedy[GUARD_REMEDY_BYTES]; /* of the last judgement; "": nothing stood in the way */
-    char **remedies;                 /* the same for each step, while they run; NULL none */
-    bool has_listed;                 /* the obstacles of a step */
+    char remedy[GUARD_REMEDY_BYTES]; /* of the last guard evaluation; "" if it passed */
+    char **remedies;                 /* one remedy for each step while steps run; may be NULL */
+    bool has_listed;                 /* a step's blocking findings were already printed */
     struct live_run_stream *unfinished;
     size_t unfinished_count;
     struct plan *plan;
-    struct plan
-        judged; /* the same with the steps that are run: of an interrupted run its journal's */
-    struct run_move *moves; /* room for the record of each stream */
+    struct plan judged;     /* `plan` with the steps to execute: the journal's if resumed */
+    struct run_move *moves; /* space for one move record per stream */
     char run[JOURNAL_RUN_BYTES];
-    /* As the journal tells it since it is ours: the order's own may be old. NULL: a new run. */
+    /* The journal as reread after this process locked it; order.logged may be outdated. NULL for a
+     * new run. */
     const struct journal_state *logged;
-    struct run_copy *copy; /* for all others; NULL before the lock, and behind the end */
-    ev_timer share_pause;  /* the loop's: the state is not shared again while it runs */
+    struct run_copy *copy; /* the journal's copy on the servers; NULL while not locked */
+    ev_timer share_pause;  /* limits how often the loop publishes the run's state */
     bool is_share_due;
-    long keeper;              /* process that was left behind; 0 none */
-    struct run_report report; /* in the end */
+    long keeper;              /* process id of the fence watchdog; 0 if none */
+    struct run_report report; /* set when the run ends */
     bool had_lock;
-    bool has_created;    /* one of farshore's own streams */
-    bool lacks_keeper;   /* one should have been left behind */
-    bool has_copy_error; /* it was said */
+    bool has_created;    /* the step `setup` created one of farshore's own streams */
+    bool lacks_keeper;   /* the fence watchdog failed to start */
+    bool has_copy_error; /* an error in copying the journal was already reported */
 };
 
-/* Run a question on the loop and wait for its end. Thread: any of the run's. */
+/* Call `question` on the event loop and wait for it to return. Any thread of the run may do so. */
 void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
                       void *context);
 
-/* The thread's whole work; `report` is set when it returns. */
+/* The body of the run's thread; `report` is set when it returns. */
 void live_run_work(struct live_run *live);
 
-/* What a step needs to know right now, then its guards: run_hooks' judge. */
+/* Fetch fresh facts for a step and evaluate its guards: run_hooks' judge_death and judge. */
 enum fs_status live_run_evaluate_death(void *context, size_t step, struct err *err);
 enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err);
 /* After the last step: keep the remedy of the step at which the run stopped. */
 void live_run_take_remedy(struct live_run *live);
-/* run_hooks' bytes. */
+/* The run_hooks.bytes callback: the size of the step's stream, or -1 if unknown. */
 int64_t live_run_bytes(void *context, size_t step);
 
-/* What users see of a flip: run_hooks' served. */
+/* The run_hooks.served callback: checks that the name servers return the flipped records. */
 enum fs_status live_run_served(void *context, const struct record_change *changes, size_t count,
                                char *text, size_t text_bytes);
 
-/* Make the plan and judge all of its guards. ST_REFUSED: err names what stands in the way. */
+/* Build the plan and evaluate all of its guards. On ST_REFUSED, err names the obstacle. */
 enum fs_status live_run_plan(struct live_run *live, struct err *err);
 
 /* ---- live_run_resume.c: on the run's thread ---- */
 
-/* Before the journal is opened: take over what another machine has added to its copy. ST_END: it has ended there. */
+/* Before opening the journal, merge the entries that another machine added to its copy on the
+ * servers. Returns ST_END if that machine has ended the run. */
 enum fs_status live_run_update_journal(const struct live_run *live, struct err *err);
-/* Under the lock: correct the states of the journal's steps by what the servers show. */
+/* With the lock held, correct the journal's step states to match the servers' actual state. */
 enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,
                                struct err *err);
 
 /* ---- live_run_waivers.c: the first on the run's thread, the others on the loop's ---- */
 
-/* Take over the waivers and accepted reasons of the form or of the interrupted run. */
+/* Load the waivers and accepted findings from the form, or from the resumed run's journal. */
 void live_run_take_waivers(struct live_run *live);
-/* Before each evaluation: at a confirmation or a resume, accept the present reasons of --waive. */
+/* Call before each guard evaluation. At the start or resume of a run, it records the current
+ * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);
-/* After each evaluation: a reason that was not accepted is not waived. */
+/*
+ * Call after each guard evaluation. It removes the waiver from findings that were never accepted.
+ */
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report);
-/* Pass on every obstacle but the first, which is the text of the run's end. */
+/* Send each blocking finding to the `waiting` hook, except the first, which is the run's result. */
 void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);
 
 /* ---- live_run_kube.c: on the run's thread ---- */
@@ -145,22 +146,22 @@ enum fs_status live_run_setup(struct live_run *live, const struct permit *permit
 
 /* ---- live_run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 
-/* All steps are known; the lock is ours, unless they are only read again. */
+/* Publish the run and its steps. The lock is held by then, except for a --reread run. */
 void live_run_emit_begin(struct live_run *live);
-void live_run_emit_step(void *context, const struct run_news *news); /* run_hooks' told */
+void live_run_emit_step(void *context, const struct run_news *news); /* run_hooks.on_progress */
 void live_run_emit_end(struct live_run *live);
 
-/* How it ended, as events have it. */
+/* The run's result as the state that events carry. */
 enum act_state live_run_state_of(const struct live_run *live);
 
-/* ---- live_run_events.c: to whoever looks from elsewhere ---- */
+/* ---- live_run_events.c: publishing the run to other machines ---- */
 
-/* The lock is ours. Thread: the run's. */
+/* Start publishing. Call it on the run's thread, after taking the lock. */
 void live_run_share_begin(struct live_run *live, const struct permit *permit,
                           const struct journal *journal);
-/* Something changed. Thread: the loop's. */
+/* Publish the run's changed state. Call it on the loop's thread. */
 void live_run_share(struct live_run *live);
-/* Behind the last step; the report is there. Thread: the run's. */
+/* Publish the result. Call it on the run's thread, after `report` is set. */
 void live_run_share_end(struct live_run *live);
 
 #endif

@@ -12,7 +12,7 @@
 #include "farshore/base/text.h"
 #include "live_run_impl.h"
 
-#define SAME_CLUSTER_NS (2 * NS_PER_S) /* the streams wait for this check */
+#define SAME_CLUSTER_NS (2 * NS_PER_S) /* short, because this check delays the stream steps */
 
 static bool has_steps_in(const struct plan *plan, const char *region)
 {

@@ -15,10 +15,12 @@
 #include "live_run_impl.h"
 
 #define PATH_BYTES (PLACE_BYTES + 512)
-#define FETCH_NS (15 * NS_PER_S) /* for new connections, and for an election */
+#define FETCH_NS (15 * NS_PER_S) /* allows for connecting and for a leader election */
 #define AGAIN_NS (200 * NS_PER_MS)
 
-/* Where its journal is; false: that is no run's name, or nothing names a home. */
+/*
+ * Build the journal's path. Returns false if `run` is not a valid id, or there is no state folder.
+ */
 static bool path_of(const char *run, char *out, size_t out_bytes)
 {
     char folder[PLACE_BYTES];
@@ -139,7 +141,7 @@ enum fs_status live_run_update_journal(const struct live_run *live, struct err *
                        is_done ? "finished" : "given up");
     }
     journal_state_free(logged);
-    /* Without the copy, this machine's journal counts, and the servers correct it. */
+    /* If the servers' copy is unavailable, use the local journal; live_run_settle() corrects it. */
     return status == ST_IO || status == ST_NO_MEMORY ? status : ST_OK;
 }
 

@@ -54,7 +54,8 @@ static enum fs_status write_cluster(struct live_run *live, const struct plan_ste
     return journal_value(journal, step->id, PAST_CLUSTER_VALUE, json, err);
 }
 
-/* One intent for all of them: own_streams_create() sends a request only for a stream that is missing. */
+/* Journal a single intent for all of farshore's own streams, although own_streams_create() sends
+ * requests only for the missing ones. */
 static enum fs_status write_intent(const struct own_streams_options *options,
                                    const struct plan_step *step, struct journal *journal,
                                    uint64_t *number, struct err *err)

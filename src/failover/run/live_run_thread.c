@@ -1,8 +1,8 @@
 /*
- * live_run_thread.c - what a run's thread does: ask, plan, confirm, lock, go through the steps.
+ * live_run_thread.c - the run's thread: connect, plan, check the confirmation, lock, and execute.
  *
- * Rules: nothing is sent before plan, guards, sentence, journal and lock are all there, in this
- *        order. Whatever fails before the first request is REFUSED.
+ * Rules: no step is sent before the plan, guards, confirmation phrase, journal and lock have
+ *        succeeded, in this order. A new run that fails before its first request is REFUSED.
  * See:   live_run.h; actions/run.h
  */
 #include <pwd.h>
@@ -21,9 +21,9 @@
 #include "live_run_impl.h"
 
 #define PARALLEL_RESTORES 8
-#define CLUSTER_NS (5 * NS_PER_S) /* a session that is as young knows all streams */
+#define CLUSTER_NS (5 * NS_PER_S) /* time for a new session to discover all streams */
 #define CLUSTER_AGAIN_NS (100 * NS_PER_MS)
-#define GUARD_EXTRA_NS (15 * NS_PER_S) /* beyond the hold, which a stand-still begins anew */
+#define GUARD_EXTRA_NS (15 * NS_PER_S) /* added to the hold-down time, which a stall restarts */
 
 static void find_actor(struct live_run *live)
 {
@@ -48,8 +48,11 @@ static void name_run(struct live_run *live)
     } else if (logged != NULL) {
         text_copy(live->run, sizeof(live->run), logged->head.run);
     } else {
-        /* Keepers of every release send nothing while a run of an unfamiliar verb has the lock, and
-         * then drop the fences that are gone (lock.h). They must not fence a reclaimed stream. */
+        /*
+         * A fence watchdog must not fence a reclaimed stream, so the run's id gets a verb that no
+         * watchdog knows. Watchdogs of every release pause while such a run holds the lock, and
+         * then forget the fences that it removed (lock.h).
+         */
         const struct plan_request *request = &live->order.asked->request;
         bool is_reclaiming = request->verb == VERB_FAILOVER && request->keeps_names;
         journal_make_run(live->run, clock_wall_ns(),
@@ -58,7 +61,7 @@ static void name_run(struct live_run *live)
     }
 }
 
-/* Before anything was sent, by this process at least. A run that was interrupted stays open. */
+/* End the run before this process has sent any step. A resumed run stays resumable (STOPPED). */
 static void refuse(struct live_run *live, const char *text)
 {
     const struct journal_state *logged = live->order.logged;
@@ -67,7 +70,8 @@ static void refuse(struct live_run *live, const char *text)
     text_copy(live->report.text, sizeof(live->report.text), text);
 }
 
-/* Of the plan that is confirmed; of an interrupted run the sentence was typed already. */
+/* Check the typed confirmation phrase, and create the permit that allows writes. A resumed run
+ * reuses the phrase in its journal. */
 static enum fs_status make_permit(const struct live_run *live, struct permit **out,
                                   struct strbuf *sentence, struct err *err)
 {
@@ -130,7 +134,7 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
     return status;
 }
 
-static void leave_keeper(void *context, char *text, size_t text_bytes)
+static void start_watchdog(void *context, char *text, size_t text_bytes)
 {
     struct live_run *live = context;
     live->keeper = keep_leave(live->order.config, live->run, text, text_bytes);
@@ -155,8 +159,8 @@ static void note_unfinished(void *context, const struct plan_step *step, const c
     }
 }
 
-/* The run goes on without one; whoever sees its end must know that the fence may be lost. */
-static void say_keeper(struct live_run *live)
+/* If the fence watchdog failed to start, add a warning to the result: the fence could be lost. */
+static void warn_if_no_watchdog(struct live_run *live)
 {
     char *text = live->report.text;
     size_t length = strlen(text);
@@ -166,8 +170,8 @@ static void say_keeper(struct live_run *live)
     }
 }
 
-/* REFUSED means that nothing was sent, and the step `setup` is the exception. */
-static void say_created(struct live_run *live)
+/* REFUSED normally means that nothing was sent, so say if the step `setup` created streams. */
+static void note_created_streams(struct live_run *live)
 {
     char *text = live->report.text;
     size_t length = strlen(text);
@@ -177,7 +181,8 @@ static void say_created(struct live_run *live)
     }
 }
 
-/* What an interrupted run left open is read again: that needs no lock, and nobody else is told. */
+/* Check the unfinished steps of an interrupted run against the servers. This only reads, so it
+ * takes no lock and publishes nothing to other machines. */
 static void reread(struct live_run *live, struct permit *permit, struct journal *journal)
 {
     size_t provider_count = 0;
@@ -208,7 +213,8 @@ static enum fs_status await_copy(void *context, bool is_required, struct err *er
     return run_copy_await(live->copy, is_required && !is_decided, err);
 }
 
-/* The plan of a resumed run is a new one, and may have streams that the run has nothing left to do for. */
+/* True if the run still has work for the stream. A resumed run rebuilds its plan, which may include
+ * streams whose steps are all done. */
 static bool has_open_steps(const struct live_run *live, const struct plan_stream *stream)
 {
     for (uint32_t i = 0; live->logged != NULL && i < live->judged.step_count; i++) {
@@ -237,7 +243,8 @@ static struct run_moves list_moves(const struct live_run *live)
     return moves;
 }
 
-/* Servers that need a restore apply each delete and create slowly, and meanwhile answer from an old state. */
+/* Use less parallelism if the plan restores streams under interim names. The servers that need this
+ * apply deletes and creates slowly, and meanwhile reply with stale state. */
 static size_t choose_parallel(const struct plan *plan)
 {
     for (uint32_t i = 0; i < plan->step_count; i++) {
@@ -285,24 +292,26 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .bytes = live_run_bytes,
                   .unfinished = note_unfinished,
                   .await_copy = await_copy,
-                  .keep = leave_keeper}};
+                  .keep = start_watchdog}};
     run_steps(&options, &live->report);
     live_run_take_remedy(live);
 }
 
-/* Behind the last question: from here on something may be sent. */
-static void go(struct live_run *live, struct permit *permit, struct journal *journal)
+/*
+ * Take the lock and execute the steps. This is the first point at which a run may write to servers.
+ */
+static void lock_and_execute(struct live_run *live, struct permit *permit, struct journal *journal)
 {
     struct err err = {0};
     struct lock *lock = NULL;
-    const struct lock_options locking = {.api = live->api,
-                                         .region = live->lock_region,
-                                         .operator_ = live->user,
-                                         .host = live->host,
-                                         .run = live->run,
-                                         .permit = permit};
+    const struct lock_options lock_options = {.api = live->api,
+                                              .region = live->lock_region,
+                                              .operator_ = live->user,
+                                              .host = live->host,
+                                              .run = live->run,
+                                              .permit = permit};
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||
-        lock_take(&lock, &locking, &err) != ST_OK) {
+        lock_take(&lock, &lock_options, &err) != ST_OK) {
         if (live->order.logged == NULL) {
             (void)journal_end(journal, false, err.text, NULL);
         }
@@ -318,12 +327,12 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
     live_run_share_begin(live, permit, journal);
     live_run_emit_begin(live);
     execute(live, permit, lock, journal);
-    say_keeper(live);
+    warn_if_no_watchdog(live);
     live_run_share_end(live);
     lock_give(lock);
 }
 
-/* The steps that are run: the plan's, or those of the journal. */
+/* Set live->judged to the steps to execute: the plan's, or the journal's for a resumed run. */
 static enum fs_status take_steps(struct live_run *live, struct plan_step **steps, struct err *err)
 {
     const struct journal_state *logged = live->order.logged;
@@ -350,7 +359,8 @@ static enum fs_status take_steps(struct live_run *live, struct plan_step **steps
     return run_check_steps(live->judged.steps, live->judged.step_count, err);
 }
 
-/* Nobody gives up a provider's answer that is on its way: a step that was begun is made. */
+/* The providers get is_dns_cancelled, not is_stopping, so that a stop never aborts a DNS step that
+ * has begun. */
 static enum fs_status open_records(struct live_run *live, struct err *err)
 {
     const struct plan_request *request = &live->order.asked->request;
@@ -373,7 +383,7 @@ static enum fs_status connect_operator(struct live_run *live, struct err *err)
     return status == ST_OK ? open_records(live, err) : status;
 }
 
-static void ask_cluster(struct live_run *live, void *context)
+static void read_cluster_id(struct live_run *live, void *context)
 {
     (void)context;
     plan_past_cluster(session_model(live->order.session), live->here.cluster);
@@ -386,17 +396,18 @@ static bool is_lock_missing(const struct live_run *live)
            lock.state == LOCK_MISSING;
 }
 
-/* Journals are per user, and regions have the same names in many places. */
+/* Identify the deployment by its lock bucket's creation time, and refuse to resume a run of another
+ * one. A user's journals of all deployments share a folder, and region names repeat. */
 static enum fs_status find_cluster(struct live_run *live, struct err *err)
 {
     static const struct timespec pause = {0, CLUSTER_AGAIN_NS};
     const struct journal_state *logged = live->order.logged;
     int64_t until_ns = clock_mono_ns() + CLUSTER_NS;
-    live_run_on_loop(live, ask_cluster, NULL);
+    live_run_on_loop(live, read_cluster_id, NULL);
     while (live->here.cluster[0] == '\0' && clock_mono_ns() < until_ns && !is_lock_missing(live) &&
            !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        live_run_on_loop(live, ask_cluster, NULL);
+        live_run_on_loop(live, read_cluster_id, NULL);
     }
     char own[PAST_CLUSTER_BYTES];
     if (logged == NULL || !plan_past_cluster_of(logged, own) ||
@@ -437,19 +448,19 @@ void live_run_work(struct live_run *live)
             live_run_emit_begin(live);
             execute(live, live->order.canary->permit, live->order.canary->lock, journal);
         } else {
-            (live->order.options->reread ? reread : go)(live, permit, journal);
+            (live->order.options->reread ? reread : lock_and_execute)(live, permit, journal);
         }
     } else {
         refuse(live, err.text);
         live->report.result = status == ST_END ? RESULT_REFUSED : live->report.result;
     }
-    say_created(live);
+    note_created_streams(live);
     live->logged = NULL;
     journal_close(journal);
     permit_free(permit);
     free(live->moves);
     plan_live_facts_end(&live->received);
-    atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
+    atomic_store(&live->is_dns_cancelled, true); /* cancels any timed-out read */
     dns_readings_end(&live->reported);
     dns_records_close(live->records);
     live->records = NULL;

@@ -9,7 +9,7 @@
 
 #include "live_run_impl.h"
 
-#define WAIVE " waive " /* of the phrase: ids with commas follow, and nothing else */
+#define WAIVE " waive " /* in the confirmation phrase, followed only by comma-separated ids */
 
 static void take_confirmed(struct live_run *live)
 {
@@ -60,7 +60,7 @@ static void accept_present(struct live_run *live, const struct plan *plan, size_
     const struct model *model = session_model(live->order.session);
     struct plan_facts facts = live->facts;
     struct guard_report report;
-    facts.waiver_count = live->order.options->waive.count; /* they come first */
+    facts.waiver_count = live->order.options->waive.count; /* --waive's ids are first in the list */
     guard_evaluate(model, &facts, plan, step, alloc_heap(), &report);
     (void)guard_accepted_apply(&live->accepted, model, &report);
     for (uint32_t i = 0; i < report.count; i++) {
@@ -82,7 +82,9 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
         accept_present(live, plan, GUARD_ALL);
         return;
     }
-    /* Kubernetes steps start beside the others, so each of the two has a first step. */
+    /*
+     * Kubernetes steps run in parallel with the other steps, so each group has its own first step.
+     */
     bool *has_resumed = step_kind_has(plan->steps[step].kind, STEP_IN_KUBERNETES)
                             ? &live->has_resumed_kube
                             : &live->has_resumed;
@@ -93,13 +95,13 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
         accept_present(live, plan, GUARD_ALL);
     }
     *has_resumed = true;
-    accept_present(live, plan, step); /* it may have stopped for a reason of this step alone */
+    accept_present(live, plan, step); /* some findings appear only for a single step */
 }
 
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)
 {
     const struct journal_state *logged = live->order.logged;
-    if (logged == NULL || logged->head.accepted != NULL) { /* older journals have only the ids */
+    if (logged == NULL || logged->head.accepted != NULL) { /* older journals store only guard ids */
         (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
     }
 }
