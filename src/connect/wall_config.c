@@ -1,12 +1,12 @@
 /*
- * wall_config.c - a configuration for the wallboard: nothing in it but what looks.
+ * wall_config.c - reduce a configuration to what the read-only wallboard needs.
  *
- * Why:   a wallboard hangs where anybody may touch it. It opens `view` alone, and must not be given
- *        a stronger login under that name.
- * How:   logins are compared by where they come from; files also by what they are, so that a link
- *        deceives nobody. Then all others are wiped out of the configuration.
- * Rules: only contexts are read here, and a key file that an embedded key must be compared
- *        with; both are wiped at once. That a server allows `view` more than it should is not seen.
+ * Why:   any passer-by can touch a wallboard. It opens only the `view` login, which must not be a
+ *        privileged login under another name.
+ * How:   logins are compared by their source, and files also by inode, which catches links. Then
+ *        all other logins are wiped from the configuration.
+ * Rules: only contexts are read here, and a key file that an embedded key must be compared with;
+ *        both are wiped at once. Excess permissions of `view` on the server are not detected.
  * See:   docs/CONFIG.md "Logins"; tests/unit/connect/test_wall_config.c
  */
 #include "wall_config.h"
@@ -46,7 +46,7 @@ static bool is_same_secret(const char *config_path, const struct config_secret *
            (a->source == SECRET_FILE && is_same_file(config_path, a->text, b->text));
 }
 
-/* Who a login is, as far as that can be told without a server. */
+/* A login's identity, as far as it is known without a server. */
 struct identity {
     struct config_login login;   /* for a context: its user, token and key files */
     struct nats_context context; /* zero without one */
@@ -58,7 +58,7 @@ static struct config_secret secret_of(enum secret_source source, const char *tex
     return (struct config_secret){.source = text != NULL ? source : SECRET_NONE, .text = text};
 }
 
-/* Give out->context to nats_context_destroy(). */
+/* The caller frees out->context with nats_context_destroy(). */
 static void identify(struct identity *out, const char *config_path,
                      const struct config_login *login)
 {
@@ -119,11 +119,11 @@ static bool is_for_callout(const struct identity *who)
            (who->login.user.source != SECRET_NONE || who->login.token.source != SECRET_NONE);
 }
 
-/* The user's name makes a login; its password may be written elsewhere and be the same. */
+/* Passwords are not compared: the same user may get its password from two different sources. */
 static bool is_same_identity(const char *config_path, const struct identity *a,
                              const struct identity *b)
 {
-    if (is_anonymous(a) && is_anonymous(b)) { /* then only a client certificate tells them apart */
+    if (is_anonymous(a) && is_anonymous(b)) { /* only a client certificate can differ */
         const char *first = a->context.login.cert_file;
         const char *second = b->context.login.cert_file;
         return first == NULL || second == NULL ? first == second
@@ -235,7 +235,7 @@ bool wall_config_check(const struct config *config, struct config_problems *prob
     return problems->errors == 0;
 }
 
-/* The text lies in the configuration's own memory, which is writable and ours. */
+/* The text is in the configuration's own writable memory, so casting away const is safe. */
 static void wipe(struct config_secret *secret)
 {
     char *text = NULL;

@@ -1,12 +1,12 @@
 /*
- * console.c - the live screen on a loop.
+ * console.c - the live console's event loop, and the scheduling of its frames.
  *
- * Why:   everything that moves the screen, a key, an answer, the clock, meets here.
- * How:   watchers only note that something changed; before the loop sleeps one frame is drawn, at
- *        most 10 a second (2 while only round trips and loads move, keys at once), and only when
- *        there is something to show. The first frame is sent before any network or secret is touched.
- * Rules: a terminal that does not read costs frames, never ticks. The terminal is given back on
- *        every way out.
+ * How:   watchers only record that something changed. Before the loop sleeps, a frame is drawn if
+ *        there is something new: at once after a key, else at most 10 a second, or 2 if only
+ *        round-trip times and loads changed. The first frame is sent before any network or secret
+ *        is accessed.
+ * Rules: a blocked terminal drops frames, but never delays the session's ticks. The terminal is
+ *        restored on every exit path.
  * See:   docs/ARCHITECTURE.md "From a key to an action"; ui.h for the wiring
  */
 #include "console.h"
@@ -23,10 +23,9 @@
 #include "farshore/ui/connections.h"
 
 #define FRAME_NS (100 * NS_PER_MS)
-#define OTHER_NS (500 * NS_PER_MS) /* of what neither streams nor changes of state are behind */
+#define SLOW_FRAME_NS (500 * NS_PER_MS) /* frame interval if no stream or state changed */
 #define KEY_FRAME_NS (15 * NS_PER_MS)
-#define TURN_NS                                                                                    \
-    (5 * NS_PER_MS) /* of work in a turn of the loop; the frame then has one of its own */
+#define TURN_NS (5 * NS_PER_MS) /* a longer loop iteration defers the frame to the next one */
 
 static void want_draw(struct console *console, bool is_urgent)
 {
@@ -61,7 +60,7 @@ static void draw_now(struct console *console)
     screen_loop_sent(&console->tty);
 }
 
-/* Is there anything that a new frame would show? Only the passing of a second, or news. */
+/* True if a redraw was requested, the model has changed, or the clock's second has. */
 static bool is_stale(const struct console *console)
 {
     const struct model *model = session_model(console->session);
@@ -70,9 +69,9 @@ static bool is_stale(const struct console *console)
 }
 
 /*
- * When the next frame is due. Changes of state are shown at once. Streams wait for the other replies to the
- * same poll, so that a poll costs one frame. Round trips and loads, which move all the time, share a frame
- * with them or with the clock.
+ * When the next frame is due. Keys and state changes are shown soonest. A stream update waits for
+ * the other replies to the same poll, so that one poll costs one frame. Round-trip times and loads
+ * change constantly, so they get the slowest rate.
  */
 static int64_t frame_due_ns(struct console *console, int64_t now_ns)
 {
@@ -84,7 +83,7 @@ static int64_t frame_due_ns(struct console *console, int64_t now_ns)
         return console->drawn_mono_ns + FRAME_NS;
     }
     if (model_mirrors_revision(model) == console->drawn_mirrors) {
-        return console->drawn_mono_ns + OTHER_NS;
+        return console->drawn_mono_ns + SLOW_FRAME_NS;
     }
     if (console->streams_mono_ns == 0) {
         console->streams_mono_ns = now_ns;
@@ -92,7 +91,8 @@ static int64_t frame_due_ns(struct console *console, int64_t now_ns)
     return console->streams_mono_ns + FRAME_NS;
 }
 
-/* With ten thousand mirrors to judge, what came and its frame are too much for keys to wait for. */
+/* True if this loop iteration has already run long, as it can with 10,000 mirrors. Drawing in the
+ * same iteration would then delay key input too much. */
 static bool is_turn_long(struct ev_loop *loop)
 {
     return (ev_time() - ev_now(loop)) * (double)NS_PER_S > (double)TURN_NS;
@@ -103,7 +103,7 @@ static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int event
     struct console *console = prepare->data;
     (void)events;
     if (!is_stale(console) || !term_is_ready(console->term)) {
-        return; /* an unsent frame calls us again once it is gone */
+        return; /* the loop wakes again when the pending frame has been written */
     }
     int64_t now_ns = clock_mono_ns();
     int64_t left_ns = frame_due_ns(console, now_ns) - now_ns;
@@ -142,7 +142,7 @@ static void on_quit(void *context)
     }
 }
 
-/* Its thread would stand still, too, perhaps between a fence and a promotion. */
+/* Refuse Ctrl-Z during a run: it would pause the run, perhaps between a fence and a promotion. */
 static bool may_suspend(void *context)
 {
     struct console *console = context;
@@ -207,7 +207,7 @@ static void init_watchers(struct console *console)
     ev_prepare_start(console->loop, &console->before_sleep);
 }
 
-/* Before the session: where no screen can be shown, its recording would hold nothing. */
+/* Called before the session opens, so that an unusable terminal leaves no empty recording. */
 static enum fs_status open_terminal(struct console *console, struct err *err)
 {
     const struct options *options = console->options->options;
@@ -256,7 +256,7 @@ static enum fs_status open_screen(struct console *console, struct err *err)
     return ui_create(&ui, &console->ui, err);
 }
 
-/* Everything that may be slow comes after the first frame has left. */
+/* Draw the first frame, and only then start everything that may be slow. */
 static enum fs_status start(struct console *console, struct err *err)
 {
     struct ui_top top = {.mode = strcmp(console->options->mode, "lab") == 0 ? "LAB" : "LIVE",
@@ -286,13 +286,13 @@ static enum fs_status start(struct console *console, struct err *err)
                                                          : status;
 }
 
-/* A run outlives the screen. */
+/* If a run is active, restore the terminal and let the run finish without a screen. */
 static void finish_run(struct console *console)
 {
     if (forms_is_running(console->forms)) {
         ev_prepare_stop(console->loop, &console->before_sleep);
         screen_loop_leave(&console->tty);
-        (void)signal(SIGTSTP, SIG_IGN); /* perhaps between a fence and a promotion */
+        (void)signal(SIGTSTP, SIG_IGN); /* Ctrl-Z must not pause the run */
         term_destroy(console->term);
         console->term = NULL;
         forms_finish_run(console->forms, &console->tty.ended_by);
@@ -301,7 +301,7 @@ static void finish_run(struct console *console)
 
 static void close_all(struct console *console)
 {
-    /* The terminal first: what follows may wait for threads. */
+    /* Restore the terminal first, because the calls below may wait for threads. */
     term_destroy(console->term);
     if (console->ui != NULL) {
         console_replay_leave(console);
@@ -316,7 +316,7 @@ static void close_all(struct console *console)
     session_close(console->session);
     strbuf_destroy(&console->screen);
     strbuf_destroy(&console->reported);
-    screen_loop_end(&console->tty); /* plain lines may follow */
+    screen_loop_end(&console->tty); /* plain_run() may need the signals next */
     ev_loop_destroy(console->loop);
 }
 

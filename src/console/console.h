@@ -1,5 +1,5 @@
 /*
- * console.h - the live screen on a loop.
+ * console.h - entry points of the live console, with or without a screen.
  */
 #ifndef FARSHORE_CONSOLE_CONSOLE_H
 #define FARSHORE_CONSOLE_CONSOLE_H
@@ -17,27 +17,28 @@ struct listen_address;
 struct console_options {
     const struct config *config;
     const struct options *options;
-    const char *mode;    /* of EVT_START: "live", "lab" */
-    const char *lab_dir; /* the lab that `:lab` reaches; NULL none */
-    bool is_observer;    /* it keeps the state bucket, and ends by a signal alone */
-    bool is_wall;        /* the wallboard: nothing but looking; see wall_config.h */
+    const char *mode;    /* recorded in EVT_START, such as "live" or "lab" */
+    const char *lab_dir; /* the lab that `:lab` controls; NULL if none */
+    bool is_observer;    /* writes the state bucket; exits only on a signal */
+    bool is_wall;        /* the read-only wallboard; see wall_config.h */
     /* Where plain_run() serves /metrics and /healthz; NULL: nowhere. */
     const struct listen_address *listen;
 };
 
 /*
- * Show the console until it is left.
+ * Run the console until the operator quits. Call it on the main thread.
  *
- * Returns the exit code: 0; 1 when there is no terminal; CONSOLE_NO_SCREEN when there is one that
- *         cannot show a screen.
- * Thread  main thread.
+ * Returns the exit code: 0; 1 if there is no terminal or startup failed; CONSOLE_NO_SCREEN if the
+ * terminal cannot show a full screen.
  */
 int console_run(const struct console_options *options);
 
-/* The same without a screen: a line per change of state until INT, TERM or HUP. */
+/* Run without a screen: print a line for each change of state until SIGINT, SIGTERM or SIGHUP. */
 int plain_run(const struct console_options *options);
 
-/* The screen, or lines where there is none; says on standard error when it chose the latter. */
+/*
+ * Call console_run() if the terminal allows it; else warn on standard error and call plain_run().
+ */
 int console_or_plain(const struct console_options *options);
 
 #endif

@@ -1,10 +1,9 @@
 /*
  * console_check.c - `:check`: the readiness checks on a page of the console.
  *
- * Why:   who stands before a failover wants the answer without leaving the screen.
- * How:   the survey runs on a worker; when it comes back its facts and the live model are judged.
- * Rules: a console that is not armed opens no operator's login: "not tested: not armed". One survey
- *        at a time; the last report stays until the next one is there.
+ * How:   a worker surveys the servers; the loop then evaluates its facts with the live model.
+ * Rules: the operator's logins are never opened here, and are shown as "not tested: not armed".
+ *        Only one survey runs at a time, and the last report stays until the next is ready.
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <string.h>
@@ -15,7 +14,7 @@
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/worker.h"
 
-static void show(struct console *console, const char *progress)
+static void show_report(struct console *console, const char *progress)
 {
     struct check_job *job = &console->check_job;
     struct ui_check check = {job->has_report ? &job->report : NULL, progress};
@@ -51,7 +50,7 @@ static void survey_done(void *context)
     ready_judge(session_model(console->session), &job->facts, alloc_heap(), &job->report);
     job->has_report = true;
     ready_facts_end(&job->facts);
-    show(console, NULL);
+    show_report(console, NULL);
     if (job->status != ST_OK) {
         ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
@@ -83,7 +82,7 @@ void console_check(struct console *console)
         }
         ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
-    show(console, job->is_running ? "querying the servers; this takes a few seconds" : NULL);
+    show_report(console, job->is_running ? "querying the servers; this takes a few seconds" : NULL);
 }
 
 void console_check_end(struct console *console)

@@ -1,11 +1,11 @@
 /*
- * console_crash.c - give the terminal back when the program dies.
+ * console_crash.c - restore the terminal when the program crashes.
  *
- * Why:   a console that crashes must not leave a raw terminal on its alternate screen.
- * How:   handlers on a stack of their own write the restore sequence, put back whatever handler
- *        stood there before (a sanitizer's, or the default) and raise again, so that a core or a
- *        report is made as without us. A failed assertion gives it back before it prints its line.
- * Rules: only async-signal-safe calls. The static records are written once, before the handlers.
+ * Why:   a crash must not leave the terminal in raw mode on its alternate screen.
+ * How:   a handler on an alternate stack writes the restore sequence, reinstalls the previous
+ *        handler (a sanitizer's, or the default) and raises the signal again, so the usual core
+ *        dump or report follows. A failed assertion restores the terminal before printing.
+ * Rules: only async-signal-safe calls. The static data is written once, at installation.
  * See:   term.h
  */
 #include <signal.h>
@@ -21,7 +21,7 @@ static const int crash_numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SI
 
 static void on_crash(int number, siginfo_t *info, void *context);
 
-/* A handler has no other way to reach them; set once by crash_handlers_install(). */
+/* Static because a signal handler gets no context. Set once by crash_handlers_install(). */
 static struct sigaction before[CRASHES];
 static char crash_stack[64 * 1024];
 

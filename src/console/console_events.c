@@ -1,10 +1,10 @@
 /*
- * console_events.c - what stands on the screen, and what its operator marks, as events.
+ * console_events.c - publish the screen's state and the operator's marks as events.
  *
- * Why:   a recording replays as the console: the same frames, hash for hash.
- * How:   what the screen is drawn from beside the model goes on the bus before the drawing, when it
- *        changed; each frame that left is told by its hash.
- * See:   farshore/ui/saved.h; command_verify.c compares
+ * Why:   replaying a recording must reproduce exactly the frames that the console showed.
+ * How:   before each drawing, the UI state that is not in the model is published if it has changed.
+ *        After each frame is sent, its hash is published.
+ * See:   farshore/ui/saved.h; command_verify.c compares the hashes
  */
 #include <stdio.h>
 #include <string.h>

@@ -24,7 +24,7 @@ struct replay;
 struct replay_opening;
 struct worker;
 
-/* One fault on its way to the lab, off the loop. */
+/* A `:lab` command, which a worker thread sends to the lab. */
 struct lab_job {
     char line[256];
     char words[CONSOLE_WORDS][64];
@@ -37,7 +37,7 @@ struct lab_job {
     bool is_running;
 };
 
-/* One readiness check on its way, off the loop, and the last report. */
+/* The readiness check that a worker thread is running, and the last report. */
 struct check_job {
     struct ready_facts facts;
     struct ready_report report;
@@ -60,23 +60,23 @@ struct console {
     struct screen_loop tty;
     ev_timer frame;
     ev_prepare before_sleep;
-    bool wants_draw, is_urgent; /* something changed; a key did it */
-    bool is_put_off;            /* the frame waits for the next turn of the loop */
-    int64_t drawn_mono_ns;      /* the last frame; 0 none */
-    int64_t streams_mono_ns;    /* since when a change of streams waits for a frame; 0 none */
-    int64_t drawn_second;       /* of the clock, UTC */
+    bool wants_draw, is_urgent; /* a redraw is needed; it is urgent (after a key) */
+    bool is_put_off;            /* the frame is deferred to the next loop iteration */
+    int64_t drawn_mono_ns;      /* time of the last frame; 0 if none */
+    int64_t streams_mono_ns;    /* time of the first undrawn stream change; 0 if none */
+    int64_t drawn_second;       /* the UTC second that the last frame showed */
     uint64_t drawn_revision, drawn_lines, drawn_mirrors;
-    struct replay *replay;          /* looked at instead of now; NULL live */
-    struct replay_opening *opening; /* a recording whose disk lets us wait; NULL none */
-    bool is_opening;                /* and it is not told yet that it is open */
-    ev_timer replay_timer;          /* while time runs there, or something is searched */
-    struct strbuf screen, reported; /* what ui_save() wrote: now, and in the last EVT_SCREEN */
-    struct bridge *bridge;          /* brings results of jobs back */
+    struct replay *replay;          /* the recording being viewed; NULL when live */
+    struct replay_opening *opening; /* a recording that is slow to open; NULL if none */
+    bool is_opening;                /* the operator must still be notified when it is open */
+    ev_timer replay_timer;          /* active while the replay plays or searches */
+    struct strbuf screen, reported; /* ui_save() output: current, and last published */
+    struct bridge *bridge;          /* delivers workers' results to the loop */
     struct lab_job lab_job;
     struct check_job check_job;
     char candidate[ASSET_PATH_BYTES];
-    char theme_name[WALL_THEME_BYTES]; /* of the wallboard, since its key was used */
-    struct forms *forms;               /* armed or not, and the open form; NULL on the wallboard */
+    char theme_name[WALL_THEME_BYTES]; /* the theme chosen by key on the wallboard */
+    struct forms *forms;               /* arming state and open form; NULL on the wallboard */
 };
 
 /* console_commands.c */
@@ -87,24 +87,24 @@ void console_load_assets(struct console *console);
 void console_load_theme(struct console *console, const char *name);
 void console_stop_jobs(struct console *console);
 
-/* console_replay.c: looking back while the session goes on. */
-const struct model *console_model(const struct console *console); /* that is shown */
+/* console_replay.c: view the recording while the live session continues. */
+const struct model *console_model(const struct console *console); /* the model on screen */
 void console_replay_init(struct console *console);
-void console_replay_show(struct console *console); /* before a drawing */
+void console_replay_show(struct console *console); /* call before drawing */
 void console_replay(void *context, const struct ui_replay_request *request);
 void console_replay_end(struct console *console);
-void console_replay_leave(struct console *console); /* the same at the program's end */
+void console_replay_leave(struct console *console); /* call at exit */
 
-/* console_events.c: what stands on the screen, and what its operator marks, as events. */
-void console_emit_screen(struct console *console); /* before a drawing */
-void console_emit_shown(struct console *console);  /* once its frame has left */
+/* console_events.c: publish the screen's state and the operator's marks as events. */
+void console_emit_screen(struct console *console); /* call before drawing */
+void console_emit_shown(struct console *console);  /* call after sending a frame */
 void console_mark(void *context, const char *note);
 
-/* console_check.c: `:check`. The end waits for a survey to notice, and frees all. */
+/* console_check.c: `:check`. console_check_end() cancels a running survey and waits for it. */
 void console_check(struct console *console);
 void console_check_end(struct console *console);
 
-/* console_crash.c: give the terminal back when the program dies. */
+/* console_crash.c: restore the terminal when the program crashes. */
 void crash_handlers_install(void);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * console_replay.c - the live console looks back.
+ * console_replay.c - "look back": view the current recording from within the live console.
  *
- * Why:   "what was that?" must not cost leaving the console, nor a second of its watch.
- * How:   the session goes on and records; a struct replay reads what the recorder has written so far,
- *        and its model is drawn instead of the live one, which only gives the line NOW.
- * Rules: nothing is sent from the past, and returning to live never fails.
+ * Why:   reviewing a past moment must not require leaving the console or pausing its monitoring.
+ * How:   the session keeps running and recording. A struct replay reads what was recorded so far,
+ *        and its model is drawn instead of the live one, which supplies only the NOW line.
+ * Rules: no action can be sent while looking back, and returning to live never fails.
  * See:   replay.h; include/farshore/ui/replay_view.h
  */
 #include <stdio.h>
@@ -16,8 +16,8 @@
 #include "replay/replay.h"
 #include "replay/replay_opening.h"
 
-#define OPEN_MS 150 /* a key may wait so long; then the console goes on and looks later */
-#define LOOK_NS (NS_PER_S / 4)
+#define OPEN_MS 150 /* longest time to block on opening; then it is polled */
+#define OPEN_POLL_NS (NS_PER_S / 4)
 #define LEAVE_MS 2000
 
 const struct model *console_model(const struct console *console)
@@ -33,13 +33,13 @@ void console_replay_show(struct console *console)
     }
 }
 
-static void say(void *context, enum severity severity, const char *text)
+static void show_message(void *context, enum severity severity, const char *text)
 {
     const struct console *console = context;
     ui_show_message(console->ui, severity, text);
 }
 
-/* The past cannot be written to any more: the note says what it is about. */
+/* A mark can only be appended at the present time, so its text starts with the replayed time. */
 static void mark(void *context, uint64_t seq, int64_t at_ns, const char *note)
 {
     char clock[DURATION_TEXT_BYTES];
@@ -53,15 +53,18 @@ static void mark(void *context, uint64_t seq, int64_t at_ns, const char *note)
 static enum fs_status start_opening(struct console *console, struct err *err)
 {
     char path[ASSET_PATH_BYTES];
-    struct replay_open_options options = {
-        .path = path, .kind = UI_REPLAY_LOOK_BACK, .context = console, .say = say, .mark = mark};
+    struct replay_open_options options = {.path = path,
+                                          .kind = UI_REPLAY_LOOK_BACK,
+                                          .context = console,
+                                          .say = show_message,
+                                          .mark = mark};
     if (!session_record_path(console->session, path, sizeof(path))) {
         return err_set(err, ST_NOT_FOUND, "cannot look back: recording is off");
     }
     return replay_opening_start(&options, &console->opening, err);
 }
 
-static void begin(struct console *console)
+static void begin_look_back(struct console *console)
 {
     static const struct ui_replay_request to_end = {
         .action = UI_REPLAY_GO, .is_offset = true, .ns = INT64_MAX, .text = ""};
@@ -72,7 +75,7 @@ static void begin(struct console *console)
         return;
     }
     if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
-        console->is_opening = false; /* what is open by then waits for the next time */
+        console->is_opening = false; /* the opened recording is used on the next attempt */
         ui_show_message(console->ui, SEV_WARN,
                         "cannot look back during a run or while a form is open");
         return;
@@ -94,7 +97,7 @@ static void begin(struct console *console)
     if (status != ST_OK) {
         ui_show_message(console->ui, SEV_WARN, err.text);
     } else if (was_late) {
-        replay_request(console->replay, &to_end); /* of now, not of then */
+        replay_request(console->replay, &to_end); /* skip what was recorded while it opened */
     }
 }
 
@@ -111,7 +114,7 @@ void console_replay_end(struct console *console)
 static void wake_later(struct console *console)
 {
     int64_t wait_ns = console->replay != NULL ? replay_wait_ns(console->replay)
-                      : console->is_opening   ? LOOK_NS
+                      : console->is_opening   ? OPEN_POLL_NS
                                               : -1;
     if (wait_ns >= 0 && !ev_is_active(&console->replay_timer)) {
         ev_timer_set(&console->replay_timer, (double)wait_ns / (double)NS_PER_S, 0.);
@@ -145,7 +148,7 @@ void console_replay(void *context, const struct ui_replay_request *request)
 {
     struct console *console = context;
     if (request->action == UI_REPLAY_BEGIN) {
-        begin(console);
+        begin_look_back(console);
     } else if (request->action == UI_REPLAY_END) {
         console_replay_end(console);
         ui_show_message(console->ui, SEV_INFO, "live again");

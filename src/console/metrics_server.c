@@ -17,9 +17,9 @@
 #include "webhooks/webhooks.h"
 
 #define CLIENT_TIMEOUT_NS (10 * NS_PER_S) /* Prometheus' default scrape timeout */
-#define PAGE_LIFE_NS NS_PER_S             /* from the end of its rendering */
+#define PAGE_LIFE_NS NS_PER_S             /* counted from the end of rendering */
 
-/* NULL without memory. */
+/* The cached page, rendered again if it has expired. Returns NULL if out of memory. */
 static struct http_body *current_page(struct metrics_server *server)
 {
     if (server->page != NULL && clock_mono_ns() < server->page_expires_ns) {

@@ -9,7 +9,7 @@
 #include "farshore/core/model.h"
 #include "farshore/net/http_server.h"
 
-/* It starts zeroed. */
+/* Zero-initialise. */
 struct metrics_server {
     struct http_server *http;
     const struct model *model; /* the caller sets both before the loop runs */
@@ -23,7 +23,7 @@ struct metrics_server {
 enum fs_status metrics_server_open(struct metrics_server *server, struct ev_loop *loop,
                                    const struct listen_address *address, struct err *err);
 
-/* Also fine if it was never opened. */
+/* Safe to call on a server that was never opened. */
 void metrics_server_close(struct metrics_server *server);
 
 #endif

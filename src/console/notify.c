@@ -1,8 +1,8 @@
 /*
- * notify.c - tells a service manager that we run, and that we still do.
+ * notify.c - report readiness and liveness to a service manager.
  *
- * Why:   an observer that hangs is worse than none: everybody relies on it. A watchdog restarts it.
- * How:   one datagram a word to $NOTIFY_SOCKET, as sd_notify(3) describes; no library is needed.
+ * Why:   other processes rely on the observer's data, so a watchdog must restart it if it hangs.
+ * How:   each message is one datagram to $NOTIFY_SOCKET, as in sd_notify(3); no library is needed.
  * See:   docs/SETUP.md "The observer"
  */
 #include "notify.h"
@@ -16,7 +16,7 @@
 
 #include "farshore/base/number.h"
 
-static void on_status(const char *word)
+static void send_status(const char *message)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -26,12 +26,12 @@ static void on_status(const char *word)
     }
     memcpy(address.sun_path, path, length);
     if (path[0] == '@') {
-        address.sun_path[0] = '\0'; /* a name that is no file */
+        address.sun_path[0] = '\0'; /* an abstract socket address */
     }
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0) {
         socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
-        (void)sendto(fd, word, strlen(word), MSG_NOSIGNAL, (const struct sockaddr *)&address,
+        (void)sendto(fd, message, strlen(message), MSG_NOSIGNAL, (const struct sockaddr *)&address,
                      bytes);
         close(fd);
     }
@@ -42,7 +42,7 @@ static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)timer;
     (void)events;
-    on_status("WATCHDOG=1");
+    send_status("WATCHDOG=1");
 }
 
 void notify_begin(struct notify *notify, struct ev_loop *loop)
@@ -56,13 +56,13 @@ void notify_begin(struct notify *notify, struct ev_loop *loop)
         ev_timer_set(&notify->watchdog, half_s, half_s);
         ev_timer_start(loop, &notify->watchdog);
     }
-    on_status("READY=1");
+    send_status("READY=1");
 }
 
 void notify_end(struct notify *notify)
 {
     if (notify->loop != NULL) {
         ev_timer_stop(notify->loop, &notify->watchdog);
-        on_status("STOPPING=1");
+        send_status("STOPPING=1");
     }
 }

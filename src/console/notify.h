@@ -1,7 +1,7 @@
 /*
- * notify.h - tells a service manager that we run, and that we still do (sd_notify's protocol).
+ * notify.h - report readiness and liveness to a service manager (the sd_notify protocol).
  *
- * Does nothing where $NOTIFY_SOCKET is not set. Thread: the loop's.
+ * Does nothing if $NOTIFY_SOCKET is not set. Call it on the event loop's thread.
  */
 #ifndef FARSHORE_CONSOLE_NOTIFY_H
 #define FARSHORE_CONSOLE_NOTIFY_H
@@ -13,10 +13,10 @@ struct notify {
     ev_timer watchdog;
 };
 
-/* "READY=1"; then, as often as $WATCHDOG_USEC wants, that the loop is alive. */
+/* Send "READY=1", and then "WATCHDOG=1" twice in each $WATCHDOG_USEC interval. */
 void notify_begin(struct notify *notify, struct ev_loop *loop);
 
-/* "STOPPING=1". Fine also when it never began. */
+/* Send "STOPPING=1". Does nothing if notify_begin() was not called. */
 void notify_end(struct notify *notify);
 
 #endif

@@ -9,14 +9,14 @@
 #include "farshore/core/view.h"
 #include "session/session.h"
 
-/* It starts zeroed, and must outlive the session, whose bus it listens to. */
+/* Zero-initialise. It must outlive the session, whose bus it listens to. */
 struct observer_webhooks {
     struct ev_loop *loop;
     struct session *session;
     struct webhooks *webhooks; /* NULL: none is configured */
     struct tracker *tracker;
     ev_timer timer;
-    struct region_view regions[CONFIG_MAX_REGIONS]; /* filled anew at each tick */
+    struct region_view regions[CONFIG_MAX_REGIONS]; /* refilled at each tick */
 };
 
 /* Call it before session_start(). It does nothing without a configured webhook. */

@@ -2,10 +2,10 @@
  * plain.c - the console without a screen: a line per change of state.
  *
  * Why:   screen readers, pipes, logs, and machines without a terminal.
- * How:   the same session; before the loop sleeps the new lines of the model's log are printed with
- *        their time. After the first look the whole state is said once.
- * Rules: a reader that is gone ends it, but for an observer. One that does not read holds nothing up:
- *        new lines wait in the model's log, which says how many it could not keep.
+ * How:   before the loop sleeps, new lines of the model's log are printed with their time. The
+ *        whole state is printed once, 3 s after the start.
+ * Rules: a closed output ends the program, unless it is an observer. A slow reader blocks nothing:
+ *        lines wait in the model's log, which reports how many it had to drop.
  * See:   docs/farshore.1
  */
 #include <signal.h>
@@ -26,14 +26,14 @@
 #include "report/status/status.h"
 #include "session/session.h"
 
-#define FIRST_LOOK_S 3.
+#define FIRST_REPORT_S 3.
 
 struct plain {
     struct ev_loop *loop;
     struct session *session;
     const struct console_options *options;
     ev_prepare before_sleep;
-    ev_timer first_look;
+    ev_timer first_report;
     ev_signal signals[3];
     struct plain_lines lines;
     struct plain_out out;
@@ -41,7 +41,7 @@ struct plain {
     struct observer_webhooks webhooks;
 };
 
-/* A reader that is gone ends it; an observer has other work than to be read. */
+/* Exit if the output is closed. An observer continues, as its main job is to save state. */
 static void send_lines(struct plain *plain)
 {
     if (plain_out_send(&plain->out) == ST_IO && !plain->options->is_observer) {
@@ -49,7 +49,7 @@ static void send_lines(struct plain *plain)
     }
 }
 
-static void on_first_look(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_first_report(struct ev_loop *loop, ev_timer *timer, int events)
 {
     static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     static const enum severity severities[] = {SEV_OK, SEV_WARN, SEV_CRIT, SEV_UNKNOWN};
@@ -98,12 +98,12 @@ static void start_watchers(struct plain *plain)
     ev_prepare_init(&plain->before_sleep, on_before_sleep);
     plain->before_sleep.data = plain;
     ev_prepare_start(plain->loop, &plain->before_sleep);
-    ev_timer_init(&plain->first_look, on_first_look, FIRST_LOOK_S, 0.);
-    plain->first_look.data = plain;
-    ev_timer_start(plain->loop, &plain->first_look);
+    ev_timer_init(&plain->first_report, on_first_report, FIRST_REPORT_S, 0.);
+    plain->first_report.data = plain;
+    ev_timer_start(plain->loop, &plain->first_report);
 }
 
-static void say_hello(struct plain *plain)
+static void print_banner(struct plain *plain)
 {
     char text[256];
     const struct config *config = plain->options->config;
@@ -131,7 +131,7 @@ static void start_metrics(struct plain *plain)
     send_lines(plain);
 }
 
-/* The loop has ended, so what closing logs is printed here. */
+/* The loop has ended, so the lines that closing the webhooks logs must be printed here. */
 static void close_webhooks(struct plain *plain)
 {
     if (plain->webhooks.webhooks != NULL) {
@@ -173,7 +173,7 @@ int plain_run(const struct console_options *options)
     }
     if (status == ST_OK) {
         start_watchers(&plain);
-        say_hello(&plain);
+        print_banner(&plain);
         start_metrics(&plain);
         status = session_start(plain.session, &err);
     }

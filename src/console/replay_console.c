@@ -1,12 +1,12 @@
 /*
- * replay_console.c - a recording on the terminal.
+ * replay_console.c - play a recording on the terminal.
  *
- * Why:   an incident is reviewed on the screen that it was met on.
- * How:   the console's terminal and ui on a loop of their own; a struct replay moves, and a timer wakes
- *        it while time runs. One frame is drawn before the loop sleeps, when there is something new.
- * Rules: no network, no session, no credential: nothing can be sent from here. The terminal is given
- *        back on every way out.
- * See:   replay.h; console.c, which does the same for what is live
+ * Why:   an incident is reviewed on the same screen that the operator had during it.
+ * How:   the console's terminal and UI run on their own event loop, and a timer advances the replay
+ *        during playback. Before the loop sleeps, a frame is drawn if anything changed.
+ * Rules: there is no network, session or credential, so nothing can be sent. The terminal is
+ *        restored on every exit path.
+ * See:   replay.h; console.c does the same for live data
  */
 #include "replay_console.h"
 
@@ -72,7 +72,7 @@ static void on_run(struct ev_loop *loop, ev_timer *timer, int events)
     console->wants_draw = replay_advance(console->replay, clock_mono_ns()) || console->wants_draw;
 }
 
-/* ---- what the screen asks for ---- */
+/* ---- requests from the UI ---- */
 
 static void on_quit(void *context)
 {
@@ -86,7 +86,7 @@ static void on_replay(void *context, const struct ui_replay_request *request)
     replay_show(console->replay, console->ui, NULL);
 }
 
-static void say(void *context, enum severity severity, const char *text)
+static void show_message(void *context, enum severity severity, const char *text)
 {
     struct replay_console *console = context;
     if (console->ui != NULL) {
@@ -106,7 +106,7 @@ static const struct model *model_shown(void *context)
 
 /* ---- begin and end ---- */
 
-static void load_looks(struct replay_console *console)
+static void load_assets(struct replay_console *console)
 {
     const struct options *options = console->options->options;
     char path[ASSET_PATH_BYTES];
@@ -129,7 +129,7 @@ static enum fs_status open_replay(struct replay_console *console, struct err *er
                                          .speed_pct = options->speed_pct,
                                          .is_followed = options->is_followed,
                                          .context = console,
-                                         .say = say};
+                                         .say = show_message};
     return replay_open(&replay, &console->replay, err);
 }
 
@@ -165,7 +165,7 @@ static void start(struct replay_console *console)
     ev_prepare_start(console->loop, &console->before_sleep);
     screen_loop_start(&console->tty);
     replay_greet(console->replay, console->options->is_newest);
-    draw(console); /* what taking the terminal queued leaves with it */
+    draw(console); /* also sends the queued terminal setup sequences */
     (void)term_flush(console->term);
     screen_loop_sent(&console->tty);
 }
@@ -182,7 +182,7 @@ int replay_run(const struct replay_options *options)
     }
     console->options = options;
     console->loop = loop;
-    load_looks(console);
+    load_assets(console);
     bool has_no_screen = false;
     enum fs_status status = open_replay(console, &err);
     if (status == ST_OK) {

@@ -11,19 +11,17 @@
 struct replay_options {
     const struct options *options; /* theme, keymap, colours */
     const char *path;
-    bool is_newest; /* nobody named it: say which it is */
-    const char *at; /* NULL: the beginning */
-    int speed_pct;  /* 0: as it was */
+    bool is_newest; /* no file was named, so show which one was chosen */
+    const char *at; /* where to start; NULL for the beginning */
+    int speed_pct;  /* 0 for the original speed */
     bool is_followed;
 };
 
-/* Its changes of state as lines on the output. Returns the exit code. */
+/* Print the recording's state changes as lines on standard output. Returns the exit code. */
 int replay_plain(const struct replay_options *options);
 
-/*
- * Until the operator leaves. Returns the exit code; what hinders it is said on standard error.
- * A terminal that cannot show a screen gets replay_plain().
- */
+/* Show the replay until the operator quits. Returns the exit code; errors go to standard error.
+ * Falls back to replay_plain() if the terminal cannot show a full screen. */
 int replay_run(const struct replay_options *options);
 
 #endif

@@ -1,11 +1,10 @@
 /*
- * replay_plain.c - a recording without a screen: its changes of state, a line each.
+ * replay_plain.c - print a recording's state changes, one line each.
  *
- * Why:   for pipes, screen readers and machines without a terminal; `grep` knows no better format.
- * How:   the lines of `farshore --plain`, from the recorded events. What is concluded is asked for on
- *        ticks, verdicts and new lines alone: nothing else changes it, and a day has twenty million
- *        events.
- * Rules: a reader that is gone ends it. What is damaged or missing goes to standard error.
+ * Why:   for pipes, grep, screen readers and machines without a terminal.
+ * How:   the lines are those of `farshore --plain`. A day has twenty million events, so the state
+ *        is evaluated only after those that can change it: ticks, verdicts and new log lines.
+ * Rules: a closed output ends the program. Damage and gaps are reported on standard error.
  * See:   plain_lines.h
  */
 #include <poll.h>
@@ -18,7 +17,7 @@
 
 #define FOLLOW_MS 250
 
-static void say(void *context, enum severity severity, const char *text)
+static void print_message(void *context, enum severity severity, const char *text)
 {
     (void)context;
     (void)severity;
@@ -32,7 +31,7 @@ static bool is_news(const struct player *player, const struct plain_lines *lines
            model_lines(player_model(player)) != lines->printed;
 }
 
-/* False when nobody reads any more. */
+/* Returns false if standard output cannot be written any more. */
 static bool put_out(struct strbuf *out)
 {
     bool is_read = out->length == 0 || (fputs(out->text, stdout) >= 0 && fflush(stdout) == 0);
@@ -52,8 +51,8 @@ static bool print_here(const struct player *player, struct plain_lines *lines, s
     return put_out(out);
 }
 
-/* The next event; of a file that is followed it is waited for. */
-static enum fs_status go_on(struct player *player, bool is_followed, struct err *err)
+/* Advance to the next event. When following a growing file, wait for it. */
+static enum fs_status next_event(struct player *player, bool is_followed, struct err *err)
 {
     enum fs_status status = player_next(player, NULL, err);
     while (status == ST_END && is_followed) {
@@ -64,7 +63,7 @@ static enum fs_status go_on(struct player *player, bool is_followed, struct err 
     return status;
 }
 
-/* The lines of before are not asked for; what was so then is. */
+/* When starting mid-recording, skip the earlier lines and print the state at that moment. */
 static void begin_late(const struct model *model, struct plain_lines *lines, struct strbuf *out)
 {
     lines->printed = model_lines(model);
@@ -72,7 +71,7 @@ static void begin_late(const struct model *model, struct plain_lines *lines, str
     plain_state_print(model, out);
 }
 
-static void say_problems(const struct recording *recording)
+static void print_problems(const struct recording *recording)
 {
     for (size_t i = 0; i < recording_problem_count(recording); i++) {
         const char *problem = recording_problem(recording, i);
@@ -90,7 +89,7 @@ int replay_plain(const struct replay_options *options)
     struct replay_open_options from = {.path = options->path,
                                        .kind = UI_REPLAY_FILE,
                                        .at = options->at != NULL ? options->at : "start",
-                                       .say = say};
+                                       .say = print_message};
     enum fs_status status = replay_open(&from, &replay, &err);
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -102,10 +101,10 @@ int replay_plain(const struct replay_options *options)
         begin_late(replay_model(replay), &lines, &out);
     }
     while (status == ST_OK && print_here(replay->player, &lines, &out)) {
-        status = go_on(replay->player, options->is_followed, &err);
+        status = next_event(replay->player, options->is_followed, &err);
     }
     strbuf_destroy(&out);
-    say_problems(player_recording(replay->player));
+    print_problems(player_recording(replay->player));
     replay_close(replay);
     if (status != ST_OK && status != ST_END) {
         fprintf(stderr, "farshore: %s\n", err.text);

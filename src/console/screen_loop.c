@@ -1,15 +1,14 @@
 /*
- * screen_loop.c - a terminal and its ui on a loop: bytes in, frames out, sizes and signals.
+ * screen_loop.c - connect a terminal and its UI to an event loop: input, output, resizes, signals.
  *
- * Rules: a terminal that does not read is waited for without blocking anything; one that is gone ends
- *        the loop.
+ * Rules: a slow terminal never blocks the loop; a lost terminal ends it.
  * See:   ui.h for the wiring; console.c, replay_console.c
  */
 #include "screen_loop.h"
 
 #include <signal.h>
 
-#define SCREEN_SIZE_SIGNALS 3 /* the first ones need a terminal */
+#define SCREEN_SIZE_SIGNALS 3 /* the first three signals need a terminal */
 
 void screen_loop_sent(struct screen_loop *screen)
 {
@@ -96,7 +95,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
         ui_suspend(screen->ui);
         take_size(screen);
         break;
-    case SIGCONT: /* stopped and continued behind our back: whatever was shown may be gone */
+    case SIGCONT: /* after an external SIGSTOP the screen's contents may be lost */
         term_suspend(screen->term);
         term_resume(screen->term);
         take_size(screen);
@@ -106,15 +105,15 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
     case SIGHUP:
         screen->ended_by = signal->signum;
         ev_break(loop, EVBREAK_ALL);
-        return; /* there may be no terminal any more */
+        return; /* the terminal may be gone */
     }
-    screen_loop_sent(screen); /* what they queued */
+    screen_loop_sent(screen); /* flush output that the cases above queued */
 }
 
 void screen_loop_begin(struct screen_loop *screen, struct ev_loop *loop,
                        const struct screen_hooks *hooks)
 {
-    static const int numbers[SCREEN_SIGNALS] = {SIGWINCH, SIGTSTP, SIGCONT, /* of the screen */
+    static const int numbers[SCREEN_SIGNALS] = {SIGWINCH, SIGTSTP, SIGCONT, /* need a terminal */
                                                 SIGINT,   SIGTERM, SIGHUP};
     screen->loop = loop;
     screen->hooks = *hooks;

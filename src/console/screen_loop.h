@@ -1,10 +1,8 @@
 /*
- * screen_loop.h - a terminal and its ui on a loop: bytes in, frames out, sizes and signals.
+ * screen_loop.h - connect a terminal and its UI to an event loop: input, output, resizes, signals.
  *
- * The live console and a replay draw different things at different times; how a terminal is served is
- * the same. Whoever draws calls screen_loop_sent() afterwards.
- *
- * Thread  loop thread only.
+ * The live console and the replay share this code. Call screen_loop_sent() after each drawing. Use
+ * it only on the event loop's thread.
  */
 #ifndef FARSHORE_CONSOLE_SCREEN_LOOP_H
 #define FARSHORE_CONSOLE_SCREEN_LOOP_H
@@ -17,43 +15,40 @@
 
 #define SCREEN_SIGNALS 6
 
-/* context comes first. */
 struct screen_hooks {
     void *context;
-    const struct model *(*model)(void *context);        /* that keys act on */
-    void (*redraw)(void *context);                      /* at once: a key or another size did it */
-    void (*resized)(void *context, int cols, int rows); /* NULL: nobody asks */
+    const struct model *(*model)(void *context); /* the model that keys act on */
+    void (*redraw)(void *context);               /* an urgent redraw, after a key or a resize */
+    void (*resized)(void *context, int cols, int rows); /* may be NULL */
 };
 
 struct screen_loop {
     struct ev_loop *loop;
-    struct term *term; /* both are set by whoever makes them, and stay theirs */
+    struct term *term; /* the caller sets and owns `term` and `ui` */
     struct ui *ui;
     struct screen_hooks hooks;
     ev_io readable, writable;
     ev_timer input_timeout;
     ev_signal signals[SCREEN_SIGNALS];
-    int ended_by; /* INT, TERM or HUP, also for a terminal that is gone; 0: none of them */
+    int ended_by; /* SIGINT, SIGTERM or SIGHUP (also for a lost terminal); 0 if none */
 };
 
-/* Before the terminal is taken: ncurses would otherwise install handlers that just leave. INT, TERM
- * and HUP end the loop. */
+/* Install the signal watchers; SIGINT, SIGTERM and SIGHUP then end the loop. Call it before
+ * creating the terminal, or ncurses installs its own handlers, which simply exit. */
 void screen_loop_begin(struct screen_loop *screen, struct ev_loop *loop,
                        const struct screen_hooks *hooks);
 
-/* Serve term and ui from now on; takes the first size. */
+/* Start reading input, and pass the terminal's initial size to the UI. */
 void screen_loop_start(struct screen_loop *screen);
 
-/* Something may wait for the terminal to take it. */
+/* Watch the terminal for writability if output is pending; otherwise stop watching. */
 void screen_loop_sent(struct screen_loop *screen);
 
-/*
- * The terminal is about to be given back while the loop goes on: no bytes, no frames, no sizes. INT,
- * TERM and HUP still end the loop, without a moment in which one would kill the program.
- */
+/* Stop handling input, output and resizes, so the terminal can be restored while the loop runs.
+ * SIGINT, SIGTERM and SIGHUP stay watched without a gap, so they cannot kill the program. */
 void screen_loop_leave(struct screen_loop *screen);
 
-/* Leave signals to others again. */
+/* Remove all signal watchers. */
 void screen_loop_end(struct screen_loop *screen);
 
 #endif

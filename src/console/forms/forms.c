@@ -1,11 +1,11 @@
 /*
- * forms.c - danger keys, and the form of a plan on the live model.
+ * forms.c - handle the keys that may change the deployment, and keep a plan's form up to date.
  *
- * Why:   what was true when a form opened need not be true when it is confirmed.
- * How:   each second plan and guards are made anew, with what forms_query.c asked a moment ago, and the
- *        form is shown so. Every WARN that may be waived stands in the sentence by its id.
- * Rules: one key sends nothing. Who is not armed is asked for a reason first, and then comes here. An
- *        open form closes 60 s after the last key, and 5 minutes after it opened.
+ * Why:   the situation may change between opening a form and confirming it.
+ * How:   every second the plan is rebuilt and its guards are evaluated, with the latest facts from
+ *        forms_query.c. The confirmation phrase names each waivable WARN by its id.
+ * Rules: a single key never sends a change. If the console is not armed, the arming form opens
+ *        first. A form closes 60 s after the last key, or at the latest 5 minutes after it opened.
  * See:   plan_form.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include "forms.h"
@@ -22,7 +22,7 @@
 
 /* ---- open and close ---- */
 
-static bool needs_seconds(const struct forms *forms)
+static bool needs_timer(const struct forms *forms)
 {
     return forms->form != OPEN_FORM_NONE || forms->arming.state == ARM_ON ||
            forms->unfinished.is_wanted || forms->unfinished.wants_form;
@@ -35,10 +35,10 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
     arm_second(forms);
     run_find_unfinished(forms);
     if (forms->form == OPEN_FORM_PLAN) {
-        hearing_go_on(forms);
+        fact_query_start(forms);
     }
     forms_refresh(forms);
-    if (!needs_seconds(forms)) {
+    if (!needs_timer(forms)) {
         ev_timer_stop(loop, timer);
     }
 }
@@ -67,12 +67,12 @@ static void begin_plan(struct forms *forms)
 {
     forms->form = OPEN_FORM_PLAN;
     forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
-    forms->hearing.has_responded = false;
+    forms->query.has_responded = false;
     forms->page = PLAN_PAGE_SUMMARY;
     memset(&forms->shown, 0, sizeof(forms->shown));
     ui_open_form(forms->host.ui, &forms->shown, "");
     forms_watch(forms);
-    hearing_go_on(forms);
+    fact_query_start(forms);
     forms_refresh(forms);
 }
 
@@ -93,7 +93,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     begin_plan(forms);
 }
 
-/* It is another plan then: what was typed and what the servers said of the last one are dropped. */
+/* Toggling keep_names changes the plan, so the typed text and the fetched facts are discarded. */
 static void toggle_names(struct forms *forms)
 {
     struct plan_request *request = &forms->ask.asked.request;
@@ -107,8 +107,8 @@ static void toggle_names(struct forms *forms)
 
 static void take_facts(struct forms *forms, char *unrecorded, size_t bytes, struct plan_facts *out)
 {
-    *out = forms->hearing.has_responded
-               ? forms->hearing.facts
+    *out = forms->query.has_responded
+               ? forms->query.facts
                : (struct plan_facts){.lock = {.age_ns = -1}, .last_run = {.age_ns = -1}};
     out->is_armed = forms->arming.state == ARM_ON;
     out->armed_left_ns = arm_left_ns(forms);
@@ -119,7 +119,9 @@ static void take_facts(struct forms *forms, char *unrecorded, size_t bytes, stru
     out->journal.unrecorded = unrecorded;
 }
 
-/* What no guard knows stays among them: G10 then says what is wrong with it. */
+/*
+ * Add the waivers that the operator typed. Unknown ids are included, so that G10 can report them.
+ */
 static void add_waived(const struct ask *ask, struct plan_facts *facts, struct plan_waiver *out)
 {
     for (size_t i = 0; i < ask->waived_count && facts->waiver_count < OPTIONS_LIST; i++) {
@@ -142,7 +144,8 @@ static void remember_reasons(struct forms *forms, const struct guard_report *rep
     guard_accepted_end(&accepted);
 }
 
-/* Judged twice: what may be waived makes the sentence, and with it nothing else may be in the way. */
+/* Evaluate the guards twice. The first pass finds the waivable findings, which go into the
+ * confirmation phrase. The second applies those waivers, to find what still blocks the plan. */
 static void make_form(struct forms *forms, const struct plan *plan, struct plan_facts *facts)
 {
     struct plan_waiver *waivers = forms->ask.asked.waivers;
@@ -188,10 +191,10 @@ static void refresh_plan(struct forms *forms)
     plan_hash(plan, forms->hash);
     make_form(forms, plan, &facts);
     plan_destroy(plan);
-    if (!forms->hearing.has_responded) {
+    if (!forms->query.has_responded) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
                   "waiting for the servers to respond");
-    } else if (clock_mono_ns() - forms->hearing.received_mono_ns > FORMS_OLD_NS) {
+    } else if (clock_mono_ns() - forms->query.received_mono_ns > FORMS_OLD_NS) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
                   "the servers have not responded for more than 5 seconds");
     }
@@ -219,7 +222,7 @@ void forms_refresh(struct forms *forms)
     if (forms->form == OPEN_FORM_PLAN) {
         refresh_plan(forms);
         if (forms->form != OPEN_FORM_PLAN) {
-            return; /* no memory */
+            return; /* refresh_plan() ran out of memory and closed the form */
         }
     } else if (forms->form == OPEN_FORM_APPROVAL) {
         approval_form_fill(forms);
@@ -231,9 +234,9 @@ void forms_refresh(struct forms *forms)
     forms->host.redraw(forms->host.context);
 }
 
-/* ---- what ui asks ---- */
+/* ---- requests from the UI ---- */
 
-/* Arming is for what begins; a run that was confirmed has a right of its own. */
+/* Disarming only prevents new actions. A confirmed run has its own permit and continues. */
 static void disarm(struct forms *forms)
 {
     bool is_armed = forms->arming.state == ARM_ON;
@@ -255,7 +258,7 @@ void forms_on_danger(struct forms *forms, enum action action, const char *words)
     if (action == ACTION_DISARM) {
         disarm(forms);
     } else if (action == ACTION_RUN || forms->current.live != NULL) {
-        run_open_form(forms, '\0'); /* one at a time: what runs is what there is to see */
+        run_open_form(forms, RUN_KEY_NONE); /* while a run is active, any action opens its form */
         forms->unfinished.is_wanted = forms->current.live == NULL;
     } else if (action == ACTION_ARM) {
         forms->next = ACTION_NONE;
@@ -294,8 +297,9 @@ static void choose_in_plan(struct forms *forms, char key)
 
 void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char *text)
 {
-    if (answer == FORM_CANCEL && forms->form == OPEN_FORM_RUN && forms->current.how != '\0') {
-        run_open_form(forms, '\0');
+    if (answer == FORM_CANCEL && forms->form == OPEN_FORM_RUN &&
+        forms->current.choice != RUN_KEY_NONE) {
+        run_open_form(forms, RUN_KEY_NONE);
         ui_show_message(forms->host.ui, SEV_INFO, "nothing was sent");
     } else if (answer == FORM_CANCEL) {
         bool is_run = forms->form == OPEN_FORM_RUN;
@@ -326,7 +330,7 @@ void forms_on_key(struct forms *forms)
     }
 }
 
-/* ---- with the console ---- */
+/* ---- creation and shutdown ---- */
 
 enum fs_status forms_open(struct forms **out, const struct forms_host *host, struct err *err)
 {
@@ -347,7 +351,7 @@ void forms_close(struct forms *forms)
     if (forms != NULL) {
         ev_timer_stop(forms->host.loop, &forms->second);
         run_finish(forms);
-        hearing_finish(forms);
+        fact_query_finish(forms);
         approval_form_finish(forms);
         arm_finish(forms);
         strbuf_destroy(&forms->reasons);

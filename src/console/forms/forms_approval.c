@@ -34,7 +34,7 @@ static void add_line(void *context, enum severity severity, const char *label, c
     ui_form_add_text(context, &head, text);
 }
 
-/* NULL: the decision can be made. */
+/* Why the decision cannot be sent now, or NULL if it can. */
 static const char *find_obstacle(const struct forms *forms)
 {
     const struct approval_form *approval = &forms->approval;
@@ -105,7 +105,7 @@ static void end_worker(struct forms *forms)
 {
     worker_join(forms->approval.worker);
     forms->approval.worker = NULL;
-    arm_close(forms); /* if the console was disarmed meanwhile */
+    arm_close(forms); /* finishes a disarm that waited for this worker */
 }
 
 static void read_request(void *context)
@@ -149,7 +149,7 @@ static void on_decision_sent(void *context)
                       approval->err.text);
     }
     if (forms->form == OPEN_FORM_APPROVAL) {
-        run_open_form(forms, '\0');
+        run_open_form(forms, RUN_KEY_NONE);
     }
     session_note(forms->host.session, severity, "approval", text.text);
     ui_show_message(forms->host.ui, severity, text.text);
@@ -185,7 +185,7 @@ bool approval_form_open(struct forms *forms, char key, const char *reason)
         return true;
     }
     if (forms->arming.state != ARM_ON) {
-        run_arm_first(forms, key);
+        run_arm_first(forms, (enum run_key)key);
         return true;
     }
     view_session(session_model(forms->host.session), &session);
@@ -205,7 +205,7 @@ bool approval_form_open(struct forms *forms, char key, const char *reason)
     return true;
 }
 
-/* The form then asks for the phrase. */
+/* Store the typed reason, and reopen the form to ask for the confirmation phrase. */
 static void take_reason(struct forms *forms, const char *typed)
 {
     struct approval_decision *decision = &forms->approval.decision;

@@ -1,12 +1,13 @@
 /*
- * forms_arm.c - from read-only to armed, for thirty minutes, and back.
+ * forms_arm.c - arm the console (allow changes) for 30 minutes, and disarm it.
  *
- * Why:   a console that is looked at all day must not be able to change anything; who needs it to says
- *        for which incident, and sees as whom.
- * How:   a form asks; then a worker opens the operator's logins, which nothing touched before, and asks
- *        the servers who that is. The reason stands in the recording and in each run's journal.
- * Rules: armed is no permission: each form still wants its sentence. It ends by itself, by `:disarm`,
- *        and with the console; a run that was confirmed goes on.
+ * Why:   a console that stays open all day must not be able to change anything. To arm it, the
+ *        operator names the incident and sees which identity will be used.
+ * How:   a form asks for the reason. A worker then opens the operator's logins, which are unused
+ *        until then, and asks the servers for the user's name. The reason is written to the
+ *        recording and to each run's journal.
+ * Rules: each action still needs its confirmation phrase. Arming ends on expiry, on `:disarm`, and
+ *        at exit; a confirmed run continues regardless.
  * See:   docs/OPERATIONS.md "Acting from the console"
  */
 #include <stdio.h>
@@ -26,10 +27,10 @@
 #include "forms_impl.h"
 #include "run_form.h"
 
-#define ASK_NS (3 * NS_PER_S)
-#define SOON_NS (2 * NS_PER_MINUTE)
+#define USER_INFO_WAIT_NS (3 * NS_PER_S)
+#define EXPIRY_WARNING_NS (2 * NS_PER_MINUTE)
 
-/* Who opens the lid in the morning is not armed any more. */
+/* Uses the boot clock, so that arming also expires while the machine is suspended. */
 int64_t arm_left_ns(const struct forms *forms)
 {
     const struct arming *arming = &forms->arming;
@@ -38,10 +39,10 @@ int64_t arm_left_ns(const struct forms *forms)
     return left_ns > 0 ? left_ns : 0;
 }
 
-/* ---- who acts ---- */
+/* ---- the arming form ---- */
 
-/* "user ops", "creds /etc/…/ops.creds": what is configured, never a secret. */
-static void login_words(const struct config_login *login, char *out, size_t out_bytes)
+/* Describe a login without revealing a secret, such as "user ops" or "context prod". */
+static void describe_login(const struct config_login *login, char *out, size_t out_bytes)
 {
     if (login->place.line == 0) {
         text_copy(out, out_bytes, "none");
@@ -72,8 +73,8 @@ static void add_logins(const struct forms *forms, struct ui_form *form)
         if (logins->app.count == 0 && logins->sys.place.line == 0) {
             continue;
         }
-        login_words(config_first_login(&logins->app), app, sizeof(app));
-        login_words(&logins->sys, sys, sizeof(sys));
+        describe_login(config_first_login(&logins->app), app, sizeof(app));
+        describe_login(&logins->sys, sys, sizeof(sys));
         char more[48] = "";
         if (logins->app.count > 1) {
             (void)snprintf(more, sizeof(more), " and %zu more", logins->app.count - 1);
@@ -175,7 +176,8 @@ void arm_open_form(struct forms *forms, const char *reason)
 
 /* ---- the logins ---- */
 
-/* {"server":{…},"data":{"user":"ops","account":"APP",…}}; older servers do not answer. */
+/* Parse a reply like {"server":{…},"data":{"user":"ops","account":"APP",…}}. Older servers do not
+ * reply to this request. */
 static void take_identity(const struct strbuf *body, struct arming *arming)
 {
     if (!account_read_user_info(body->text, body->length, &arming->account) ||
@@ -197,7 +199,8 @@ static void open_logins(void *context)
     arming->status = operator_open(&arming->handed, &options, &arming->err);
     if (arming->status == ST_OK) {
         struct api_reply reply = {0};
-        const struct api_request request = {.subject = ACCOUNT_USER_INFO, .wait_ns = ASK_NS};
+        const struct api_request request = {.subject = ACCOUNT_USER_INFO,
+                                            .wait_ns = USER_INFO_WAIT_NS};
         if (api_read(operator_api(arming->handed), &request, &reply, NULL) == ST_OK &&
             reply.outcome == OUTCOME_OK) {
             take_identity(&reply.body, arming);
@@ -256,14 +259,14 @@ static void logins_opened(void *context)
     show_armed(forms, true);
     enum action next = forms->next;
     forms_dismiss(forms, SEV_INFO,
-                  next == ACTION_NONE ? text : ""); /* else it hides the form's keys */
+                  next == ACTION_NONE ? text : ""); /* a message would hide the next form's keys */
     forms->next = ACTION_NONE;
     if (next == ACTION_RUN) {
         if (forms->next_words[0] == RUN_KEY_TAKE_OVER) {
-            run_open_form(forms, '\0');
+            run_open_form(forms, RUN_KEY_NONE);
             run_choose(forms, RUN_KEY_TAKE_OVER);
         } else if (!approval_form_open(forms, forms->next_words[0], arming->reason)) {
-            run_open_form(forms, forms->next_words[0]);
+            run_open_form(forms, (enum run_key)forms->next_words[0]);
         }
         ui_show_message(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
     } else if (next != ACTION_NONE) {
@@ -312,7 +315,7 @@ void arm_cancel(struct forms *forms)
     }
 }
 
-/* ---- its end ---- */
+/* ---- disarming ---- */
 
 static void close_logins(void *context)
 {
@@ -327,18 +330,18 @@ static void logins_closed(void *context)
     forget_worker(arming);
     arming->handed = NULL;
     arming->state = ARM_OFF;
-    forms_refresh(forms); /* who waits for it may arm anew */
+    forms_refresh(forms); /* unlocks an open arming form */
 }
 
-/* Closing waits for threads: not on the loop. */
+/* Closing the connections joins their threads, so a worker does it instead of the loop. */
 void arm_close(struct forms *forms)
 {
     struct arming *arming = &forms->arming;
     struct worker_job job = {close_logins, logins_closed, forms};
 
-    if (arming->state != ARM_CLOSING || arming->worker != NULL || forms->hearing.worker != NULL ||
-        forms->taking_up.permit != NULL || forms->approval.worker != NULL) {
-        return; /* who asks over it calls again */
+    if (arming->state != ARM_CLOSING || arming->worker != NULL || forms->query.worker != NULL ||
+        forms->journal_job.permit != NULL || forms->approval.worker != NULL) {
+        return; /* each worker that uses the link calls this again when it is done */
     }
     arming->handed = arming->link;
     arming->link = NULL;
@@ -376,7 +379,7 @@ void arm_finish(struct forms *forms)
         forget_worker(arming);
     }
     if (arming->state == ARM_OPENING) {
-        operator_close(arming->handed); /* its result was never taken */
+        operator_close(arming->handed); /* logins_opened() never ran */
     }
     operator_close(arming->link);
     arming->link = arming->handed = NULL;
@@ -398,7 +401,7 @@ void arm_second(struct forms *forms)
         arm_stop(forms, "read-only again after 30 minutes");
         ui_show_message(forms->host.ui, SEV_WARN,
                         "read-only again after 30 minutes; :arm arms the console again");
-    } else if (left_ns <= SOON_NS && left_ns > SOON_NS - NS_PER_S) {
+    } else if (left_ns <= EXPIRY_WARNING_NS && left_ns > EXPIRY_WARNING_NS - NS_PER_S) {
         ui_show_message(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; :arm renews");
     }
 }

@@ -1,11 +1,8 @@
 /*
- * forms_impl.h - what the files of the forms share: the arming, the open form and the console's run.
+ * forms_impl.h - state that the forms share: arming, the open form, and the console's run.
  *
- * forms_arm.c opens and closes the operator's logins, forms.c makes the plan's form from the
- * live model, once a second. Nothing of it exists on the wallboard, and nothing happens over another
- * time than now.
- *
- * Thread  loop thread; what waits runs on workers.
+ * The wallboard has no forms, and forms always act on the live model, never on a replay. Everything
+ * runs on the event loop's thread, except blocking work, which runs on workers.
  */
 #ifndef FARSHORE_CONSOLE_FORMS_IMPL_H
 #define FARSHORE_CONSOLE_FORMS_IMPL_H
@@ -29,82 +26,83 @@
 #include "farshore/ui/form.h"
 #include "forms.h"
 #include "plan_form.h"
+#include "run_form.h"
 #include "run_skips.h"
 #include "session/run_history.h"
 
 #define ARM_NS (1800 * INT64_C(1000000000))
-#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* what was heard, and confirms nothing any more */
-#define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* between two questions to DNS providers */
-#define FORMS_SLOW_TIMES 20                     /* as long as it took, in addition */
-#define FORMS_CLOSES_NS (60 * INT64_C(1000000000)) /* an open form, after the last key */
+#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* older facts lock the plan's form */
+#define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* least time between DNS provider reads */
+#define FORMS_SLOW_TIMES 20 /* extend that time by this multiple of the last read's duration */
+#define FORMS_CLOSES_NS (60 * INT64_C(1000000000)) /* inactivity timeout of a form */
 
 #define ARM_REASON_BYTES 256
 
-/* A plan as it was asked for: verb, and the words behind it. */
+/* A plan request, parsed from a verb and the arguments that the operator typed after it. */
 struct ask {
     struct plan_asked asked;
-    char given[FORM_TEXT_BYTES];      /* the words */
-    char words[FORM_TEXT_BYTES];      /* cut up; asked points into it */
-    const char *death;                /* asserted, with this reason; NULL */
-    const char *waived[OPTIONS_LIST]; /* guards that the sentence shall accept though they STOP */
+    char given[FORM_TEXT_BYTES];      /* the arguments as typed */
+    char words[FORM_TEXT_BYTES];      /* a tokenised copy, which `asked` points into */
+    const char *death;                /* the reason after "dead"; NULL if death is not asserted */
+    const char *waived[OPTIONS_LIST]; /* guard ids after "waive", accepted even on STOP */
     size_t waived_count;
 };
 
-/* The run of this console; all that it was told lives until it ends. */
+/* The run that this console executes. It holds the run's parameters until the run ends. */
 struct console_run {
-    struct live_run *live; /* NULL: none */
+    struct live_run *live; /* NULL if no run is active */
     struct options options;
     struct ask ask;
-    struct journal_state *logged; /* it goes on with; NULL */
+    struct journal_state *logged; /* the journal being resumed; NULL for a new run */
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
-    char *reasons;    /* that its form showed as waived; NULL: it is resumed */
-    bool is_reported; /* its first step has begun: the model knows it */
+    char *reasons;    /* the waived findings that the form showed; NULL if resumed */
+    bool is_reported; /* the first step has begun, so the model has the run */
     bool is_stopping;
-    bool is_left;            /* without a screen by now */
-    int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
-    enum run_place place;    /* whose run its form shows */
-    bool lists_steps;        /* instead of its phases */
-    bool is_explained;       /* instead of its steps */
-    char how;                /* chosen where it stopped, and its sentence is asked for; 0 nothing */
+    bool is_left;            /* the screen was closed, and the run continues */
+    int64_t leaving_mono_ns; /* time of the first quit key; 0 if none */
+    enum run_place place;    /* whether the form shows the local run or a remote one */
+    bool lists_steps;        /* list every step instead of the phases */
+    bool is_explained;       /* show the help text instead of the steps */
+    enum run_key choice;     /* the choice that awaits its confirmation phrase, if any */
     struct run_skips skips;
 };
 
-/* The journal of one that stopped, on its way from the disk or to it. */
-struct taking_up {
-    struct worker *worker; /* NULL: none is */
-    char how;              /* what was chosen */
+/* A worker's job that reads a stopped run's journal, or ends it to give the run up. */
+struct journal_job {
+    struct worker *worker; /* NULL if idle */
+    enum run_key choice;
     char run[JOURNAL_RUN_BYTES], operator_name[64], host[64];
     struct plan_asked asked;
     struct journal_state *logged;
     enum fs_status status;
     struct err err;
-    /* Of one that is given up by an armed console, for all others; else NULL. */
+    /* Used to notify other consoles when an armed console gives up a run; else `permit` is NULL. */
     struct permit *permit;
-    struct strbuf last_word;
+    struct strbuf final_state;
     enum fs_status reported;
 };
 
-/* The newest run of this machine on these servers that has no end. */
+/* The search for this machine's newest unfinished run on this deployment. */
 struct unfinished {
-    bool is_wanted;        /* looked for as soon as it is known which servers these are */
-    bool wants_form;       /* it was found while somebody typed */
-    struct worker *worker; /* NULL: it is not looked for now */
+    bool is_wanted;        /* search as soon as the deployment is identified */
+    bool wants_form;       /* a run was found; its form opens when the operator stops typing */
+    struct worker *worker; /* NULL unless a search is in progress */
     char cluster[PAST_CLUSTER_BYTES];
     struct plan_past past;
-    const struct journal_state *logged; /* of past; NULL none */
+    const struct journal_state *logged; /* points into `past`; NULL if none was found */
 };
 
 /* A decision on the approval that a run waits for. */
 struct approval_form {
-    struct worker *worker; /* reads the request, or sends the decision; NULL neither */
+    struct worker *worker; /* reads the request or sends the decision; NULL if idle */
     bool is_sending;
-    bool has_request; /* until then `request` is the worker's */
-    struct api *api;  /* of the armed console */
+    bool has_request; /* until this is set, the worker owns `request` */
+    struct api *api;  /* the armed console's connection */
     struct approval_value request;
     struct approval_decision decision;
     char typed[FORM_TEXT_BYTES];
-    enum fs_status status; /* these two are the worker's while there is one */
+    enum fs_status status; /* a running worker owns `status` and `err` */
     struct err err;
 };
 
@@ -119,7 +117,7 @@ enum open_form {
     OPEN_FORM_NONE,
     OPEN_FORM_ARM,
     OPEN_FORM_PLAN,
-    OPEN_FORM_RUN, /* its progress, or where it stopped */
+    OPEN_FORM_RUN, /* a run's progress, or where it stopped */
     OPEN_FORM_APPROVAL,
 };
 
@@ -128,107 +126,108 @@ struct arming {
     char reason[ARM_REASON_BYTES];
     char user[128]; /* of the first login, as a server reports it; "" unknown */
     struct account_id account;
-    int64_t until_ns; /* of the clock that goes on while the machine sleeps */
+    int64_t until_ns; /* expiry, by the boot clock, which counts suspended time */
     struct operator_link *link;
-    /* The worker's, while it opens or closes. */
+    /* For the worker that opens or closes the logins, which owns `handed`, `status` and `err`. */
     struct worker *worker;
     struct operator_link *handed;
     enum fs_status status;
     struct err err;
     int cancel_fd;
-    bool is_unwanted; /* disarmed before it was done */
+    bool is_unwanted; /* cancelled while the logins were being opened */
 };
 
-/* What this machine and the servers say of the plan that is shown, asked anew all the time. */
-struct hearing {
-    struct worker *worker; /* NULL: none is under way */
-    struct plan *plan;     /* the worker's own */
+/* The facts for the open plan form, fetched repeatedly. The worker fills the `next` members. */
+struct fact_query {
+    struct worker *worker; /* NULL if no fetch is in progress */
+    struct plan *plan;     /* the worker's private plan */
     struct plan_live_facts received, next;
     struct plan_here here, next_here;
     struct plan_facts facts, next_facts;
-    struct dns_records *records; /* the worker's, while there is one; opened by the first form */
+    struct dns_records *records; /* opened on first use; a running worker owns it */
     struct dns_readings reported, next_readings;
-    atomic_bool is_over;      /* the console ends: no provider is waited for */
-    bool wants_kube;          /* the worker asks the Kubernetes API servers, too */
-    bool wants_records;       /* the worker asks their providers, too */
-    int64_t made_mono_ns;     /* of the form that asked; another one has no use for it */
-    int64_t received_mono_ns; /* the last answer */
-    bool has_responded;       /* once at least */
+    atomic_bool is_over;      /* set at exit, to cancel DNS provider requests */
+    bool wants_kube;          /* this fetch also queries the Kubernetes API servers */
+    bool wants_records;       /* this fetch also queries the DNS providers */
+    int64_t made_mono_ns;     /* identifies the form that this fetch is for */
+    int64_t received_mono_ns; /* when the last fetch completed */
+    bool has_responded;       /* a fetch has completed for the open form */
 };
 
 struct forms {
     struct forms_host host;
     struct arming arming;
     enum open_form form;
-    int64_t touched_mono_ns;          /* the last key in the open form */
-    int64_t made_mono_ns;             /* the plan's form was opened */
-    enum action next;                 /* the form to go on with once it is armed; ACTION_NONE */
-    char next_words[FORM_TEXT_BYTES]; /* its words; of ACTION_RUN what was chosen */
+    int64_t touched_mono_ns;          /* time of the last key press */
+    int64_t made_mono_ns;             /* when the form was opened */
+    enum action next;                 /* the form to open after arming; ACTION_NONE if none */
+    char next_words[FORM_TEXT_BYTES]; /* its arguments; for ACTION_RUN, the chosen key */
     ev_timer second;
-    struct ask ask; /* the plan that is shown */
+    struct ask ask; /* the request of the plan on screen */
     enum plan_page page;
     char hash[PLAN_HASH_BYTES];
-    char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* by its sentence */
+    char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* ids in the confirmation phrase */
     size_t waiver_count;
-    struct strbuf reasons; /* that those waivers cover, as the form shows them */
+    struct strbuf reasons; /* the findings that those waivers cover, as shown */
     struct console_run current;
-    struct taking_up taking_up;
+    struct journal_job journal_job;
     struct unfinished unfinished;
-    struct hearing hearing;
+    struct fact_query query;
     struct approval_form approval;
     struct ui_form shown;
 };
 
 /* forms_arm.c */
 void arm_open_form(struct forms *forms, const char *reason);
-void arm_fill(struct forms *forms); /* its form, as things are now */
+void arm_fill(struct forms *forms); /* refresh the arming form */
 void arm_answer(struct forms *forms, const char *reason);
-void arm_cancel(struct forms *forms); /* what its form had begun */
-void arm_second(struct forms *forms); /* has it expired? */
+void arm_cancel(struct forms *forms); /* cancel arming in progress */
+void arm_second(struct forms *forms); /* call each second; handles expiry */
 int64_t arm_left_ns(const struct forms *forms);
 void arm_stop(struct forms *forms, const char *why);
-void arm_close(struct forms *forms);  /* once nobody asks over the link any more */
-void arm_finish(struct forms *forms); /* waits, at the end of the console */
+void arm_close(struct forms *forms);  /* deferred while a worker uses the link */
+void arm_finish(struct forms *forms); /* call at exit; blocks */
 
 /* forms.c */
 void forms_open_plan(struct forms *forms, enum action action, const char *words);
 void forms_dismiss(struct forms *forms, enum severity severity, const char *why);
-void forms_refresh(struct forms *forms); /* with what is known now */
-void forms_watch(struct forms *forms);   /* a timer, as long as there is anything to count */
+void forms_refresh(struct forms *forms); /* rebuild the open form */
+void forms_watch(struct forms *forms);   /* start the one-second timer if it is stopped */
 
 /*
- * forms_words.c: a plan as `words` ask for it. "waive G23:JOBS" accepts what only stream by stream is
- * accepted; a region's name chooses the way; then "dead REASON" asserts a death that nobody here can
- * see, or streams follow, joined by commas.
+ * forms_words.c: parse the arguments of a verb into a plan request. "waive G23:JOBS" waives a guard
+ * for one stream. A region's name chooses the direction. Then follows either "dead REASON", which
+ * asserts that the region is dead, or a comma-separated list of streams.
  *
- * model  whose regions are known; NULL: no word is one.
+ * model  supplies the region names; if NULL, no argument is taken for a region.
  */
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words);
 
 /* forms_run.c */
-void run_open_form(struct forms *forms, char how); /* how: see struct console_run */
+void run_open_form(struct forms *forms, enum run_key choice);
 void run_refresh(struct forms *forms);
 void run_confirmed(struct forms *forms, const char *sentence);
-void run_begin(struct forms *forms);  /* what stands in struct console_run */
-void run_finish(struct forms *forms); /* waits for its step */
+void run_begin(struct forms *forms);  /* start the run prepared in forms->current */
+void run_finish(struct forms *forms); /* waits for the current steps */
 
 /* forms_approval.c */
-/* False: the key is no decision's. Without a reason (""), the form asks for one. */
+/* Returns false if `key` is not approve, reject or override. If `reason` is "", the form asks for
+ * one. */
 bool approval_form_open(struct forms *forms, char key, const char *reason);
 void approval_form_fill(struct forms *forms);
 void approval_form_answer(struct forms *forms, const char *typed);
 bool approval_form_is_sending(const struct forms *forms);
-void approval_form_finish(struct forms *forms); /* waits */
+void approval_form_finish(struct forms *forms); /* waits for the worker */
 
 /* forms_stopped.c */
-void run_arm_first(struct forms *forms, char how); /* arm, then go on with that choice */
+void run_arm_first(struct forms *forms, enum run_key choice);
 void run_choose(struct forms *forms, char key);
-void run_answer(struct forms *forms, const char *sentence); /* to what was chosen */
-void run_stopped_finish(struct forms *forms);               /* waits for journals */
-void run_find_unfinished(struct forms *forms);              /* each second while it is wanted */
+void run_answer(struct forms *forms, const char *sentence); /* confirms the pending choice */
+void run_stopped_finish(struct forms *forms);               /* waits for the journal workers */
+void run_find_unfinished(struct forms *forms);              /* call each second */
 
-/* forms_query.c: asks as long as a plan's form is open. */
-void hearing_go_on(struct forms *forms);
-void hearing_finish(struct forms *forms); /* waits */
+/* forms_query.c: fetches facts while a plan's form is open. */
+void fact_query_start(struct forms *forms);
+void fact_query_finish(struct forms *forms); /* waits for the worker */
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * forms_run.c - a run inside the console: begun by a sentence, shown, and left behind.
+ * forms_run.c - start a confirmed run from the console, and show its progress.
  *
- * Why:   who confirmed a failover wants to see it, and must not end it by closing a window.
- * How:   live_run.h makes it beside the session; what the form shows comes from the model.
- * Rules: a run outlives its arming and its terminal. Leaving needs a second `q`; then, and when the
- *        terminal is gone, it goes on without a screen. TERM and INT stop it behind its step.
+ * Why:   the operator needs to watch a failover, and closing a window must not abort it.
+ * How:   live_run.h executes the run; the form is drawn from the model.
+ * Rules: a run outlives arming and the terminal. After a second `q`, or if the terminal is lost, it
+ *        continues without a screen. SIGTERM and SIGINT stop it after its current steps.
  * See:   live_run.h; run_form.c; forms_stopped.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include <poll.h>
@@ -22,15 +22,15 @@
 #include "forms_impl.h"
 #include "run_form.h"
 
-#define AGAIN_NS (10 * NS_PER_S)
+#define DOUBLE_PRESS_NS (10 * NS_PER_S)
 
 bool forms_is_running(const struct forms *forms)
 {
     return forms != NULL && forms->current.live != NULL;
 }
 
-/* For who sits at the shell by now. One that does not read must not hold up the run. */
-static void say_outside(const char *text)
+/* Print a line after the screen has closed. It is dropped if the output would block the run. */
+static void print_to_shell(const char *text)
 {
     struct pollfd shell = {.fd = STDOUT_FILENO, .events = POLLOUT};
     if (poll(&shell, 1, 0) == 1 && (shell.revents & (POLLERR | POLLHUP)) == 0) {
@@ -39,24 +39,24 @@ static void say_outside(const char *text)
     }
 }
 
-/* Was the same key pressed a moment ago? Else it asks. */
-static bool is_second(int64_t *first_mono_ns)
+/* True if this key press follows another within DOUBLE_PRESS_NS. */
+static bool is_second_press(int64_t *first_mono_ns)
 {
     int64_t now = clock_mono_ns();
-    bool is_sure = *first_mono_ns != 0 && now - *first_mono_ns < AGAIN_NS;
+    bool is_sure = *first_mono_ns != 0 && now - *first_mono_ns < DOUBLE_PRESS_NS;
     *first_mono_ns = is_sure ? 0 : now;
     return is_sure;
 }
 
 /* ---- the form ---- */
 
-static int64_t asks_for_ns(const struct forms *forms)
+static int64_t confirmation_left_ns(const struct forms *forms)
 {
     return forms->touched_mono_ns + FORMS_CLOSES_NS - clock_mono_ns();
 }
 
-/* The run that stopped here was taken up by another console. */
-static bool went_on_elsewhere(const struct forms *forms)
+/* True if another console has resumed the run that stopped here. */
+static bool was_resumed_elsewhere(const struct forms *forms)
 {
     const struct model *model = session_model(forms->host.session);
     struct run_view here;
@@ -67,7 +67,8 @@ static bool went_on_elsewhere(const struct forms *forms)
            runs[RUN_HERE].run == NULL;
 }
 
-/* Ours, while it goes on or may go on; else whatever happened last, here or elsewhere. */
+/* Choose the run to show: this console's active run, else one that awaits approval, else the local
+ * stopped run, else an active remote run, else the most recent one. */
 static enum run_place choose_place(const struct forms *forms)
 {
     const struct model *model = session_model(forms->host.session);
@@ -87,7 +88,7 @@ static enum run_place choose_place(const struct forms *forms)
     return !has_here || is_going_on || there.for_ns < here.for_ns ? RUN_ELSEWHERE : RUN_HERE;
 }
 
-static void add_place(struct ui_form *form)
+static void add_journal_folder(struct ui_form *form)
 {
     char folder[PLACE_BYTES];
     const char *home = getenv("HOME");
@@ -104,33 +105,33 @@ static void add_place(struct ui_form *form)
     }
 }
 
-/* With its choices, or with the sentence of the one that was chosen. */
-static void fill(struct forms *forms)
+/* Fill the run's form with its choices, or with the confirmation prompt of the pending choice. */
+static void fill_run_form(struct forms *forms)
 {
     struct console_run *current = &forms->current;
     const struct model *model = session_model(forms->host.session);
     struct run_view run;
     char stream[STREAM_REF_BYTES];
 
-    if (went_on_elsewhere(forms)) {
+    if (was_resumed_elsewhere(forms)) {
         current->place = RUN_ELSEWHERE;
-        current->how = '\0';
+        current->choice = RUN_KEY_NONE;
     }
     if (current->live != NULL && !current->is_reported) {
-        current->how = '\0';
+        current->choice = RUN_KEY_NONE;
         run_form_begin(current->options.reread, current->is_stopping, &forms->shown);
     } else if (run_form(model, current->place, current->lists_steps, &forms->shown) &&
                current->place == RUN_HERE && view_run(model, RUN_HERE, &run)) {
-        add_place(&forms->shown);
+        add_journal_folder(&forms->shown);
         run_form_stream(model, RUN_HERE, stream, sizeof(stream));
         bool is_asked = current->live == NULL && run.state == ACT_STOPPED;
-        current->how = is_asked ? current->how : '\0';
-        if (current->how != '\0') {
-            run_form_ask(&run, current->how, stream, &forms->shown);
-            if (current->how == 's') {
+        current->choice = is_asked ? current->choice : RUN_KEY_NONE;
+        if (current->choice != RUN_KEY_NONE) {
+            run_form_ask(&run, (char)current->choice, stream, &forms->shown);
+            if (current->choice == RUN_KEY_SKIP) {
                 run_skips_show(&current->skips, run.run, stream, &forms->shown);
             }
-            forms->shown.left_ns = asks_for_ns(forms);
+            forms->shown.left_ns = confirmation_left_ns(forms);
         } else {
             run_form_choices(&run, stream, current->live != NULL, current->is_stopping,
                              &forms->shown);
@@ -139,43 +140,43 @@ static void fill(struct forms *forms)
             }
         }
     }
-    if (current->how == '\0' && (current->live == NULL || current->is_reported)) {
+    if (current->choice == RUN_KEY_NONE && (current->live == NULL || current->is_reported)) {
         run_form_decisions(model, current->place, &forms->shown);
     }
 }
 
-void run_open_form(struct forms *forms, char how)
+void run_open_form(struct forms *forms, enum run_key choice)
 {
     forms->form = OPEN_FORM_RUN;
-    forms->current.how = how;
+    forms->current.choice = choice;
     forms->current.place = choose_place(forms);
     forms->touched_mono_ns = clock_mono_ns();
-    fill(forms);
+    fill_run_form(forms);
     ui_open_form(forms->host.ui, &forms->shown, "");
     forms_watch(forms);
 }
 
 void run_refresh(struct forms *forms)
 {
-    char how = forms->current.how;
+    enum run_key choice = forms->current.choice;
 
-    if (how != '\0' && asks_for_ns(forms) <= 0) {
-        run_open_form(forms, '\0');
+    if (choice != RUN_KEY_NONE && confirmation_left_ns(forms) <= 0) {
+        run_open_form(forms, RUN_KEY_NONE);
         ui_show_message(forms->host.ui, SEV_WARN,
                         "the confirmation phrase was not typed in time; nothing was sent");
         return;
     }
-    fill(forms);
-    if (how == forms->current.how) {
+    fill_run_form(forms);
+    if (choice == forms->current.choice) {
         ui_set_form(forms->host.ui, &forms->shown);
-    } else { /* it is no longer stopped: what was typed is for nothing */
-        run_open_form(forms, '\0');
+    } else { /* the run is no longer stopped: discard the typed text */
+        run_open_form(forms, RUN_KEY_NONE);
     }
 }
 
 /* ---- a run ---- */
 
-static void on_told(void *context, const struct run_news *news)
+static void on_progress(void *context, const struct run_news *news)
 {
     struct forms *forms = context;
     struct console_run *current = &forms->current;
@@ -185,12 +186,12 @@ static void on_told(void *context, const struct run_news *news)
         (void)snprintf(text, sizeof(text), "%-7s  %.100s%s%.300s",
                        names_outcome.words[news->outcome], news->plan->id,
                        news->text[0] != '\0' ? ": " : "", news->text);
-        say_outside(text);
+        print_to_shell(text);
     }
     forms_refresh(forms);
 }
 
-static void forget(struct console_run *current)
+static void clear_run(struct console_run *current)
 {
     journal_state_free(current->logged);
     free(current->reasons);
@@ -210,25 +211,25 @@ static void on_ended(void *context, const struct live_run_end *end)
                    end->text, live_run_end_suffix(end));
     struct live_run *live = current->live;
     if (current->is_left) {
-        say_outside(text);
+        print_to_shell(text);
         if (end->result == RESULT_STOPPED) {
-            say_outside("start farshore to see where the run stopped, and to continue it");
+            print_to_shell("start farshore to see where the run stopped, and to continue it");
         }
         ev_break(forms->host.loop, EVBREAK_ALL);
     } else {
         ui_show_message(forms->host.ui, end->result == RESULT_DONE ? SEV_OK : SEV_WARN, text);
     }
     live_run_free(live);
-    forget(current);
-    if (end->result != RESULT_STOPPED) { /* one that stopped before it may wait to go on */
+    clear_run(current);
+    if (end->result != RESULT_STOPPED) { /* an earlier stopped run may still need attention */
         forms->unfinished.is_wanted = true;
         forms_watch(forms);
     }
     forms_refresh(forms);
 }
 
-/* Whatever form was open. NULL: nothing is in the way. */
-static const char *why_not(const struct forms *forms)
+/* Why no run can start now, or NULL if one can. */
+static const char *find_obstacle(const struct forms *forms)
 {
     return arm_left_ns(forms) > 0 ? NULL : "this console is read-only: type :arm first";
 }
@@ -237,7 +238,7 @@ void run_begin(struct forms *forms)
 {
     struct console_run *current = &forms->current;
     struct err err = {0};
-    const char *obstacle = why_not(forms);
+    const char *obstacle = find_obstacle(forms);
     const struct live_run_order order = {
         .loop = forms->host.loop,
         .session = forms->host.session,
@@ -246,18 +247,18 @@ void run_begin(struct forms *forms)
         .asked = &current->ask.asked,
         .logged = current->logged,
         .shown = current->reasons,
-        .hooks = {.context = forms, .on_progress = on_told, .ended = on_ended}};
+        .hooks = {.context = forms, .on_progress = on_progress, .ended = on_ended}};
 
     current->is_reported = current->is_explained = current->lists_steps = false;
     current->leaving_mono_ns = 0;
     text_copy(current->reason, sizeof(current->reason), forms->arming.reason);
     current->options.reason = current->reason;
     if (obstacle != NULL || live_run_begin(&current->live, &order, &err) != ST_OK) {
-        forget(current);
+        clear_run(current);
         forms_dismiss(forms, SEV_WARN, obstacle != NULL ? obstacle : err.text);
         return;
     }
-    run_open_form(forms, '\0');
+    run_open_form(forms, RUN_KEY_NONE);
 }
 
 void run_confirmed(struct forms *forms, const char *sentence)
@@ -289,11 +290,11 @@ void run_confirmed(struct forms *forms, const char *sentence)
     run_begin(forms);
 }
 
-/* ---- when it is left ---- */
+/* ---- quitting during a run ---- */
 
 bool forms_may_leave(struct forms *forms)
 {
-    if (!forms_is_running(forms) || is_second(&forms->current.leaving_mono_ns)) {
+    if (!forms_is_running(forms) || is_second_press(&forms->current.leaving_mono_ns)) {
         return true;
     }
     ui_show_message(forms->host.ui, SEV_WARN,
@@ -305,16 +306,16 @@ void forms_finish_run(struct forms *forms, const int *ended_by)
 {
     struct console_run *current = &forms->current;
 
-    arm_stop(forms, "the console was closed"); /* the run has logins of its own */
+    arm_stop(forms, "the console was closed"); /* the run has its own connections */
     current->is_left = true;
     while (current->live != NULL) {
         bool is_stopped = *ended_by == SIGTERM || *ended_by == SIGINT;
         if (is_stopped) {
             live_run_stop(current->live);
         }
-        say_outside(is_stopped ? "stopping after the current steps"
-                               : "still running; Ctrl-C stops the run after the current steps");
-        ev_run(forms->host.loop, 0); /* until it ends, or a signal comes */
+        print_to_shell(is_stopped ? "stopping after the current steps"
+                                  : "still running; Ctrl-C stops the run after the current steps");
+        ev_run(forms->host.loop, 0); /* returns at the run's end, or on a signal */
     }
 }
 
@@ -322,5 +323,5 @@ void run_finish(struct forms *forms)
 {
     run_stopped_finish(forms);
     live_run_free(forms->current.live);
-    forget(&forms->current);
+    clear_run(&forms->current);
 }

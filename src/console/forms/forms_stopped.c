@@ -1,10 +1,10 @@
 /*
- * forms_stopped.c - a run that stopped: what may be done with it, and finding one when the console starts.
+ * forms_stopped.c - the operator's choices for a stopped run, and finding such a run at startup.
  *
- * Why:   half a failover is what a console is opened for after a crash.
- * How:   when the console starts, the newest journal of this machine on these servers that has no end is
- *        told to the model, and its form opens. A key there only chooses: what lets the run go on, or ends it, is typed.
- * Rules: r reads and y copies; nothing else happens by one key.
+ * Why:   after a crash, the operator opens the console to finish a half-done failover.
+ * How:   at startup, this machine's newest unfinished journal for this deployment is published to
+ *        the model, and its form opens.
+ * Rules: resuming, skipping and giving up need a typed phrase. No single key changes a stream.
  * See:   run_form.c; forms_run.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include <fcntl.h>
@@ -23,74 +23,76 @@
 #include "run_form.h"
 #include "session/session_state.h"
 
-/* Who is not armed gets that form first; what was chosen is asked for behind it. */
-void run_arm_first(struct forms *forms, char how)
+/* Open the arming form, and continue with this choice once the console is armed. */
+void run_arm_first(struct forms *forms, enum run_key choice)
 {
     forms->next = ACTION_RUN;
-    forms->next_words[0] = how == 'r' ? '\0' : how;
+    forms->next_words[0] = (char)(choice == RUN_KEY_REREAD ? RUN_KEY_NONE : choice);
     forms->next_words[1] = '\0';
     arm_open_form(forms, "");
 }
 
-/* ---- its journal ---- */
+/* ---- the run's journal ---- */
 
-static void tell_others(struct forms *forms, struct taking_up *job)
+static void publish_given_up(struct forms *forms, struct journal_job *job)
 {
     const struct config_region *region = session_lock_region(forms->host.config);
     const struct run_copy_options options = {.api = operator_api(forms->arming.link),
                                              .permit = job->permit,
                                              .region = region != NULL ? region->name : NULL,
                                              .run = job->run};
-    job->reported = run_copy_last_state(&options, job->last_word.text, &job->err);
+    job->reported = run_copy_last_state(&options, job->final_state.text, &job->err);
 }
 
-static void read_or_end(void *context)
+static void run_journal_job(void *context)
 {
     struct forms *forms = context;
-    struct taking_up *job = &forms->taking_up;
+    struct journal_job *job = &forms->journal_job;
     const struct journal_head who = {.operator_ = job->operator_name, .host = job->host};
 
-    if (job->how == RUN_KEY_TAKE_OVER) {
+    if (job->choice == RUN_KEY_TAKE_OVER) {
         job->status = live_run_fetch(forms->host.config, job->run, &job->err);
         if (job->status != ST_OK) {
             return;
         }
     }
-    job->status = job->how == 'x' ? live_run_give_up(job->run, &who, &job->logged, &job->err)
-                                  : live_run_find(job->run, &job->asked, &job->logged, &job->err);
+    job->status = job->choice == RUN_KEY_GIVE_UP
+                      ? live_run_give_up(job->run, &who, &job->logged, &job->err)
+                      : live_run_find(job->run, &job->asked, &job->logged, &job->err);
     if (job->status == ST_OK && job->permit != NULL) {
-        tell_others(forms, job);
+        publish_given_up(forms, job);
     }
 }
 
-/* What stands where every other console looks. It was confirmed by its sentence. */
-static void prepare_last_word(struct forms *forms, const char *sentence)
+/* Prepare the GIVEN_UP state that other consoles will read, and the permit to write it. The caller
+ * has already checked the confirmation phrase. */
+static void prepare_final_state(struct forms *forms, const char *sentence)
 {
-    struct taking_up *job = &forms->taking_up;
+    struct journal_job *job = &forms->journal_job;
     const struct evt_run end = {.state = ACT_GIVEN_UP, .text = "completed steps stay in effect"};
     const struct permit_grounds grounds = {
         .sentence = sentence, .typed = sentence, .reason = "give up a run"};
 
-    strbuf_init(&job->last_word, alloc_heap());
-    run_value_print(session_model(forms->host.session), job->host, &end, &job->last_word);
-    if (job->last_word.length > 0 && !job->last_word.has_failed) {
+    strbuf_init(&job->final_state, alloc_heap());
+    run_value_print(session_model(forms->host.session), job->host, &end, &job->final_state);
+    if (job->final_state.length > 0 && !job->final_state.has_failed) {
         (void)permit_make(&job->permit, &grounds, NULL);
     }
 }
 
-static void forget_last_word(struct taking_up *job)
+static void free_final_state(struct journal_job *job)
 {
     permit_free(job->permit);
     job->permit = NULL;
-    if (job->last_word.alloc != NULL) {
-        strbuf_destroy(&job->last_word);
-        job->last_word.alloc = NULL;
+    if (job->final_state.alloc != NULL) {
+        strbuf_destroy(&job->final_state);
+        job->final_state.alloc = NULL;
     }
 }
 
-static void say_given_up(struct forms *forms)
+static void report_given_up(struct forms *forms)
 {
-    const struct taking_up *job = &forms->taking_up;
+    const struct journal_job *job = &forms->journal_job;
     char text[ERR_TEXT_BYTES + 96];
 
     if (job->permit == NULL) {
@@ -108,14 +110,14 @@ static void say_given_up(struct forms *forms)
     forms_dismiss(forms, job->reported == ST_OK ? SEV_INFO : SEV_WARN, text);
 }
 
-/* Another console went on with it, or gave it up, while its form stood here. */
-static void say_ended(struct forms *forms)
+/* Report that another console finished or gave up the run while its form was open here. */
+static void report_ended_elsewhere(struct forms *forms)
 {
-    const struct journal_state *logged = forms->taking_up.logged;
+    const struct journal_state *logged = forms->journal_job.logged;
 
     live_run_emit_ended(forms->host.session, logged);
     if (forms->form == OPEN_FORM_RUN) {
-        run_open_form(forms, '\0');
+        run_open_form(forms, RUN_KEY_NONE);
     }
     ui_show_message(forms->host.ui, SEV_INFO,
                     logged->state == RUN_DONE
@@ -123,25 +125,27 @@ static void say_ended(struct forms *forms)
                         : "another console has given up this run; nothing was sent");
 }
 
-/* The sentence of c and s was typed; r only reads. */
-static void go_on(struct forms *forms)
+/*
+ * Resume the run. Continue and skip were confirmed by a phrase; reread only reads and needs none.
+ */
+static void resume_run(struct forms *forms)
 {
     struct console_run *current = &forms->current;
-    struct taking_up *job = &forms->taking_up;
+    struct journal_job *job = &forms->journal_job;
 
     memset(&current->options, 0, sizeof(current->options));
     memset(&current->ask, 0, sizeof(current->ask));
     current->ask.asked = job->asked;
     current->logged = job->logged;
     job->logged = NULL;
-    current->options.reread = job->how == 'r';
+    current->options.reread = job->choice == RUN_KEY_REREAD;
     char stream[STREAM_REF_BYTES];
     run_form_stream(session_model(forms->host.session), RUN_HERE, stream, sizeof(stream));
-    run_skips_choose(&current->skips, job->run, job->how, stream, &current->options.skip);
+    run_skips_choose(&current->skips, job->run, (char)job->choice, stream, &current->options.skip);
     run_begin(forms);
 }
 
-/* Not under typing hands: what follows would answer it. */
+/* Open the found run's form, but not while the operator types: the next keys would answer it. */
 static void show_found(struct forms *forms)
 {
     if (!forms->unfinished.wants_form || ui_is_typing(forms->host.ui)) {
@@ -149,78 +153,79 @@ static void show_found(struct forms *forms)
     }
     forms->unfinished.wants_form = false;
     bool is_free = forms->form == OPEN_FORM_NONE ||
-                   (forms->form == OPEN_FORM_RUN && forms->current.how == '\0');
+                   (forms->form == OPEN_FORM_RUN && forms->current.choice == RUN_KEY_NONE);
     if (is_free && !forms->host.is_replaying(forms->host.context)) {
-        run_open_form(forms, '\0');
+        run_open_form(forms, RUN_KEY_NONE);
     }
 }
 
-static void taken_up(void *context)
+static void on_journal_job_done(void *context)
 {
     struct forms *forms = context;
-    struct taking_up *job = &forms->taking_up;
-    char asked = job->how == 'r' ? '\0' : job->how;
+    struct journal_job *job = &forms->journal_job;
+    enum run_key asked = job->choice == RUN_KEY_REREAD ? RUN_KEY_NONE : job->choice;
 
     worker_join(job->worker);
     job->worker = NULL;
     if (job->status != ST_OK) {
         ui_show_message(forms->host.ui, SEV_WARN, job->err.text);
     } else if (job->logged->state != RUN_UNFINISHED) {
-        say_ended(forms);
-    } else if (job->how == RUN_KEY_TAKE_OVER) {
+        report_ended_elsewhere(forms);
+    } else if (job->choice == RUN_KEY_TAKE_OVER) {
         live_run_emit_journal(forms->host.session, job->logged);
         forms->unfinished.wants_form = true;
         show_found(forms);
-    } else if (job->how == 'x') {
+    } else if (job->choice == RUN_KEY_GIVE_UP) {
         live_run_emit_given_up(forms->host.session, job->logged);
-        say_given_up(forms);
-    } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
+        report_given_up(forms);
+    } else if (forms->form != OPEN_FORM_RUN || forms->current.choice != asked ||
                forms->current.live != NULL) {
         ui_show_message(forms->host.ui, SEV_INFO,
-                        "nothing was sent"); /* its form was left meanwhile */
+                        "nothing was sent"); /* the form was closed or changed */
     } else {
-        go_on(forms);
+        resume_run(forms);
     }
     journal_state_free(job->logged);
     job->logged = NULL;
-    forget_last_word(job);
-    arm_close(forms); /* it may have waited for us */
+    free_final_state(job);
+    arm_close(forms); /* finishes a disarm that waited for this worker */
     forms_refresh(forms);
 }
 
-/* sentence  that was typed for it; NULL: none was asked for */
-static void take_up(struct forms *forms, const char *run, char how, const char *sentence)
+/* Start the journal worker for a choice. `sentence` is the typed phrase; NULL if none is needed. */
+static void start_journal_job(struct forms *forms, const char *run, enum run_key choice,
+                              const char *sentence)
 {
-    struct taking_up *job = &forms->taking_up;
-    struct worker_job work = {read_or_end, taken_up, forms};
+    struct journal_job *job = &forms->journal_job;
+    struct worker_job work = {run_journal_job, on_journal_job_done, forms};
     struct session_view session;
     struct err err = {0};
 
     if (job->worker != NULL) {
         ui_show_message(forms->host.ui, SEV_INFO, "reading the run's journal");
-    } else if (how != 'x' && forms->arming.state != ARM_ON) {
-        run_arm_first(forms, how);
+    } else if (choice != RUN_KEY_GIVE_UP && forms->arming.state != ARM_ON) {
+        run_arm_first(forms, choice);
     } else {
         view_session(session_model(forms->host.session), &session);
         memset(job, 0, sizeof(*job));
-        job->how = how;
+        job->choice = choice;
         text_copy(job->run, sizeof(job->run), run);
         text_copy(job->operator_name, sizeof(job->operator_name),
                   session.operator_name != NULL ? session.operator_name : "?");
         text_copy(job->host, sizeof(job->host), session.host != NULL ? session.host : "?");
-        if (how == 'x' && forms->arming.state == ARM_ON) {
-            prepare_last_word(forms, sentence);
+        if (choice == RUN_KEY_GIVE_UP && forms->arming.state == ARM_ON) {
+            prepare_final_state(forms, sentence);
         }
         if (worker_start(&job->worker, forms->host.bridge, &work, &err) != ST_OK) {
-            forget_last_word(job);
+            free_final_state(job);
             ui_show_message(forms->host.ui, SEV_WARN, err.text);
         }
     }
 }
 
-/* ---- what is chosen ---- */
+/* ---- the operator's choices ---- */
 
-static void copy(struct forms *forms)
+static void copy_report(struct forms *forms)
 {
     struct strbuf text;
 
@@ -230,8 +235,10 @@ static void copy(struct forms *forms)
     strbuf_destroy(&text);
 }
 
-/* Which run it is about; false: none. The model's own text may go while something is done. */
-static bool name_run(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
+/*
+ * Copy the local run's id, because the model's string may be freed later. False if there is no run.
+ */
+static bool get_run_id(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
 {
     struct run_view run;
 
@@ -244,64 +251,65 @@ static bool name_run(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
 
 void run_choose(struct forms *forms, char key)
 {
+    enum run_key choice = (enum run_key)key;
     struct console_run *current = &forms->current;
     struct run_view other;
     char run[JOURNAL_RUN_BYTES];
 
-    if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* those of a plan's form */
+    if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* keys of the plan's form */
         return;
     }
     if (approval_form_open(forms, key, "")) {
         return;
     }
     if (key == FORM_KEY_COPY) {
-        copy(forms);
+        copy_report(forms);
     } else if (key == FORM_KEY_STEPS) {
         current->lists_steps = !current->lists_steps;
         current->is_explained = false;
     } else if (current->live != NULL) {
-        if (key == 's') { /* also before its first step */
+        if (choice == RUN_KEY_STOP) { /* works even before the first step */
             current->is_stopping = true;
             live_run_stop(current->live);
         }
-    } else if (key == RUN_KEY_TAKE_OVER) {
+    } else if (choice == RUN_KEY_TAKE_OVER) {
         if (run_form_can_take_over(session_model(forms->host.session), &other)) {
-            take_up(forms, other.run, key, NULL);
+            start_journal_job(forms, other.run, choice, NULL);
         }
-    } else if (!name_run(forms, run)) {
+    } else if (!get_run_id(forms, run)) {
         return;
-    } else if (key == 'o') {
+    } else if (choice == RUN_KEY_EXPLAIN) {
         current->is_explained = !current->is_explained;
-        run_open_form(forms, '\0');
-    } else if (key == 'r') {
-        take_up(forms, run, key, NULL);
-    } else if (key == 'x' || forms->arming.state == ARM_ON) {
-        run_open_form(forms, key);
+        run_open_form(forms, RUN_KEY_NONE);
+    } else if (choice == RUN_KEY_REREAD) {
+        start_journal_job(forms, run, choice, NULL);
+    } else if (choice == RUN_KEY_GIVE_UP || forms->arming.state == ARM_ON) {
+        run_open_form(forms, choice);
     } else {
-        run_arm_first(forms, key);
+        run_arm_first(forms, choice);
     }
     forms_refresh(forms);
 }
 
 void run_answer(struct forms *forms, const char *sentence)
 {
-    char how = forms->current.how;
+    enum run_key choice = forms->current.choice;
     char run[JOURNAL_RUN_BYTES];
 
-    forms_refresh(forms); /* as things are now */
-    if (how == '\0' || how != forms->current.how || strcmp(sentence, forms->shown.wanted) != 0 ||
-        !name_run(forms, run)) {
+    forms_refresh(forms); /* check the phrase against the current state */
+    if (choice == RUN_KEY_NONE || choice != forms->current.choice ||
+        strcmp(sentence, forms->shown.wanted) != 0 || !get_run_id(forms, run)) {
         ui_show_message(forms->host.ui, SEV_WARN,
                         "the confirmation phrase does not match; nothing was sent");
     } else {
-        take_up(forms, run, how, sentence);
+        start_journal_job(forms, run, choice, sentence);
     }
 }
 
 /* ---- when the console starts ---- */
 
-/* Does a living process write it? Then it is no interrupted run. */
-static bool is_written(const char *folder, const char *run)
+/* True if a live process has the journal locked, which means that the run is not interrupted. */
+static bool is_journal_locked(const char *folder, const char *run)
 {
     char path[PLACE_BYTES + JOURNAL_RUN_BYTES + 8];
     (void)snprintf(path, sizeof(path), "%s/%.60s.jsonl", folder, run);
@@ -313,7 +321,7 @@ static bool is_written(const char *folder, const char *run)
     return is_locked;
 }
 
-static void look_for_one(void *context)
+static void find_unfinished_run(void *context)
 {
     struct forms *forms = context;
     struct unfinished *unfinished = &forms->unfinished;
@@ -326,13 +334,13 @@ static void look_for_one(void *context)
     for (size_t i = 0; i < unfinished->past.run_count && unfinished->logged == NULL; i++) {
         const struct journal_state *logged = unfinished->past.runs[i];
         if (logged->state == RUN_UNFINISHED && logged->broken_line == 0 &&
-            logged->head.sentence != NULL && !is_written(folder, logged->head.run)) {
+            logged->head.sentence != NULL && !is_journal_locked(folder, logged->head.run)) {
             unfinished->logged = logged;
         }
     }
 }
 
-/* Is it what the console has as its own, stopped one already? */
+/* True if the model already has this run as the local stopped run. */
 static bool is_known(const struct forms *forms, const char *name)
 {
     struct run_view run;
@@ -341,7 +349,7 @@ static bool is_known(const struct forms *forms, const char *name)
            run.state == ACT_STOPPED && strcmp(run.run, name) == 0;
 }
 
-static void looked(void *context)
+static void on_search_done(void *context)
 {
     struct forms *forms = context;
     struct unfinished *unfinished = &forms->unfinished;
@@ -362,10 +370,10 @@ static void looked(void *context)
 void run_find_unfinished(struct forms *forms)
 {
     struct unfinished *unfinished = &forms->unfinished;
-    struct worker_job job = {look_for_one, looked, forms};
+    struct worker_job job = {find_unfinished_run, on_search_done, forms};
 
     show_found(forms);
-    /* The result of the last one is read first. */
+    /* Do not search while a run's form is open, so that the operator can read its result first. */
     bool is_shown = forms->form == OPEN_FORM_RUN;
     if (!unfinished->is_wanted || unfinished->worker != NULL || is_shown) {
         return;
@@ -379,13 +387,13 @@ void run_find_unfinished(struct forms *forms)
 
 void run_stopped_finish(struct forms *forms)
 {
-    struct taking_up *job = &forms->taking_up;
+    struct journal_job *job = &forms->journal_job;
     struct unfinished *unfinished = &forms->unfinished;
 
     if (job->worker != NULL) {
         worker_join(job->worker);
         journal_state_free(job->logged);
-        forget_last_word(job);
+        free_final_state(job);
     }
     if (unfinished->worker != NULL) {
         worker_join(unfinished->worker);

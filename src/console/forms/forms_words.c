@@ -1,8 +1,8 @@
 /*
- * forms_words.c - what is typed behind the word of a danger key.
+ * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
- * How:   [waive IDS] [REGION] [without-kubernetes] [without-steps] [dead REASON | STREAMS | OBJECTS | BACKUP].
- *        The region is the one that the sentence names.
+ * How:   [waive IDS] [REGION] [without-kubernetes] [without-steps] [dead REASON | STREAMS | OBJECTS
+ *        | BACKUP]. REGION is the one that the confirmation phrase names.
  * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "farshore/core/view.h"
 #include "forms_impl.h"
 
-/* The words behind "waive IDS ", which are cut up; the same words when they do not begin so. */
+/* Parse a leading "waive IDS " in place, if there is one. Returns the remaining text. */
 static char *take_waived(struct ask *out, char *words)
 {
     char *rest = words;
@@ -32,7 +32,7 @@ static char *take_waived(struct ask *out, char *words)
     return rest != NULL ? rest : words + strlen(words);
 }
 
-/* A region's name at the begin, as the sentence has it behind the verb; returns what follows. */
+/* Parse a leading region name, if there is one. Returns the remaining text. */
 static char *take_region(struct plan_request *request, const struct model *model, char *words)
 {
     size_t length = strcspn(words, " ");
@@ -50,7 +50,7 @@ static char *take_region(struct plan_request *request, const struct model *model
     return words;
 }
 
-/* Returns what follows the word, if it is there. */
+/* If the text starts with `word` and the verb takes such flags, set *is_given and skip the word. */
 static char *take_flag(enum plan_verb verb, const char *word, bool *is_given, char *words)
 {
     size_t length = strcspn(words, " ");
@@ -62,7 +62,7 @@ static char *take_flag(enum plan_verb verb, const char *word, bool *is_given, ch
     return words + length + strspn(words + length, " ");
 }
 
-/* In either order. */
+/* Two passes, so that the flags may come in either order. */
 static char *take_flags(struct plan_request *request, char *words)
 {
     for (int i = 0; i < 2; i++) {

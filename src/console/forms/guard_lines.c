@@ -13,9 +13,9 @@
 #include "farshore/base/text.h"
 #include "report/plan/guard_groups.h"
 
-#define LINES_FOR_REST 50 /* of the form, which lists of streams leave free */
+#define LINES_FOR_REST 50 /* form lines that long lists of streams must leave free */
 
-/* Evidence and remedies name command-line options: the console has commands of its own for them. */
+/* Copy a guard's text, replacing command-line options with the console's equivalent commands. */
 static void put_for_console(const struct plan *plan, const char *text, struct strbuf *out)
 {
     static const struct {
@@ -44,7 +44,7 @@ static void put_for_console(const struct plan *plan, const char *text, struct st
     }
 }
 
-/* The id is the guard's alone: the finding names its stream. */
+/* The ":STREAM" suffix is cut from the id, because the finding's text already names the stream. */
 static struct ui_form_line head_of(const struct guard_finding *finding, const char *label)
 {
     struct ui_form_line head = {.severity = plan_finding_severity(finding), .age_ns = -1};
@@ -84,7 +84,7 @@ void guard_lines_row(const struct plan *plan, const struct summary_row *row, str
     }
 }
 
-/* The account is named only where the group has streams of several. */
+/* List the group's streams, with their accounts only if they are in more than one account. */
 static void put_subjects(const struct guard_report *report, uint32_t first, struct strbuf *out)
 {
     bool has_several = false;

@@ -7,10 +7,11 @@
 #include "farshore/ui/form.h"
 #include "report/plan/plan_summary.h"
 
-/* A finding of the plan's summary; a STOP is followed by its remedy. */
+/* Add one finding of the plan's summary to the form. A STOP is followed by its remedy. */
 void guard_lines_row(const struct plan *plan, const struct summary_row *row, struct ui_form *out);
 
-/* Every finding in full and with its age, the worst first; large groups by their streams' names. */
+/* Add every finding in full with its age, worst first. A large group of similar findings is shown
+ * once, with a list of its streams. */
 void guard_lines_all(const struct plan *plan, const struct guard_report *report,
                      struct ui_form *out);
 

@@ -1,9 +1,9 @@
 /*
  * plan_form.c - a plan and its guards as the form that confirms it.
  *
- * Why:   who reads it has been woken up: first what happens and what is lost, then only the guards that
- *        need attention. All else is one key away.
- * Rules: pure, but for its arguments. What a guard refuses locks the form, whatever is typed.
+ * Why:   the reader may just have been paged, so the form shows first what will happen and what is
+ *        lost, then only the guards that need attention. Other pages have the details.
+ * Rules: the form depends only on the arguments. A blocking guard locks it, whatever is typed.
  * See:   farshore/ui/form.h; plan_text.c prints the same for a terminal
  */
 #include "plan_form.h"
@@ -23,7 +23,7 @@
 #define OBJECTS_SHOWN 6 /* in the summary of a Kubernetes verb */
 #define REQUEST_BYTES 2048
 
-static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes)
+static void describe_loss(const struct loss_view *loss, char *out, size_t out_bytes)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
@@ -38,9 +38,9 @@ static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes
     strbuf_destroy(&text);
 }
 
-/* What becomes of an old origin whose successor has the writes. */
-static void moved_words(const struct plan *plan, const struct plan_stream *stream, char *out,
-                        size_t out_bytes)
+/* Describe what the plan does with an old origin whose mirror is already promoted. */
+static void describe_promoted(const struct plan *plan, const struct plan_stream *stream, char *out,
+                              size_t out_bytes)
 {
     const struct verb *verb = verb_of(plan->verb);
     if (verb->promoted_prefix == NULL) {
@@ -51,8 +51,8 @@ static void moved_words(const struct plan *plan, const struct plan_stream *strea
                    verb->promoted_suffix != NULL ? verb->promoted_suffix : "");
 }
 
-static void relocated_words(const struct plan *plan, const struct plan_stream *stream, char *out,
-                            size_t out_bytes)
+static void describe_relocated(const struct plan *plan, const struct plan_stream *stream, char *out,
+                               size_t out_bytes)
 {
     bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
     if (plan->verb == VERB_RECONCILE) {
@@ -64,8 +64,10 @@ static void relocated_words(const struct plan *plan, const struct plan_stream *s
                    is_failback ? plan->to : plan->from);
 }
 
-/* Where each record will point, or why it stays. */
-static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *out)
+/*
+ * Add a line for each of the first `most` DNS records: its new target, or why it does not change.
+ */
+static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_form *out)
 {
     struct strbuf text;
 
@@ -95,7 +97,9 @@ static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *ou
     strbuf_destroy(&text);
 }
 
-/* What a Kubernetes verb changes. A scale's waits are on the page of steps. */
+/*
+ * List the objects that a Kubernetes verb changes. Readiness waits appear only on the steps page.
+ */
 static void add_objects(const struct plan *plan, struct ui_form *out)
 {
     const struct kube_plan *kube = plan->kube;
@@ -122,27 +126,27 @@ static void add_naming(const struct plan_stream *stream, struct ui_form *out)
     strbuf_init(&words, alloc_heap());
     plan_naming_words(stream, &words);
     if (words.length > 0) {
-        bool is_well =
+        bool is_harmless =
             naming->is_reclaimed ? naming->unrecoverable == 0 : naming->stays_down == NULL;
-        ui_form_add(out, is_well ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
+        ui_form_add(out, is_harmless ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
     }
     strbuf_destroy(&words);
 }
 
-static void stream_words(const struct plan *plan, const struct plan_stream *stream, char *text,
-                         size_t bytes)
+static void describe_stream(const struct plan *plan, const struct plan_stream *stream, char *text,
+                            size_t bytes)
 {
     const char *mirror = stream->mirror != NULL ? stream->mirror : "no mirror";
     bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES);
     char loss[128];
 
-    loss_words(&stream->loss, loss, sizeof(loss));
+    describe_loss(&stream->loss, loss, sizeof(loss));
     if (stream->naming.is_left) {
         (void)snprintf(text, bytes, "%.60s is not promoted", mirror);
     } else if (stream->is_promoted) {
-        moved_words(plan, stream, text, bytes);
+        describe_promoted(plan, stream, text, bytes);
     } else if (stream->is_relocated) {
-        relocated_words(plan, stream, text, bytes);
+        describe_relocated(plan, stream, text, bytes);
     } else if (has_loss && stream->naming.is_reclaimed) {
         (void)snprintf(text, bytes, "%s; continues in %.60s", loss, plan->to);
     } else if (has_loss) {
@@ -175,7 +179,7 @@ static void add_stream(const struct plan *plan, const struct plan_stream *stream
             head.severity = stream->loss.is_known ? SEV_INFO : SEV_UNKNOWN;
             head.age_ns = stream->loss.sample_age_ns;
         }
-        stream_words(plan, stream, text, sizeof(text));
+        describe_stream(plan, stream, text, sizeof(text));
         ui_form_add_text(out, &head, text);
         add_naming(stream, out);
     }
@@ -195,7 +199,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
     }
 }
 
-/* A step's request is left out where later steps would not fit any more. */
+/* List the steps. A step's request is omitted if the form would then lack room for later steps. */
 static void add_steps(const struct plan *plan, struct ui_form *out)
 {
     struct strbuf text;
@@ -234,7 +238,7 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
 struct summary_form {
     const struct plan *plan;
     struct ui_form *form;
-    bool has_checks; /* their block has begun */
+    bool has_checks; /* the last row added was a guard's row */
 };
 
 static void add_blank(struct ui_form *out)
@@ -250,7 +254,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
     struct strbuf text;
 
     if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
-        add_leads(plan, RECORDS_SHOWN, summary->form);
+        add_dns_records(plan, RECORDS_SHOWN, summary->form);
     }
     if (is_check && !summary->has_checks && verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         add_objects(plan, summary->form);
@@ -299,7 +303,7 @@ static void add_page(const struct plan *plan, const struct guard_report *report,
         if (!plan_is_only_dns(plan)) {
             add_streams(plan, out);
         }
-        add_leads(plan, UINT32_MAX, out);
+        add_dns_records(plan, UINT32_MAX, out);
         add_blank(out);
         add_steps(plan, out);
         break;
@@ -328,15 +332,17 @@ static void set_title(const struct plan *plan, struct ui_form *out)
         (void)snprintf(rest, room, " -> %.24s  %u record%s", to, plan->lead_count,
                        plan->lead_count == 1 ? "" : "s");
     } else {
-        struct strbuf way;
-        strbuf_init(&way, alloc_heap());
-        plan_way(plan, &way);
-        (void)snprintf(rest, room, " %.70s  %u stream%s", way.text, plan->stream_count, many);
-        strbuf_destroy(&way);
+        struct strbuf direction;
+        strbuf_init(&direction, alloc_heap());
+        plan_way(plan, &direction);
+        (void)snprintf(rest, room, " %.70s  %u stream%s", direction.text, plan->stream_count, many);
+        strbuf_destroy(&direction);
     }
 }
 
-/* Where a stream may be accepted by itself it says how: all such streams at once. */
+/*
+ * Lock the form and say why. For a waivable STOP, show the command that waives all such findings.
+ */
 static void set_locked(const struct plan *plan, const struct guard_report *report,
                        const struct guard_finding *obstacle, struct ui_form *out)
 {

@@ -15,10 +15,10 @@ enum plan_page {
 };
 
 /*
- * Fill a form anew; it never closes by itself until `left_ns` is set.
+ * Overwrite `out` with the plan's form. It has no timeout until the caller sets `left_ns`.
  *
- * report    all guards, judged with the waivers that the sentence names.
- * sentence  that confirms it: plan_phrase().
+ * report    all guards, evaluated with the waivers that the phrase names.
+ * sentence  the confirmation phrase, from plan_phrase().
  */
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
                enum plan_page page, struct ui_form *out);

@@ -8,51 +8,65 @@
 #include "farshore/core/view_run.h"
 #include "farshore/ui/form.h"
 
+/* The choices in a run's form. Each value is the key that selects the choice. */
+enum run_key {
+    RUN_KEY_NONE = 0,
+    RUN_KEY_CONTINUE = 'c',
+    RUN_KEY_SKIP = 's', /* in a stopped run: skip the stream at which it stopped */
+    RUN_KEY_STOP = 's', /* in an active run */
+    RUN_KEY_REREAD = 'r',
+    RUN_KEY_GIVE_UP = 'x',
+    RUN_KEY_EXPLAIN = 'o',
+    RUN_KEY_TAKE_OVER = 't',
+    RUN_KEY_APPROVE = 'a',
+    RUN_KEY_REJECT = 'j',
+    RUN_KEY_OVERRIDE = 'v',
+};
+
 /*
- * Fill a form anew from what the model knows of a run; without choices and buttons that act, which
- * only its owner has.
+ * Overwrite `out` with the run's progress from the model. run_form_choices() adds the choices.
  *
- * lists_steps  every step instead of one line for each phase.
+ * lists_steps  show every step instead of one line for each phase.
  *
- * Returns  false when the model knows of none: the form then says so.
+ * Returns false if the model has no such run; the form then says so.
  */
 bool run_form(const struct model *model, enum run_place place, bool lists_steps,
               struct ui_form *out);
 
-/* Before the model knows it: until the lock is ours it may still show the run before. */
+/*
+ * The form for a run that is starting. Until it has the lock, the model may have the previous run.
+ */
 void run_form_begin(bool is_reading, bool is_stopping, struct ui_form *out);
 
-/* The same as plain text, for a ticket or a colleague: each step with what came of it. */
+/* Write the run as plain text, for a ticket or a colleague: each step with its outcome. */
 void run_form_report(const struct model *model, enum run_place place, struct strbuf *out);
 
-/* The stream at whose step it stopped, by its name; "" none: there is nothing to skip. */
+/* Write the name of the stream at which the run stopped; "" if there is no stream to skip. */
 void run_form_stream(const struct model *model, enum run_place place, char *out, size_t out_bytes);
 
-/* What its owner may do now. stream: of run_form_stream(). is_made: by this process; is_stopping: it was told to. */
+/* Add the operator's choices. `stream` comes from run_form_stream(); `is_made` means that this
+ * process is executing the run; `is_stopping` means that a stop was requested. */
 void run_form_choices(const struct run_view *run, const char *stream, bool is_made,
                       bool is_stopping, struct ui_form *out);
 
-/* Where its journal lies, behind its name. folder: "" is not known. */
+/* Add the journal's folder after the run's id. `folder` is "" if unknown. */
 void run_form_place(const char *folder, struct ui_form *out);
 
-/* Instead of the steps, what the states and choices of a run that stopped mean: RUNBOOK.md in brief. */
+/* Replace the steps with help on a stopped run's states and choices, a summary of RUNBOOK.md. */
 void run_form_explain(struct ui_form *out);
 
 /*
- * Ask for the sentence of what was chosen instead: 'c' what confirmed the run, 's' the same with the
- * stream that is skipped, 'x' that it is given up.
+ * Replace the choices with a prompt for a confirmation phrase: the run's original phrase to
+ * continue, that phrase plus the stream to skip, or a phrase for giving up. `how` is the choice's
+ * key.
  */
 void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out);
 
 #define RUN_KEY_TAKE_OVER 't'
-/* Is there another machine's run that nobody continues? */
+/* True if another machine's run is unfinished and no process is executing it. */
 bool run_form_can_take_over(const struct model *model, struct run_view *out);
 
-#define RUN_KEY_APPROVE 'a'
-#define RUN_KEY_REJECT 'j'
-#define RUN_KEY_OVERRIDE 'v'
-
-/* Add those choices, if the run at this place waits for approval. Each only opens a form. */
+/* Add approve, reject and override if this run waits for approval. Each key only opens a form. */
 void run_form_decisions(const struct model *model, enum run_place place, struct ui_form *out);
 bool run_form_is_decision(char key);
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "run_form.h"
 
 static void add(struct run_skips *skips, const char *stream)
 {
@@ -26,12 +27,12 @@ static void add(struct run_skips *skips, const char *stream)
 void run_skips_choose(struct run_skips *skips, const char *run, char key, const char *stream,
                       struct option_list *out)
 {
-    if (key == 'c' || strcmp(skips->run, run) != 0) {
+    if (key == RUN_KEY_CONTINUE || strcmp(skips->run, run) != 0) {
         text_copy(skips->run, sizeof(skips->run), run);
         skips->count = 0;
     }
     out->count = 0;
-    if (key == 's') {
+    if (key == RUN_KEY_SKIP) {
         add(skips, stream);
         for (; out->count < skips->count; out->count++) {
             out->rows[out->count] = skips->streams[out->count];

@@ -19,9 +19,9 @@ struct run_skips {
 };
 
 /*
- * Apply the key that the operator chose for a run that stopped at this stream.
+ * Apply the operator's choice for a run that stopped at this stream.
  *
- * out  receives the streams to skip now, borrowed from skips; none unless the key is 's'.
+ * out  receives the streams to skip now, borrowed from skips; none unless the choice is to skip.
  */
 void run_skips_choose(struct run_skips *skips, const char *run, char key, const char *stream,
                       struct option_list *out);

@@ -16,7 +16,7 @@
 #include "farshore/core/model.h"
 #include "farshore/providers/route53_region.h"
 
-/* The length of the word that text begins with, including its hyphen; 0 none. */
+/* If text starts with one of the words and a hyphen, returns their combined length; else 0. */
 static size_t match_word(const char *text, const char *const *words, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -28,7 +28,7 @@ static size_t match_word(const char *text, const char *const *words, size_t coun
     return 0;
 }
 
-/* The length of the AWS region's name that text begins with; 0 none. */
+/* If text starts with an AWS region's name, returns that name's length; else 0. */
 static size_t match_region(const char *text)
 {
     static const char *const areas[] = {"us-gov", "us", "eu", "ap", "ca", "sa",

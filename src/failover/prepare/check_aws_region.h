@@ -1,5 +1,5 @@
 /*
- * check_aws_region.h - finds in the configuration where the primary and Route 53's control plane run.
+ * check_aws_region.h - find the AWS regions of the primary and of Route 53's control plane.
  */
 #ifndef FARSHORE_FAILOVER_CHECK_AWS_REGION_H
 #define FARSHORE_FAILOVER_CHECK_AWS_REGION_H

@@ -1,7 +1,7 @@
 /*
- * check_flip.h - the part of a readiness check that asks the DNS providers, beside the survey of the servers.
+ * check_flip.h - the DNS providers' part of a readiness check; runs during the servers' survey.
  *
- * Thread  any but the loop's.
+ * Do not call it on the event loop's thread.
  */
 #ifndef FARSHORE_FAILOVER_CHECK_FLIP_H
 #define FARSHORE_FAILOVER_CHECK_FLIP_H
@@ -13,13 +13,15 @@
 
 struct check_flip;
 
-/* Start asking, on a thread of its own. NULL without records, and without memory, which the facts then say. */
+/* Start querying on a new thread. Returns NULL if no DNS records are configured, or if out of
+ * memory, which also sets facts->has_failed. */
 struct check_flip *check_flip_begin(const struct config *config, struct ready_facts *facts);
 
 /*
- * Wait for the providers, add a row for each record to the facts, and free flip. NULL is fine.
+ * Wait for the providers, add a row for each record to the facts, and free `flip` (may be NULL).
  *
- * is_stopping  set by another thread to end the wait early; NULL never. It ends 45 s after the begin anyway.
+ * is_stopping  another thread may set it to end the wait early; may be NULL. The wait is cancelled
+ *              45 s after check_flip_begin() in any case.
  */
 void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
                     struct ready_facts *facts);

@@ -73,7 +73,7 @@ static void store_configs(struct plan_live_facts *received, const struct plan *p
 
 void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
-    struct plan_each each = {.api = api, .plan = plan, .fetch_config = fetch_config};
+    struct plan_each each = {.api = api, .plan = plan, .ask = fetch_config};
     size_t unread = 0, read = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         unread += plan->streams[i].is_unread ? 1 : 0;

@@ -131,8 +131,7 @@ static int compare(const void *a, const void *b)
 void plan_fetch_consumers(struct api *api, const struct plan *plan,
                           struct plan_live_facts *received)
 {
-    struct plan_each each = {
-        .api = api, .plan = plan, .fetch_consumer_lists = fetch_consumer_lists};
+    struct plan_each each = {.api = api, .plan = plan, .ask = fetch_consumer_lists};
     struct rows rows = {.received = received};
     size_t unheard = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
