@@ -108,7 +108,7 @@ static int finish_failed(const struct approve_ctx *ctx, enum fs_status status, c
                : finish(ctx, EXIT_REFUSED, "REFUSED", text);
 }
 
-/* Nothing is decided: say how that is done. */
+/* No decision was made: print the command that would make one. */
 static int finish_waiting(const struct approve_ctx *ctx)
 {
     char phrase[APPROVAL_PHRASE_BYTES];
@@ -139,7 +139,7 @@ static bool read_input(char out[INPUT_BYTES])
     return is_read;
 }
 
-/* False when it is too long. */
+/* Returns false if the reason is too long. */
 static bool set_reason(struct approval_decision *decision, const char *reason)
 {
     return text_clean(decision->reason, sizeof(decision->reason), reason, strlen(reason)) <
@@ -165,7 +165,7 @@ static enum fs_status prompt(struct approve_ctx *ctx, char typed[INPUT_BYTES], s
     return read_input(typed) ? ST_OK : err_set(err, ST_REFUSED, "no phrase was typed");
 }
 
-/* What stands in the way whatever is typed. */
+/* The checks that do not depend on the typed phrase. */
 static enum fs_status check_decider(const struct approve_ctx *ctx, struct err *err)
 {
     const char *hash = ctx->options->hash;

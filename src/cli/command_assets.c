@@ -41,7 +41,7 @@ static int print_problems(const struct problems *problems, const char *path)
     return problems->count == 0 ? 0 : 1;
 }
 
-/* One column for each background that the theme is for. Low contrast is reported, and no error. */
+/* One column for each background that the theme supports. Low contrast is only a warning. */
 static void print_contrast(const struct theme *theme)
 {
     static const char *const names[] = {[BACKGROUND_DARK] = "dark", [BACKGROUND_LIGHT] = "light"};

@@ -1,10 +1,10 @@
 /*
  * command_check.c - `farshore check`: would a failover work now?
  *
- * Why:   what makes a failover fail is there weeks before; this says it in one look.
- * How:   a session observes as `status` does while a survey asks on a thread of its own; when both
- *        are done the readiness checks judge what they found.
- * Rules: nothing is changed on any server. A signal ends it without a report.
+ * Why:   the causes of a failed failover usually exist weeks earlier.
+ * How:   a session observes as `status` does, while another thread surveys the servers. The
+ *        readiness checks then evaluate both results.
+ * Rules: nothing is changed on any server. A signal ends the command without a report.
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #include "report/status/check.h"
 #include "report/status/status.h"
 
-struct checking {
+struct check_ctx {
     struct live_session live;
     const struct options *options;
     const struct config *config;
@@ -36,39 +36,39 @@ struct checking {
 
 static void *survey_entry(void *context)
 {
-    struct checking *checking = context;
-    checking->status = check_survey(checking->config, NULL, &checking->is_stopping,
-                                    checking->cancel_fd, &checking->facts, &checking->err);
-    ev_async_send(checking->live.loop, &checking->surveyed);
+    struct check_ctx *check_ctx = context;
+    check_ctx->status = check_survey(check_ctx->config, NULL, &check_ctx->is_stopping,
+                                     check_ctx->cancel_fd, &check_ctx->facts, &check_ctx->err);
+    ev_async_send(check_ctx->live.loop, &check_ctx->surveyed);
     return NULL;
 }
 
 static void on_surveyed(struct ev_loop *loop, ev_async *async, int events)
 {
-    struct checking *checking = async->data;
+    struct check_ctx *check_ctx = async->data;
     (void)loop;
     (void)events;
-    checking->is_surveyed = true;
+    check_ctx->is_surveyed = true;
 }
 
 /* Returns the exit code. */
-static int print_report(struct checking *checking)
+static int print_report(struct check_ctx *check_ctx)
 {
     struct ready_report report;
     struct strbuf out;
-    const char *name = checking->config->name;
-    ready_judge(session_model(checking->live.session), &checking->facts, alloc_heap(), &report);
+    const char *name = check_ctx->config->name;
+    ready_judge(session_model(check_ctx->live.session), &check_ctx->facts, alloc_heap(), &report);
     strbuf_init(&out, alloc_heap());
-    if (checking->options->json) {
+    if (check_ctx->options->json) {
         check_json(&report, name, &out);
         strbuf_put_char(&out, '\n');
-    } else if (checking->options->prometheus) {
+    } else if (check_ctx->options->prometheus) {
         check_prometheus(&report, name, &out);
     } else {
         check_text(&report, name, &out);
     }
     if (!out.has_failed) {
-        (void)fwrite(out.text, 1, out.length, stdout); /* main says when it did not get there */
+        (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
     }
     int code = out.has_failed ? STATUS_UNKNOWN : ready_exit_code(&report);
     strbuf_destroy(&out);
@@ -77,55 +77,55 @@ static int print_report(struct checking *checking)
 }
 
 /* Observe and survey at the same time. Returns the exit code. */
-static int run(struct checking *checking)
+static int run(struct check_ctx *check_ctx)
 {
     struct err err = {0};
-    struct live_session *live = &checking->live;
+    struct live_session *live = &check_ctx->live;
     int64_t for_ns =
-        checking->options->for_ns > 0 ? checking->options->for_ns : LIVE_SESSION_DEFAULT_NS;
-    ev_async_init(&checking->surveyed, on_surveyed);
-    checking->surveyed.data = checking;
-    ev_async_start(live->loop, &checking->surveyed);
-    if (nats_lib_open(&err) != ST_OK || /* here, before threads of two kinds want it */
+        check_ctx->options->for_ns > 0 ? check_ctx->options->for_ns : LIVE_SESSION_DEFAULT_NS;
+    ev_async_init(&check_ctx->surveyed, on_surveyed);
+    check_ctx->surveyed.data = check_ctx;
+    ev_async_start(live->loop, &check_ctx->surveyed);
+    if (nats_lib_open(&err) != ST_OK || /* before any thread needs it */
         live_session_start(live, for_ns, &err) != ST_OK ||
-        thread_start(&checking->thread, survey_entry, checking, &err) != ST_OK) {
+        thread_start(&check_ctx->thread, survey_entry, check_ctx, &err) != ST_OK) {
         return command_fail(STATUS_UNKNOWN, "%s", err.text);
     }
     ev_run(live->loop, 0);
-    while (!live->is_interrupted && !checking->is_surveyed) {
+    while (!live->is_interrupted && !check_ctx->is_surveyed) {
         ev_run(live->loop, EVRUN_ONCE);
     }
-    atomic_store(&checking->is_stopping, true);
-    if (checking->cancel_fd >= 0) {
-        (void)eventfd_write(checking->cancel_fd, 1);
+    atomic_store(&check_ctx->is_stopping, true);
+    if (check_ctx->cancel_fd >= 0) {
+        (void)eventfd_write(check_ctx->cancel_fd, 1);
     }
-    pthread_join(checking->thread, NULL);
+    pthread_join(check_ctx->thread, NULL);
     if (live->is_interrupted) {
         return STATUS_UNKNOWN;
     }
-    if (checking->status != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", checking->err.text);
+    if (check_ctx->status != ST_OK) {
+        fprintf(stderr, "farshore: %s\n", check_ctx->err.text);
     }
-    return print_report(checking);
+    return print_report(check_ctx);
 }
 
 static int check(const struct options *options, struct config *config)
 {
     struct err err = {0};
-    struct checking checking = {
+    struct check_ctx check_ctx = {
         .options = options, .config = config, .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     const struct session_options session = {.config = config,
                                             .mode = "check",
-                                            .has_no_writes = true, /* it asks by reads alone */
+                                            .has_no_writes = true, /* `check` only reads */
                                             .interval_ns = options->interval_ns};
-    ready_facts_begin(&checking.facts, alloc_heap());
-    int code = live_session_open(&checking.live, session, &err) == ST_OK
-                   ? run(&checking)
+    ready_facts_begin(&check_ctx.facts, alloc_heap());
+    int code = live_session_open(&check_ctx.live, session, &err) == ST_OK
+                   ? run(&check_ctx)
                    : command_fail(STATUS_UNKNOWN, "%s", err.text);
-    live_session_close(&checking.live);
-    ready_facts_end(&checking.facts);
-    if (checking.cancel_fd >= 0) {
-        close(checking.cancel_fd);
+    live_session_close(&check_ctx.live);
+    ready_facts_end(&check_ctx.facts);
+    if (check_ctx.cancel_fd >= 0) {
+        close(check_ctx.cancel_fd);
     }
     return code;
 }

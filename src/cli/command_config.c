@@ -60,7 +60,7 @@ static enum fs_status write_file(const char *path, const struct strbuf *text, bo
     char folder[FILE_PATH_BYTES];
     struct file_draft draft;
     path_parent(folder, path);
-    (void)dir_make_all(folder); /* opening the file tells what did not work */
+    (void)dir_make_all(folder); /* the open below reports any failure */
     if (!file_draft_open(&draft, path, is_forced ? ".new" : "")) {
         return errno == EEXIST ? err_set(err, ST_REFUSED,
                                          "%s already exists; use --force to overwrite it", path)

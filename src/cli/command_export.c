@@ -1,8 +1,8 @@
 /*
  * command_export.c - `farshore export FILE --format F`: a recording for people and other programs.
  *
- * Rules: a file appears only when all of it is written, and one that is there is left alone: a
- *        post-mortem that somebody has worked on must not vanish under a second export.
+ * Rules: the file appears only when it is complete. An existing file is kept unless --force is
+ *        given, because it may be an edited post-mortem.
  * See:   export.h; docs/FORMATS.md "Exports"
  */
 #include <stdio.h>
@@ -20,9 +20,9 @@
 #define EXIT_LOST 1
 #define EXIT_NO_RECORDING 3
 #define IDLE_NS (5 * NS_PER_S)
-#define SIDE_MOST 1000 /* of a film */
+#define SIDE_MOST 1000 /* most columns or rows of an asciicast */
 
-/* ---- what is asked for ---- */
+/* ---- options ---- */
 
 struct export_args {
     const char *format, *from, *to, *output, *size, *idle;
@@ -81,7 +81,7 @@ static bool parse_size(const char *text, int *cols, int *rows)
     return sides[0] >= 1 && sides[1] >= 1 && sides[0] <= SIDE_MOST && sides[1] <= SIDE_MOST;
 }
 
-/* What only one format knows is a mistake with the others. */
+/* Reject options that belong to another format. */
 static int check_fit(const struct export_args *args)
 {
     bool is_csv = strcmp(args->format, "csv") == 0;
@@ -129,7 +129,7 @@ static int fill_job(const struct options *options, struct export_job *job)
 
 /* ---- the span ---- */
 
-/* A length counts from the begin, or back from the end. */
+/* An offset counts from the recording's start, or from its end if it is negative. */
 static int find_time(struct player *player, const char *option, const char *text, int64_t *mono_ns)
 {
     struct player_place first = player_first(player);
@@ -190,7 +190,7 @@ static int run(struct export_job *job)
     char lost[NUMBER_TEXT_BYTES];
     enum fs_status status = export_run(job, &err);
     if (status != ST_OK && job->out == stdout && ferror(stdout) != 0) {
-        return 0; /* main.c knows whether that is an error: its reader may have enough */
+        return 0; /* main() decides whether a closed pipe is an error */
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -211,7 +211,9 @@ static int run(struct export_job *job)
     return 0;
 }
 
-/* Whatever the format: damage is said, and exports that people sign have the last hash. */
+/*
+ * Runs for every format, to report damage and to supply the last hash for exports that get signed.
+ */
 static int verify(const char *path, struct export_job *job, struct recording_report **report)
 {
     struct err err = {.status = ST_OK};
@@ -272,7 +274,7 @@ static int run_export(const struct options *options)
     }
     code = recording_choose(options, named, path, sizeof(path));
     if (code != 0) {
-        return code == 1 ? EXIT_NO_RECORDING : code; /* 1: there is none */
+        return code == 1 ? EXIT_NO_RECORDING : code; /* 1 means that no recording exists */
     }
     if (named == NULL || strcmp(named, path) != 0) {
         fprintf(stderr, "farshore: the newest recording is %s\n", path);

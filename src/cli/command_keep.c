@@ -1,13 +1,14 @@
 /*
- * command_keep.c - `farshore keep RUN`: what a run leaves behind where servers may forget its fences.
+ * command_keep.c - `farshore keep RUN`: the fence watchdog, for servers that may forget a fence.
  *
- * Why:   the region returns hours later, when nobody looks any more.
- * How:   the run's journal has the fences and the lock's epoch; keeper_work() does the rest. A journal
- *        of its own, in the folder keepers, has what it sends, and keeps a second one away.
- *        A run that goes on later may fence more: its journal is read again while it grows.
- * Rules: in the background nothing of it is bound to a terminal or to the run's process; what it
- *        prints goes to a log beside its journal. In a lab it ends with the lab.
- * See:   include/farshore/actions/keeper.h; keep.c leaves one behind; docs/OPERATIONS.md "The fence watchdog"
+ * Why:   the fenced region may return hours later, when no operator is watching.
+ * How:   the run's journal has the fences and the lock's epoch; keeper_work() does the rest. The
+ *        watchdog's own journal, in the folder `keepers`, records its requests and excludes a
+ *        second watchdog. A resumed run may add fences, so its journal is reread when it grows.
+ * Rules: a detached watchdog depends on no terminal or parent, and logs to a file beside its
+ *        journal. In a lab it exits with the lab.
+ * See:   include/farshore/actions/keeper.h; keep.c starts it; docs/OPERATIONS.md "The fence
+ *        watchdog"
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +42,7 @@
 #define EXIT_NONE_RUNNING 1
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
-#define TRIES 10 /* to tell others: leaders are elected while a region returns */
+#define TRIES 10 /* attempts to publish; leaders are elected while a region returns */
 
 static volatile sig_atomic_t is_ended;
 
@@ -53,19 +54,19 @@ struct keep {
     const struct options *options;
     struct config config;
     struct journal_state *logged;
-    struct journal_state *later; /* the same run's, where it has fenced more since; else NULL */
-    struct journal_state *next;  /* one that has more still, and is not worked with yet; NULL */
-    struct plan_step *fences;    /* their texts are those of later, or of story */
+    struct journal_state *later; /* a reread journal with more fences, now in use; or NULL */
+    struct journal_state *next;  /* a reread journal with more fences, not in use yet; or NULL */
+    struct plan_step *fences;    /* their texts point into `later` or `logged` */
     size_t fence_count;
-    struct evt_stream_end *ends; /* of streams that took writes; their texts are the fences' */
+    struct evt_stream_end *ends; /* of streams that accepted writes; texts point into `fences` */
     size_t end_count;
-    off_t run_bytes; /* of the run's journal when it was read last */
+    off_t run_bytes; /* size of the run's journal at the last read */
     struct journal *journal;
     struct permit *permit;
     struct operator_link *link;
     struct lock *lock;
     bool is_in_lab;
-    int64_t seen_ns; /* when the lab was there last */
+    int64_t seen_ns; /* time of the last check in is_over() */
 };
 
 static void on_signal(int number)
@@ -74,7 +75,7 @@ static void on_signal(int number)
     is_ended = 1;
 }
 
-/* A lab that was killed leaves its socket behind. */
+/* A killed lab leaves its socket file, so test it by connecting. */
 static bool is_lab_there(const struct config *config)
 {
     char lab_dir[PLACE_BYTES];
@@ -84,7 +85,7 @@ static bool is_lab_there(const struct config *config)
             ? snprintf(address.sun_path, sizeof(address.sun_path), "%s/control.sock", lab_dir)
             : -1;
     if (length <= 0 || (size_t)length >= sizeof(address.sun_path)) {
-        return length > 0; /* too long to be asked */
+        return length > 0; /* the path is too long to test; assume that the lab runs */
     }
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool is_refused = fd >= 0 &&
@@ -106,7 +107,8 @@ static bool make_path(const char *folder_name, const char *run, const char *endi
     return is_good;
 }
 
-static enum fs_status read_story(struct keep *keep, struct journal_state **out, struct err *err)
+static enum fs_status read_run_journal(struct keep *keep, struct journal_state **out,
+                                       struct err *err)
 {
     const char *run = keep->options->operands[0];
     char folder[PLACE_BYTES];
@@ -125,7 +127,9 @@ static enum fs_status read_story(struct keep *keep, struct journal_state **out, 
     return journal_read(path, out, err);
 }
 
-/* Does the run delete this fence's stream, at a step that is at least so far? NULL: any stream. */
+/*
+ * True if a step in state `least` or later deletes the fence's stream, or any stream if it is NULL.
+ */
 static bool is_deleted(const struct journal_state *logged, const struct plan_step *fence,
                        enum step_state least)
 {
@@ -140,10 +144,8 @@ static bool is_deleted(const struct journal_state *logged, const struct plan_ste
     return false;
 }
 
-/*
- * Those that are made, or may be: later ones are taken up once they are, else the meta group has none of it yet.
- * out may be NULL; returns how many.
- */
+/* Copy the fences whose steps are in state `least` or later; the meta group does not have the
+ * others yet. `out` may be NULL. Returns their number. */
 static size_t copy_fences(const struct journal_state *logged, enum step_state least,
                           struct plan_step *out)
 {
@@ -164,7 +166,7 @@ static size_t copy_fences(const struct journal_state *logged, enum step_state le
 
 static enum fs_status read_run(struct keep *keep, struct err *err)
 {
-    enum fs_status status = read_story(keep, &keep->logged, err);
+    enum fs_status status = read_run_journal(keep, &keep->logged, err);
     if (status != ST_OK) {
         return status;
     }
@@ -177,11 +179,11 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
                          keep->options->operands[0]);
 }
 
-/* Has it fenced a stream since that had been skipped? */
-static void look_for_more(struct keep *keep)
+/* Reread the run's journal, in case a resumed run has fenced a stream that was skipped. */
+static void check_for_new_fences(struct keep *keep)
 {
     struct journal_state *logged = NULL;
-    bool is_read = read_story(keep, &logged, NULL) == ST_OK && logged != NULL;
+    bool is_read = read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL;
     if (is_read && copy_fences(logged, STEP_DONE, NULL) > keep->fence_count) {
         keep->next = logged;
     } else {
@@ -189,8 +191,8 @@ static void look_for_more(struct keep *keep)
     }
 }
 
-/* Nobody works with the old ones now. */
-static bool take_grown(struct keep *keep)
+/* Switch to the fences of keep->next. Call it only while keeper_work() is not running. */
+static bool take_new_fences(struct keep *keep)
 {
     struct plan_step *fences = calloc(keep->next->step_count + 1, sizeof(*fences));
     if (fences == NULL) {
@@ -205,19 +207,19 @@ static bool take_grown(struct keep *keep)
     return true;
 }
 
-/* A signal came, the lab is gone, or there is more to keep. */
+/* True after a signal, when the lab is gone, or when the run has added fences. */
 static bool is_over(void *context)
 {
     struct keep *keep = context;
     if (is_ended == 0 && keep->next == NULL && clock_mono_ns() - keep->seen_ns > NS_PER_S) {
         is_ended = !keep->is_in_lab || is_lab_there(&keep->config) ? 0 : 1;
         keep->seen_ns = clock_mono_ns();
-        look_for_more(keep);
+        check_for_new_fences(keep);
     }
     return is_ended != 0 || keep->next != NULL;
 }
 
-/* ---- what it works with ---- */
+/* ---- journal and connections ---- */
 
 static enum fs_status open_journal(struct keep *keep, struct err *err)
 {
@@ -233,7 +235,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
                : journal_begin(&keep->journal, folder, &head, keep->fences, keep->fence_count, err);
 }
 
-/* The run was confirmed by its sentence; the keeper belongs to it. */
+/* The run's confirmation phrase also authorises its watchdog. */
 static enum fs_status open_servers(struct keep *keep, struct err *err)
 {
     const struct journal_head *head = &keep->logged->head;
@@ -252,7 +254,8 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     if (status != ST_OK) {
         return status;
     }
-    /* A run that deletes origins retires their fences: its own keeper waits for it like any other. */
+    /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
+     * as a foreign lock holder, and waits for it. */
     bool is_retiring = is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
     const struct lock_options lock = {.api = operator_api(keep->link),
                                       .region = region != NULL ? region->name : NULL,
@@ -262,7 +265,7 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     return lock_follow(&keep->lock, &lock, is_retiring ? 0 : keep->logged->epoch, err);
 }
 
-/* ---- what returned streams took ---- */
+/* ---- writes that returned streams accepted ---- */
 
 static void found_end(void *context, const struct evt_stream_end *end)
 {
@@ -282,8 +285,9 @@ static bool print_ends(void *context, const char *old, size_t old_bytes, struct 
     return true;
 }
 
-/* For every console: they count by sequences, which do not tell what lay in the servers' logs. */
-static void tell_ends(struct keep *keep)
+/* Publish the streams' last sequences for all consoles, which cannot otherwise see the writes that
+ * were still in the servers' logs. */
+static void publish_last_sequences(struct keep *keep)
 {
     const struct timespec pause = {2, 0};
     struct err err = {0};
@@ -311,7 +315,7 @@ static void tell_ends(struct keep *keep)
 
 /* ---- in the background ---- */
 
-/* Returns 0 in the process that goes on; else its number, or -1. */
+/* Like fork(): returns 0 in the background process, its id in the parent, or -1. */
 static pid_t detach(const struct keep *keep)
 {
     char folder[PLACE_BYTES];
@@ -362,19 +366,19 @@ static int work(struct keep *keep)
             options.fences = keep->fences;
             options.fence_count = keep->fence_count;
             end = keeper_work(&options, text);
-            tell_ends(keep);
+            publish_last_sequences(keep);
             options.is_unsure = true;
-        } while (is_ended == 0 && keep->next != NULL && take_grown(keep));
+        } while (is_ended == 0 && keep->next != NULL && take_new_fences(keep));
     }
     const char *why = status == ST_OK ? text : err.text;
-    if (end != KEEPER_ENDED) { /* else it may be started again */
+    if (end != KEEPER_ENDED) { /* otherwise it may be restarted */
         (void)journal_end(keep->journal, end == KEEPER_DONE, why, NULL);
     }
     (void)printf("%s\n", why);
     return end == KEEPER_DONE ? 0 : status == ST_OK ? EXIT_STOPPED : EXIT_REFUSED;
 }
 
-/* The process that watches this run's fences already; 0 if none is found. */
+/* The process that already watches this run's fences; 0 if none is found. */
 static pid_t find_other(const struct keep *keep)
 {
     struct watchdogs found;
@@ -392,7 +396,7 @@ static int begin(struct keep *keep)
     enum fs_status status = read_run(keep, &err);
     status = status == ST_OK ? open_journal(keep, &err) : status;
     pid_t other = status == ST_REFUSED && keep->logged != NULL ? find_other(keep) : 0;
-    if (other > 0 && keep->options->detach) { /* a resumed run asks for its watchdog again */
+    if (other > 0 && keep->options->detach) { /* a resumed run starts it again */
         (void)printf("%ld\n", (long)other);
         return 0;
     }
@@ -408,7 +412,7 @@ static int begin(struct keep *keep)
     if (child > 0) {
         (void)printf("%ld\n", (long)child);
         (void)fflush(stdout);
-        _exit(0); /* what was opened is the other one's now: its journal above all */
+        _exit(0); /* skip cleanup: the child now owns the journal */
     }
     return child == 0 ? work(keep) : EXIT_REFUSED;
 }

@@ -152,7 +152,7 @@ static bool takes_group(const struct command *command, const struct option_group
     return group == &global_options;
 }
 
-/* Give the command's sets a place for their values. False without memory. */
+/* Allocate storage for the command's option values. Returns false if out of memory. */
 static bool place_values(struct all_groups *all, const struct command *command,
                          struct options *options)
 {

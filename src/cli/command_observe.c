@@ -1,10 +1,9 @@
 /*
- * command_observe.c - `farshore observe`: the console without a screen and keys, always on.
+ * command_observe.c - `farshore observe`: an always-on session without a screen.
  *
- * Why:   who starts a console in the middle of an outage has seen nothing of what died.
- * How:   a session that records and keeps the state bucket; what changes is a line on the output, as
- *        with --plain, for the journal.
- * Rules: nothing ends it but a signal: not an output that nobody reads, and no dead region.
+ * Why:   a console that starts during an outage has no data from the dead region.
+ * How:   the session records, and writes the state bucket. Changes are printed as with --plain.
+ * Rules: only a signal ends it; a closed output or a dead region does not.
  * See:   session_state.c; docs/SETUP.md "The observer"
  */
 #include <stdio.h>
@@ -29,7 +28,7 @@ static const struct option_spec own_table[] = {
 static const struct option_group own_options = {.table = own_table,
                                                 .own_bytes = sizeof(struct observe_args)};
 
-/* Without the login it records and judges, but keeps nothing for others: that must be seen. */
+/* Without the login the observer still records, but saves no state for other consoles. */
 static void warn_of_login(const struct config *config)
 {
     const struct config_region *region = session_lock_region(config);

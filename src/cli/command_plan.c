@@ -1,12 +1,13 @@
 /*
- * command_plan.c - `farshore plan VERB`: a dry run that makes every read and prints every request.
+ * command_plan.c - `farshore plan VERB`: a dry run that performs every read and prints every
+ * request.
  *
- * Why:   what a failover would send, and what would stop it, must be seen before it is confirmed.
- * How:   a session observes as `status` does, while a thread opens the operator's logins. Then core
- *        makes the plan, the servers are asked for the lock and the subjects' owners, and core judges
- *        the guards.
- * Rules: nothing is changed on any server or disk: the operator's logins only read, as in `check`. A
- *        signal ends it without a plan.
+ * Why:   the operator must see what a failover would send, and what blocks it, before confirming.
+ * How:   a session observes as `status` does, while a thread opens the operator's logins. Then the
+ *        plan is built, the lock and the subjects' owners are fetched, and the guards are
+ *        evaluated.
+ * Rules: nothing is changed on any server or disk: the operator's logins only read, as in `check`.
+ *        A signal ends the command without a plan.
  * See:   docs/OPERATIONS.md "Plans"
  */
 #include <stdatomic.h>
@@ -44,16 +45,16 @@ struct plan_command {
     struct live_session live;
     const struct options *options;
     const struct plan_asked *asked;
-    atomic_bool is_over; /* a signal came: no provider is waited for */
+    atomic_bool is_over; /* set on a signal, to cancel DNS provider requests */
     const struct config *config;
     pthread_t thread; /* opens link */
     bool has_thread;
     atomic_bool has_opened; /* the thread has ended */
-    int64_t open_until_ns;  /* monotonic: then credential commands are cancelled */
+    int64_t open_until_ns;  /* monotonic deadline for credential commands */
     int cancel_fd;
     struct operator_link *link;
     struct dns_records
-        *records; /* opened and read by the thread, too; NULL: no record is concerned */
+        *records; /* also opened and read by the thread; NULL if DNS is not changed */
     struct dns_readings reported;
     enum fs_status status; /* of link */
     struct err err;
@@ -82,9 +83,9 @@ static void *open_entry(void *context)
     return NULL;
 }
 
-/* What the servers say of the plan; where no login can ask, why. */
-static void hear(struct plan_command *cmd, const struct plan *plan,
-                 struct plan_live_facts *received, struct plan_facts *facts)
+/* Fetch the plan's live facts. Without a usable login, record the reason instead. */
+static void fetch_live_facts(struct plan_command *cmd, const struct plan *plan,
+                             struct plan_live_facts *received, struct plan_facts *facts)
 {
     struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
     if (cmd->link != NULL) {
@@ -96,13 +97,13 @@ static void hear(struct plan_command *cmd, const struct plan *plan,
     facts->kube = received->kube = plan_kube_finish(kube);
 }
 
-/* With all that the servers say of it; NULL without memory. */
-static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_live_facts *received,
-                                    struct plan_facts *facts)
+/* Build the plan with all live facts. Returns NULL if out of memory. */
+static struct plan *build_plan(struct plan_command *cmd, struct plan_live_facts *received,
+                               struct plan_facts *facts)
 {
     const struct model *model = session_model(cmd->live.session);
     const struct plan_request *request = &cmd->asked->request;
-    if (cmd->link != NULL) { /* they add streams, of which more is to be queried */
+    if (cmd->link != NULL) { /* unfinished moves add streams, so fetch them first */
         ready_facts_begin(&received->texts, alloc_heap());
         plan_fetch_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region,
                          received);
@@ -110,9 +111,9 @@ static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_live_f
     }
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
-        hear(cmd, plan, received, facts);
+        fetch_live_facts(cmd, plan, received, facts);
     }
-    if (plan_live_facts_more(received)) { /* it lacked them */
+    if (plan_live_facts_more(received)) { /* rebuild with the fetched facts */
         plan_destroy(plan);
         plan = plan_make(model, facts, request, alloc_heap());
     }
@@ -132,14 +133,14 @@ static int print(const struct plan_command *cmd, const struct plan *plan,
         plan_text(plan, report, args != NULL && args->verbose, &out);
     }
     if (!out.has_failed) {
-        (void)fwrite(out.text, 1, out.length, stdout); /* main says when it did not get there */
+        (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
     }
     int code = out.has_failed ? EXIT_NO_PLAN : guard_exit_code(plan, report);
     strbuf_destroy(&out);
     return code;
 }
 
-/* What no plan says beside its steps: it may take minutes where streams are long. */
+/* Print the plan with its tail counts, or export the tails. Long streams may take minutes. */
 static int print_with_tails(struct plan_command *cmd, struct plan *plan,
                             const struct guard_report *report)
 {
@@ -175,7 +176,7 @@ static int print_plan(struct plan_command *cmd)
                        cmd->config->lock.region, here.past.runs, here.past.run_count,
                        &cmd->reported);
     dns_take_readings(&cmd->reported, &facts);
-    struct plan *plan = make_heard_plan(cmd, &received, &facts);
+    struct plan *plan = build_plan(cmd, &received, &facts);
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
         plan_live_facts_end(&received);
@@ -196,11 +197,11 @@ static int print_plan(struct plan_command *cmd)
 static void start_opening(struct plan_command *cmd)
 {
     cmd->open_until_ns = clock_mono_ns() + plan_look_ns(cmd->options);
-    cmd->has_thread = nats_lib_open(&cmd->err) == ST_OK && /* here, before two threads want it */
+    cmd->has_thread = nats_lib_open(&cmd->err) == ST_OK && /* before any thread needs it */
                       thread_start(&cmd->thread, open_entry, cmd, &cmd->err) == ST_OK;
 }
 
-/* A command that still runs is not waited for. */
+/* Cancels credential commands that still run. */
 static void end_opening(struct plan_command *cmd)
 {
     if (cmd->has_thread) {
@@ -224,7 +225,7 @@ static void on_opened(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-/* After a look that ended early, credential commands still get the full time, and observing goes on. */
+/* If the initial observation ended early, keep observing until the logins are open or time out. */
 static void finish_opening(struct plan_command *cmd)
 {
     if (cmd->has_thread && !cmd->live.is_interrupted && !atomic_load(&cmd->has_opened)) {

@@ -1,11 +1,10 @@
 /*
- * command_run.c - `farshore run VERB`: the plan that `farshore plan` shows, made.
+ * command_run.c - `farshore run VERB`: execute the plan that `farshore plan` shows.
  *
- * Why:   what was confirmed is gone through by a program, at any hour, and goes on after a crash.
- * How:   a session observes first, as `plan` does; then live_run.h goes through it, and this file prints
- *        what it tells.
- * Rules: INT and TERM stop after the steps in progress; HUP stops nothing, for a terminal that is gone
- *        must not leave half a failover.
+ * How:   a session observes first, as `plan` does. Then live_run.h executes the plan, and this file
+ *        prints its progress.
+ * Rules: SIGINT and SIGTERM stop the run after the steps in progress. SIGHUP is ignored, because a
+ *        lost terminal must not leave a failover half done.
  * See:   live_run.h; docs/FORMATS.md "Journal"
  */
 #include <signal.h>
@@ -34,21 +33,21 @@ struct run_command {
     const struct options *options;
     const struct config *config;
     struct plan_asked *asked;
-    struct journal_state *logged; /* of --resume; NULL */
+    struct journal_state *logged; /* the journal of --resume; else NULL */
     struct ev_loop *loop;
     struct session *session;
     struct live_run *live; /* NULL before it begins */
     struct plain_out out;
     struct first_look look;
-    ev_timer rest; /* of lines that the reader did not take yet */
+    ev_timer rest; /* retries output that the reader has not consumed yet */
     ev_signal signals[RUN_SIGNALS];
     int code;
-    bool has_ended; /* its last line is printed */
+    bool has_ended; /* the last line was printed */
 };
 
-/* ---- what people and programs see ---- */
+/* ---- output ---- */
 
-/* Nobody may read any more, or not now: the run goes on. */
+/* Never blocks: a closed or slow output must not delay the run. */
 static void print(struct run_command *cmd, struct strbuf *line)
 {
     strbuf_put_char(line, '\n');
@@ -67,7 +66,7 @@ static void on_rest(struct ev_loop *loop, ev_timer *timer, int events)
     (void)plain_out_send(&cmd->out);
 }
 
-/* How long nobody took the writes of a stream that has them back by this step; -1 it is about none. */
+/* If this step restored a stream's writes, how long they were unavailable; otherwise -1. */
 static int64_t gap_of(const struct run_command *cmd, const struct run_news *news)
 {
     bool is_open = false;
@@ -76,12 +75,12 @@ static int64_t gap_of(const struct run_command *cmd, const struct run_news *news
     return is_open ? -1 : gap_ns;
 }
 
-static void on_told(void *context, const struct run_news *news)
+static void on_step_progress(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
     struct strbuf line;
     if (news->plan->kind == DO_APPROVAL && !news->has_ended && news->text != NULL &&
-        cmd->options->json) { /* each line of JSON is a step's outcome, but a person must act */
+        cmd->options->json) { /* JSON has only outcomes, but an approval needs a person */
         fprintf(stderr, "farshore: %s: %s\n", news->plan->id, news->text);
     }
     bool is_waiting = !news->has_ended && news->text != NULL &&
@@ -235,8 +234,8 @@ static void on_waiting(void *context, const char *text)
     fprintf(stderr, "farshore: %s\n", text);
 }
 
-/* It never began: programs get their last line all the same. */
-static void say_refused(struct run_command *cmd, const char *why)
+/* With --json, print a final result line even if the run never began. */
+static void print_refusal(struct run_command *cmd, const char *why)
 {
     if (cmd->options->json && !cmd->has_ended) {
         print_end(cmd, &(struct live_run_end){.result = RESULT_REFUSED, .run = "", .text = why});
@@ -245,23 +244,24 @@ static void say_refused(struct run_command *cmd, const char *why)
 
 /* ---- the loop ---- */
 
-static void on_looked(void *context)
+static void begin_run(void *context)
 {
     struct run_command *cmd = context;
     struct ev_loop *loop = cmd->loop;
     struct err err = {0};
-    const struct live_run_order order = {
-        .loop = loop,
-        .session = cmd->session,
-        .config = cmd->config,
-        .options = cmd->options,
-        .asked = cmd->asked,
-        .logged = cmd->logged,
-        .hooks = {
-            .context = cmd, .on_progress = on_told, .waiting = on_waiting, .ended = on_ended}};
+    const struct live_run_order order = {.loop = loop,
+                                         .session = cmd->session,
+                                         .config = cmd->config,
+                                         .options = cmd->options,
+                                         .asked = cmd->asked,
+                                         .logged = cmd->logged,
+                                         .hooks = {.context = cmd,
+                                                   .on_progress = on_step_progress,
+                                                   .waiting = on_waiting,
+                                                   .ended = on_ended}};
     if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
-        say_refused(cmd, err.text);
+        print_refusal(cmd, err.text);
         ev_break(loop, EVBREAK_ALL);
     }
 }
@@ -273,7 +273,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
     if (signal->signum == SIGHUP) {
         return;
     }
-    if (signal->signum == SIGTSTP) { /* perhaps between a fence and a promotion */
+    if (signal->signum == SIGTSTP) { /* could pause between a fence and a promotion */
         fputs("farshore: a run cannot be suspended; Ctrl-C stops it after the steps in progress\n",
               stderr);
         return;
@@ -305,13 +305,13 @@ static enum fs_status start_session(struct run_command *cmd, struct err *err)
                                             .most_ns = plan_look_ns(cmd->options),
                                             .is_fixed = cmd->options->for_ns > 0,
                                             .use = AGREE_FOR_PLAN,
-                                            .done = on_looked,
+                                            .done = begin_run,
                                             .context = cmd};
     enum fs_status status = first_look_start(&cmd->look, &look, err);
     return status == ST_OK ? session_start(cmd->session, err) : status;
 }
 
-/* From here on a signal ends who waits for a reader. */
+/* Restore default signal handling, so that a signal can end the final wait for a slow reader. */
 static void stop_watchers(struct run_command *cmd)
 {
     for (size_t i = 0; i < RUN_SIGNALS; i++) {
@@ -339,7 +339,7 @@ static void run(struct run_command *cmd)
     } else {
         fprintf(stderr, "farshore: %s\n", err.text);
     }
-    say_refused(cmd, status == ST_OK ? "interrupted before the first step" : err.text);
+    print_refusal(cmd, status == ST_OK ? "interrupted before the first step" : err.text);
     first_look_stop(&cmd->look);
     live_run_free(cmd->live);
     session_close(cmd->session);
@@ -382,7 +382,9 @@ static int start(const struct options *options, const struct config *config,
     return cmd.code;
 }
 
-/* A run goes on as it was confirmed: what would limit or guard another one must not seem to have been heard. */
+/*
+ * A run resumes as it was confirmed, so reject planning options instead of silently ignoring them.
+ */
 static int check_resume(const struct options *options)
 {
     static const char *const planning[] = {"--from",          "--to",
@@ -402,7 +404,7 @@ static int check_resume(const struct options *options)
                     : 0;
 }
 
-static int check_words(const struct options *options)
+static int check_options(const struct options *options)
 {
     if (options->reason == NULL) {
         return usage_error("run needs --reason TEXT, which is written to the journal");
@@ -443,7 +445,7 @@ static int run_verb(const struct options *options)
     if (options->export_file != NULL) {
         return command_run_export(options);
     }
-    int code = check_words(options);
+    int code = check_options(options);
     if (code == 0 && options->resume == NULL && plan_ask(options, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }

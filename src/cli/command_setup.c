@@ -249,7 +249,7 @@ static void name_run(struct setup_ctx *ctx)
     journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
 }
 
-/* Returns 0 or EXIT_CONFIG. setup only reads in the system account, so `view` can stand in. */
+/* Returns 0 or EXIT_CONFIG. setup only reads in the system account, so `view` can replace `sys`. */
 static int take_config(struct setup_ctx *ctx, struct config *config)
 {
     struct setup_facts *facts = &ctx->state.facts;

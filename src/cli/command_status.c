@@ -1,9 +1,9 @@
 /*
- * command_status.c - `farshore status`: observe for a while, print, end with a code.
+ * command_status.c - `farshore status`: observe briefly, print the state, and exit with its code.
  *
  * Why:   scripts and alerting need the console's conclusions without its screen.
- * How:   a session on a loop of its own; what is printed when is decided before the loop sleeps.
- * Rules: a reader that is gone ends it quietly; the last judgement is the exit code.
+ * How:   a session runs on its own loop; --watch prints just before the loop sleeps.
+ * Rules: a closed output ends the command quietly. The exit code reflects the final state.
  * See:   docs/FORMATS.md "Status"
  */
 #include <stdio.h>
@@ -17,7 +17,7 @@
 #include "live_session.h"
 #include "report/status/status.h"
 
-#define FIRST_NS NS_PER_S /* --watch: what is known at once is waited for, so long at most */
+#define FIRST_NS NS_PER_S /* --watch: longest wait for initial data before printing */
 
 struct status_args {
     bool watch;
@@ -35,7 +35,7 @@ static const struct option_group own_options = {.table = own_table,
                                                 .match_rank = 6,
                                                 .misplaced_rank = 1};
 
-struct look {
+struct status_ctx {
     struct live_session live;
     const struct options *options;
     int64_t lag_warn_ns;
@@ -82,81 +82,81 @@ static void put_watchdogs_text(struct strbuf *out)
     watchdogs_free(&found);
 }
 
-static void print_now(struct look *look)
+static void print_now(struct status_ctx *status_ctx)
 {
     struct strbuf out;
-    const struct model *model = session_model(look->live.session);
+    const struct model *model = session_model(status_ctx->live.session);
     strbuf_init(&out, alloc_heap());
-    if (look->options->json) {
+    if (status_ctx->options->json) {
         struct json_out json = json_out_object(&out);
-        status_json(model, look->lag_warn_ns, look->options->config, &json);
+        status_json(model, status_ctx->lag_warn_ns, status_ctx->options->config, &json);
         put_watchdogs_json(&json);
         json_close(&json, '}');
         strbuf_put_char(&out, '\n');
-    } else if (look->options->prometheus) {
-        status_prometheus(model, look->lag_warn_ns, &out);
+    } else if (status_ctx->options->prometheus) {
+        status_prometheus(model, status_ctx->lag_warn_ns, &out);
     } else {
-        strbuf_put(&out, look->has_printed ? "\n" : "");
-        status_text(model, look->lag_warn_ns, look->options->config, &out);
+        strbuf_put(&out, status_ctx->has_printed ? "\n" : "");
+        status_text(model, status_ctx->lag_warn_ns, status_ctx->options->config, &out);
         put_watchdogs_text(&out);
     }
     bool is_written = !out.has_failed && fwrite(out.text, 1, out.length, stdout) == out.length &&
                       fflush(stdout) == 0;
     strbuf_destroy(&out);
-    look->has_printed = true;
-    look->is_due = false;
-    look->printed_changes = model_changes(model);
+    status_ctx->has_printed = true;
+    status_ctx->is_due = false;
+    status_ctx->printed_changes = model_changes(model);
     if (!is_written) {
-        ev_break(look->live.loop, EVBREAK_ALL);
+        ev_break(status_ctx->live.loop, EVBREAK_ALL);
     }
 }
 
 static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    struct look *look = timer->data;
+    struct status_ctx *status_ctx = timer->data;
     (void)loop;
     (void)events;
-    look->is_due = true;
+    status_ctx->is_due = true;
 }
 
-/*
- * The first line would else say UNKNOWN of what the observer's word and the standby's mirrors settle
- * a moment later.
- */
-static bool is_begun(struct look *look)
+/* Delay the first output, or it would show UNKNOWN for what the observer's state and the standby's
+ * mirrors reveal a moment later. */
+static bool is_ready_to_print(struct status_ctx *status_ctx)
 {
     struct coverage_view coverage;
-    view_coverage(session_model(look->live.session), &coverage);
-    int64_t waited_ns = (int64_t)((ev_now(look->live.loop) - look->began_s) * (double)NS_PER_S);
-    return look->has_printed || waited_ns >= FIRST_NS ||
-           (coverage.is_known && session_is_ready(look->live.session));
+    view_coverage(session_model(status_ctx->live.session), &coverage);
+    int64_t waited_ns =
+        (int64_t)((ev_now(status_ctx->live.loop) - status_ctx->began_s) * (double)NS_PER_S);
+    return status_ctx->has_printed || waited_ns >= FIRST_NS ||
+           (coverage.is_known && session_is_ready(status_ctx->live.session));
 }
 
 static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
 {
-    struct look *look = prepare->data;
+    struct status_ctx *status_ctx = prepare->data;
     (void)loop;
     (void)events;
-    if (!is_begun(look)) {
+    if (!is_ready_to_print(status_ctx)) {
         return;
     }
-    if (look->is_due || model_changes(session_model(look->live.session)) != look->printed_changes) {
-        print_now(look);
+    if (status_ctx->is_due ||
+        model_changes(session_model(status_ctx->live.session)) != status_ctx->printed_changes) {
+        print_now(status_ctx);
     }
 }
 
-static void start_watch(struct look *look, int64_t interval_ns)
+static void start_watch(struct status_ctx *status_ctx, int64_t interval_ns)
 {
-    struct ev_loop *loop = look->live.loop;
+    struct ev_loop *loop = status_ctx->live.loop;
     double interval_s = (double)interval_ns / (double)NS_PER_S;
-    look->began_s = ev_now(loop);
-    look->printed_changes = model_changes(session_model(look->live.session));
-    ev_timer_init(&look->poll, on_poll, interval_s, interval_s);
-    look->poll.data = look;
-    ev_timer_start(loop, &look->poll);
-    ev_prepare_init(&look->before_sleep, on_before_sleep);
-    look->before_sleep.data = look;
-    ev_prepare_start(loop, &look->before_sleep);
+    status_ctx->began_s = ev_now(loop);
+    status_ctx->printed_changes = model_changes(session_model(status_ctx->live.session));
+    ev_timer_init(&status_ctx->poll, on_poll, interval_s, interval_s);
+    status_ctx->poll.data = status_ctx;
+    ev_timer_start(loop, &status_ctx->poll);
+    ev_prepare_init(&status_ctx->before_sleep, on_before_sleep);
+    status_ctx->before_sleep.data = status_ctx;
+    ev_prepare_start(loop, &status_ctx->before_sleep);
 }
 
 static int observe(const struct options *options, struct config *config)
@@ -164,30 +164,33 @@ static int observe(const struct options *options, struct config *config)
     const struct status_args *args = options->own;
     struct err err = {0};
     char why[256];
-    struct look look = {.options = options, .lag_warn_ns = config->objectives.lag_warn_ns};
+    struct status_ctx status_ctx = {.options = options,
+                                    .lag_warn_ns = config->objectives.lag_warn_ns};
     bool is_fixed = options->for_ns > 0;
     const struct session_options session = {.config = config,
                                             .mode = "status",
                                             .interval_ns = options->interval_ns,
                                             .is_brief = !is_fixed && !args->watch};
-    enum fs_status status = live_session_open(&look.live, session, &err);
+    enum fs_status status = live_session_open(&status_ctx.live, session, &err);
     if (status == ST_OK && args->watch) {
-        start_watch(&look, options->interval_ns > 0 ? options->interval_ns : config->interval_ns);
-        status = live_session_start(&look.live, options->for_ns, &err);
+        start_watch(&status_ctx,
+                    options->interval_ns > 0 ? options->interval_ns : config->interval_ns);
+        status = live_session_start(&status_ctx.live, options->for_ns, &err);
     } else if (status == ST_OK) {
-        status = live_session_look(&look.live, is_fixed ? options->for_ns : LIVE_SESSION_DEFAULT_NS,
-                                   is_fixed, AGREE_FOR_STATUS, &err);
+        status = live_session_look(&status_ctx.live,
+                                   is_fixed ? options->for_ns : LIVE_SESSION_DEFAULT_NS, is_fixed,
+                                   AGREE_FOR_STATUS, &err);
     }
     if (status == ST_OK) {
-        ev_run(look.live.loop, 0);
+        ev_run(status_ctx.live.loop, 0);
         if (!args->watch) {
-            print_now(&look); /* main() reports a broken output */
+            print_now(&status_ctx); /* main() reports a broken output */
         }
     }
-    int code = status == ST_OK ? (int)status_judge(session_model(look.live.session),
-                                                   look.lag_warn_ns, why, sizeof(why))
+    int code = status == ST_OK ? (int)status_judge(session_model(status_ctx.live.session),
+                                                   status_ctx.lag_warn_ns, why, sizeof(why))
                                : command_fail(STATUS_UNKNOWN, "%s", err.text);
-    live_session_close(&look.live);
+    live_session_close(&status_ctx.live);
     return code;
 }
 

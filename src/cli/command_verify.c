@@ -1,7 +1,8 @@
 /*
- * command_verify.c - `farshore verify FILE`: is a recording what its recorder wrote?
+ * command_verify.c - `farshore verify FILE`: check that a recording is as its recorder wrote it.
  *
- * Rules: the exit code is the worst of the files'. A torn tail is said and is no damage.
+ * Rules: the exit code is the worst of all files. A truncated last frame is reported, but is not
+ *        damage.
  * See:   farshore/record/verify.h; docs/FORMATS.md "Recording"
  */
 #include <stdio.h>
@@ -69,7 +70,7 @@ static void print_counts(const struct recording_report *report)
     }
 }
 
-/* Was what the console showed drawn again, hash for hash? */
+/* Redraw each recorded screen, and compare it with its recorded hash. */
 static int verify_screens(const char *path)
 {
     struct err err = {.status = ST_OK};

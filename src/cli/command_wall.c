@@ -1,9 +1,9 @@
 /*
  * command_wall.c - `farshore wall`: the wallboard.
  *
- * Why:   a screen that nobody watches over must not be able to do anything.
- * How:   the console's loop and terminal with another drawing; the configuration is relieved of
- *        every credential but `view` before anything is opened.
+ * Why:   an unattended screen must not be able to change anything.
+ * How:   it uses the console's loop and terminal with a different layout. Every credential except
+ *        `view` is removed from the configuration before anything is opened.
  * See:   wall_config.h; src/ui/wallboard/wall.c
  */
 #include <stdio.h>

@@ -15,16 +15,16 @@ struct output {
 };
 
 /*
- * Begin to write to path. What is there stays until all is written; without force it is refused.
+ * Start writing to `path`. An existing file needs `force`, and stays until output_close(). `option`
+ * names the flag in error messages.
  *
- * option  that named it, for what is said.
- *
- * Returns  0; EXIT_USAGE or EXIT_OUTPUT, and why was said.
+ * Returns 0, or EXIT_USAGE or EXIT_OUTPUT after printing the error.
  */
 int output_open(struct output *output, const char *option, const char *path, bool force,
                 FILE **out);
 
-/* Close it; where not is_done nothing of it stays. Returns 0 or EXIT_OUTPUT, and why was said. */
+/* Close the file, and discard it unless is_done. Returns 0, or EXIT_OUTPUT after printing the
+ * error. */
 int output_close(struct output *output, FILE *out, bool is_done);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * recording_choice.c - which recording a command reads or writes.
+ * recording_choice.c - choose the recording that a command reads or writes.
  *
- * Why:   nobody knows the name of last night's recording, and most want that one.
- * Rules: no configuration is needed; one that was named on the command line must be good.
+ * Why:   users usually want the newest recording, and do not know its name.
+ * Rules: no configuration is needed, but one that the command line names must be valid.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #include "config/state_folder.h"
 #include "farshore/record/recording.h"
 
-/* The configuration's folder, if there is a configuration. */
+/* The configured recording folder, or the default one if there is no configuration. */
 static bool find_folder(const struct options *options, char *folder, size_t bytes, int *code)
 {
     char path[4096];

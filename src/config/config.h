@@ -35,7 +35,7 @@ struct config_problems {
     const char *file; /* for printing */
     struct config_problem rows[CONFIG_MAX_PROBLEMS];
     size_t count;
-    size_t errors; /* all, also those that found no row */
+    size_t errors; /* includes errors that did not fit into rows */
     size_t dropped;
 };
 
@@ -67,10 +67,8 @@ enum fs_status config_parse_env(const char *text, size_t length, config_getenv *
  * and ST_INVALID as above; each failure is also a problem. path is copied. */
 enum fs_status config_load(const char *path, struct config *out, struct config_problems *problems);
 
-/*
- * Add what cannot be read of all that the configuration names: contexts, files, variables. Reads each secret once
- * and forgets it; runs no command. Behind a config_load() without errors.
- */
+/* Add a problem for each context, file or variable that cannot be read. Reads and wipes each
+ * secret; runs no command. Call it after a config_load() without errors. */
 void config_reach(const struct config *config, struct config_problems *problems);
 
 /*
@@ -92,7 +90,7 @@ void config_destroy(struct config *config);
 /*
  * The file to use: explicit (may be NULL), else $FARSHORE_CONFIG, else
  * $XDG_CONFIG_HOME/farshore/farshore.yaml, else ~/.config/farshore/farshore.yaml.
- * Returns false when out is too small or nothing names a home.
+ * Returns false if out is too small or no home directory is set.
  */
 bool config_find(const char *explicit_path, char *out, size_t out_bytes);
 

@@ -25,7 +25,7 @@ enum program_state {
     PROGRAM_FOUND,
 };
 
-static enum program_state look_at(const struct config *config, const char *written)
+static enum program_state check_path(const struct config *config, const char *written)
 {
     char path[PATH_BYTES];
     struct stat info;
@@ -44,7 +44,7 @@ static enum program_state search_path(const struct config *config, const char *p
         char path[PATH_BYTES];
         int length = (int)strcspn(at, ":");
         (void)snprintf(path, sizeof(path), "%.*s%s%s", length, at, length > 0 ? "/" : "", program);
-        enum program_state state = look_at(config, path);
+        enum program_state state = check_path(config, path);
         best = state > best ? state : best;
         at = at[length] == ':' ? at + length + 1 : NULL;
     }
@@ -59,7 +59,7 @@ static enum fs_status check_program(const struct config *config, const struct co
     }
     const char *program = *(const char *const *)command->rows;
     bool is_path = strchr(program, '/') != NULL;
-    enum program_state state = (is_path ? look_at : search_path)(config, program);
+    enum program_state state = (is_path ? check_path : search_path)(config, program);
     return state == PROGRAM_FOUND ? ST_OK
                                   : err_set(err, ST_NOT_FOUND, "the program %.150s %s", program,
                                             state == PROGRAM_NOT_EXECUTABLE ? "is not executable"
@@ -73,7 +73,8 @@ static bool is_readable(const struct config *config, const char *written)
     return secret_path(written, config->path, path, sizeof(path)) && access(path, R_OK) == 0;
 }
 
-/* The secret itself may have been written in place of its source, so that is not quoted as it is. */
+/* A user may have pasted the secret itself in place of its source, so the source is not quoted
+ * verbatim. */
 static enum fs_status check_secret(const struct config *config, const struct config_secret *secret,
                                    const char *name, struct err *err)
 {

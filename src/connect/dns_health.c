@@ -1,7 +1,7 @@
 /*
- * dns_health.c - what health checks say of where records may be led.
+ * dns_health.c - query the providers' health checks for each record's possible targets.
  *
- * See: dns_records.h
+ * See:   dns_records.h
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,13 +11,13 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define HEARD_NS (30 * NS_PER_S) /* they are not asked again within it */
+#define CACHE_NS (30 * NS_PER_S) /* how long a health check's result is cached */
 
-static bool is_to_hear(const struct plan_record *row, const struct plan_target *target,
-                       const struct received *received)
+static bool needs_query(const struct plan_record *row, const struct plan_target *target,
+                        const struct received *received)
 {
     bool is_routed = text_equal(row->how, "failover") || text_equal(row->how, "weighted");
-    bool is_old = received->mono_ns == 0 || clock_mono_ns() - received->mono_ns > HEARD_NS;
+    bool is_old = received->mono_ns == 0 || clock_mono_ns() - received->mono_ns > CACHE_NS;
     bool is_there = row->value_count == target->value_count;
     for (size_t i = 0; is_there && i < row->value_count; i++) {
         is_there = strcmp(row->values[i], target->values[i]) == 0;
@@ -42,7 +42,7 @@ static struct record_change change_to(const struct plan_record *row,
     return change;
 }
 
-/* All targets of one provider that are to be heard; places has where each one's answer goes. */
+/* Collect one provider's targets that need a query. places[i] is the cache entry for changes[i]. */
 static size_t gather_changes(const struct dns_records *records, const struct dns_readings *reported,
                              const char *provider, struct record_change *changes,
                              struct received **places)
@@ -53,7 +53,7 @@ static size_t gather_changes(const struct dns_records *records, const struct dns
         const struct plan_record *row = &reported->rows[i];
         for (size_t k = 0; k < row->target_count; k++, received++) {
             if (strcmp(row->provider, provider) != 0 ||
-                !is_to_hear(row, &row->targets[k], received)) {
+                !needs_query(row, &row->targets[k], received)) {
                 continue;
             }
             changes[count] = change_to(row, &row->targets[k]);
@@ -133,7 +133,9 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *r
             }
             out->is_unwell = doubt.is_unwell;
             text_copy(out->text, sizeof(out->text), doubt.text);
-            /* For dns_records_doubt(), which must keep what a health check has reported. */
+            /*
+             * Seed the cache for dns_records_doubt(), without overwriting a health check's result.
+             */
             if (records->received[at + k].mono_ns == 0) {
                 records->received[at + k].doubt = *out;
             }

@@ -1,10 +1,10 @@
 /*
- * dns_read.c - what DNS providers tell of the configured records, asked all at once.
+ * dns_read.c - read the configured records from all DNS providers in parallel.
  *
- * Why:   one that died with its region says nothing for as long as its requests may take, or the resolver that looks
- *        for it. Streams that are to move do not wait for that.
- * How:   a thread a provider. Who has not answered in time is left behind with all that it writes to, and asked again
- *        once it is through.
+ * Why:   a provider that died with its region blocks until its request or name lookup times out. A
+ *        failover of streams must not wait for that.
+ * How:   each provider gets a thread. One that misses the deadline keeps running with its own
+ *        buffers, and that provider is queried again only after the thread has ended.
  * See:   dns_records.h; tests/unit/connect/test_dns_records.c
  */
 #include <stdlib.h>
@@ -21,16 +21,16 @@
 #define THROTTLED_NS                                                                               \
     (25 * NS_PER_S) /* a provider that throttles is alive, and is worth this longer wait */
 
-/* One provider, and what it tells. */
+/* One provider's read, and its results. */
 struct dns_asking {
     const struct dns_records *records;
     size_t index;                    /* of the provider */
     int64_t begin_ns;                /* clock_mono_ns() */
     int64_t wait_ns;                 /* see deadline_of() */
     struct dns_read_result *results; /* one for each row */
-    struct plan_record *rows;        /* all that are configured, of which its own are told */
-    struct provider_sets *sets;      /* of all its records, then of each that was read alone */
-    char (*why)[ERR_TEXT_BYTES];     /* the same: it was not told */
+    struct plan_record *rows;        /* all configured records; only this provider's are filled */
+    struct provider_sets *sets;      /* [0]: the batch read; [1 + i]: row i read alone */
+    char (*why)[ERR_TEXT_BYTES];     /* error texts, indexed like `sets` */
     pthread_t thread;
     bool has_thread;
 };
@@ -47,41 +47,41 @@ static size_t count_of(const struct dns_records *records)
     return records->config->dns.records.count;
 }
 
-static bool is_asked(const struct dns_asking *asking, size_t row)
+static bool is_own_row(const struct dns_asking *job, size_t row)
 {
-    return strcmp(asking->rows[row].provider, asking->records->providers[asking->index].name) == 0;
+    return strcmp(job->rows[row].provider, job->records->providers[job->index].name) == 0;
 }
 
 /* wait_ns after the read began, or after the provider's latest back-off. Any thread. */
-static int64_t deadline_of(const struct dns_asking *asking, int64_t wait_ns)
+static int64_t deadline_of(const struct dns_asking *job, int64_t wait_ns)
 {
-    const struct provider *provider = asking->records->providers[asking->index].provider;
+    const struct provider *provider = job->records->providers[job->index].provider;
     int64_t from_ns = provider != NULL ? provider_throttled_until(provider) : 0;
-    int64_t last_ns = asking->begin_ns + THROTTLED_NS;
-    from_ns = from_ns < asking->begin_ns ? asking->begin_ns : from_ns < last_ns ? from_ns : last_ns;
+    int64_t last_ns = job->begin_ns + THROTTLED_NS;
+    from_ns = from_ns < job->begin_ns ? job->begin_ns : from_ns < last_ns ? from_ns : last_ns;
     return wait_ns < INT64_MAX - from_ns ? from_ns + wait_ns : INT64_MAX;
 }
 
 /* Read, and again as long as throttling moves the deadline. */
-static struct dns_read_result read_sets(const struct dns_asking *asking,
+static struct dns_read_result read_sets(const struct dns_asking *job,
                                         const struct record_set *wanted, size_t count,
                                         struct provider_sets *out, struct err *err)
 {
-    struct provider *provider = asking->records->providers[asking->index].provider;
+    struct provider *provider = job->records->providers[job->index].provider;
     struct dns_read_result result = {0};
     int64_t end_ns = 0;
     do {
-        end_ns = deadline_of(asking, asking->wait_ns);
+        end_ns = deadline_of(job, job->wait_ns);
         *err = (struct err){0};
         result.status = provider_read_until(provider, end_ns, wanted, count, out, err);
-    } while (result.status == ST_TIMEOUT && deadline_of(asking, asking->wait_ns) > end_ns);
+    } while (result.status == ST_TIMEOUT && deadline_of(job, job->wait_ns) > end_ns);
     if (result.status == ST_OK && out->count != count) {
         result.status = err_set(err, ST_IO, "the provider returned other records than requested");
     }
     int64_t now_ns = clock_mono_ns();
     result.is_throttled =
         result.status == ST_TIMEOUT && provider_throttled_until(provider) > now_ns;
-    result.is_slow = now_ns > deadline_of(asking, MOVE_NS);
+    result.is_slow = now_ns > deadline_of(job, MOVE_NS);
     return result;
 }
 
@@ -103,7 +103,9 @@ static void take_set(const struct record_set *set, const struct provider_honesty
     out->why = NULL;
 }
 
-/* Whatever would be refused when it is to be written is found now, by writing the request for nobody. */
+/*
+ * Format each target's request without sending it, to find now what the driver would reject later.
+ */
 static void find_lacks(const struct provider *provider, const struct record_set *set,
                        struct plan_record *out)
 {
@@ -134,155 +136,156 @@ static void free_lacks(const struct plan_record *row)
     free((void *)(uintptr_t)row->lacks);
 }
 
-/* One that is never changed here must not hide what the others are. */
-static void read_alone(struct dns_asking *asking)
+/*
+ * Read each record separately, so that one unsupported record does not make the others unreadable.
+ */
+static void read_alone(struct dns_asking *job)
 {
-    struct provider *provider = asking->records->providers[asking->index].provider;
-    for (size_t i = 0; i < count_of(asking->records); i++) {
-        struct plan_record *row = &asking->rows[i];
-        struct provider_sets *sets = &asking->sets[1 + i];
+    struct provider *provider = job->records->providers[job->index].provider;
+    for (size_t i = 0; i < count_of(job->records); i++) {
+        struct plan_record *row = &job->rows[i];
+        struct provider_sets *sets = &job->sets[1 + i];
         const struct record_set wanted = {.name = row->name, .type = row->type};
         struct err err = {0};
-        if (!is_asked(asking, i)) {
+        if (!is_own_row(job, i)) {
             continue;
         }
-        asking->results[i] = read_sets(asking, &wanted, 1, sets, &err);
-        if (asking->results[i].status == ST_OK) {
-            asking->results[i].set = &sets->sets[0];
+        job->results[i] = read_sets(job, &wanted, 1, sets, &err);
+        if (job->results[i].status == ST_OK) {
+            job->results[i].set = &sets->sets[0];
             take_set(&sets->sets[0], provider_honesty(provider), row);
             find_lacks(provider, &sets->sets[0], row);
         } else {
-            text_copy(asking->why[1 + i], ERR_TEXT_BYTES, err.text);
-            row->why = asking->why[1 + i];
+            text_copy(job->why[1 + i], ERR_TEXT_BYTES, err.text);
+            row->why = job->why[1 + i];
         }
     }
 }
 
-/* All records of the provider, by one question. wanted has room for them. */
-static void read_together(struct dns_asking *asking, struct record_set *wanted)
+/* Read all of the provider's records in one call. `wanted` must have space for them. */
+static void read_together(struct dns_asking *job, struct record_set *wanted)
 {
-    struct provider *provider = asking->records->providers[asking->index].provider;
-    char *why = asking->why[0];
+    struct provider *provider = job->records->providers[job->index].provider;
+    char *why = job->why[0];
     struct err err = {0};
     size_t count = 0;
     size_t at = 0;
-    for (size_t i = 0; i < count_of(asking->records); i++) {
-        if (is_asked(asking, i)) {
-            wanted[count].name = asking->rows[i].name;
-            wanted[count++].type = asking->rows[i].type;
-            asking->rows[i].why = why;
-            asking->results[i].status = ST_INVALID;
+    for (size_t i = 0; i < count_of(job->records); i++) {
+        if (is_own_row(job, i)) {
+            wanted[count].name = job->rows[i].name;
+            wanted[count++].type = job->rows[i].type;
+            job->rows[i].why = why;
+            job->results[i].status = ST_INVALID;
         }
     }
-    text_copy(why, ERR_TEXT_BYTES, asking->records->entries[asking->index].why);
+    text_copy(why, ERR_TEXT_BYTES, job->records->entries[job->index].why);
     if (why[0] != '\0' || count == 0) {
         return;
     }
-    struct dns_read_result result = read_sets(asking, wanted, count, &asking->sets[0], &err);
+    struct dns_read_result result = read_sets(job, wanted, count, &job->sets[0], &err);
     if (result.status == ST_UNSUPPORTED && count > 1) {
-        read_alone(asking);
+        read_alone(job);
         return;
     }
     text_copy(why, ERR_TEXT_BYTES, err.text);
-    for (size_t i = 0; i < count_of(asking->records); i++) {
-        if (!is_asked(asking, i)) {
+    for (size_t i = 0; i < count_of(job->records); i++) {
+        if (!is_own_row(job, i)) {
             continue;
         }
-        asking->results[i] = result;
+        job->results[i] = result;
         if (result.status == ST_OK) {
-            const struct record_set *set = &asking->sets[0].sets[at++];
-            asking->results[i].set = set;
-            take_set(set, provider_honesty(provider), &asking->rows[i]);
-            find_lacks(provider, set, &asking->rows[i]);
+            const struct record_set *set = &job->sets[0].sets[at++];
+            job->results[i].set = set;
+            take_set(set, provider_honesty(provider), &job->rows[i]);
+            find_lacks(provider, set, &job->rows[i]);
         }
     }
 }
 
-static void *ask(void *context)
+static void *read_provider(void *context)
 {
-    struct dns_asking *asking = context;
-    struct record_set *wanted = calloc(count_of(asking->records), sizeof(*wanted));
+    struct dns_asking *job = context;
+    struct record_set *wanted = calloc(count_of(job->records), sizeof(*wanted));
     if (wanted != NULL) {
-        read_together(asking, wanted);
+        read_together(job, wanted);
     }
     free(wanted);
     return NULL;
 }
 
-/* ---- all of them ---- */
+/* ---- all providers ---- */
 
-static void free_asking(struct dns_asking *asking)
+static void free_read(struct dns_asking *job)
 {
-    size_t count = count_of(asking->records);
-    for (size_t i = 0; asking->sets != NULL && i <= count; i++) {
-        provider_sets_free(&asking->sets[i]);
+    size_t count = count_of(job->records);
+    for (size_t i = 0; job->sets != NULL && i <= count; i++) {
+        provider_sets_free(&job->sets[i]);
     }
-    for (size_t i = 0; asking->rows != NULL && i < count; i++) {
-        free_lacks(&asking->rows[i]);
+    for (size_t i = 0; job->rows != NULL && i < count; i++) {
+        free_lacks(&job->rows[i]);
     }
-    free(asking->rows);
-    free(asking->results);
-    free(asking->sets);
-    free(asking->why);
-    free(asking);
+    free(job->rows);
+    free(job->results);
+    free(job->sets);
+    free(job->why);
+    free(job);
 }
 
-void dns_asking_end(struct dns_asking *asking)
+void dns_asking_end(struct dns_asking *job)
 {
-    if (asking != NULL) {
-        if (asking->has_thread) {
-            (void)pthread_join(asking->thread, NULL);
+    if (job != NULL) {
+        if (job->has_thread) {
+            (void)pthread_join(job->thread, NULL);
         }
-        free_asking(asking);
+        free_read(job);
     }
 }
 
-/* NULL without memory. Where the system gives no thread it is asked here and now. */
-static struct dns_asking *begin_asking(const struct dns_records *records, size_t index,
-                                       int64_t begin_ns, int64_t wait_ns)
+/* Returns NULL if out of memory. If no thread can be started, the read runs synchronously. */
+static struct dns_asking *start_read(const struct dns_records *records, size_t index,
+                                     int64_t begin_ns, int64_t wait_ns)
 {
     size_t count = count_of(records);
-    struct dns_asking *asking = calloc(1, sizeof(*asking));
-    if (asking == NULL) {
+    struct dns_asking *job = calloc(1, sizeof(*job));
+    if (job == NULL) {
         return NULL;
     }
-    asking->records = records;
-    asking->index = index;
-    asking->begin_ns = begin_ns;
-    asking->wait_ns = wait_ns;
-    asking->results = calloc(count, sizeof(*asking->results));
-    asking->rows = calloc(count, sizeof(*asking->rows));
-    asking->sets = calloc(count + 1, sizeof(*asking->sets));
-    asking->why = calloc(count + 1, sizeof(*asking->why));
-    if (asking->rows == NULL || asking->results == NULL || asking->sets == NULL ||
-        asking->why == NULL) {
-        free_asking(asking);
+    job->records = records;
+    job->index = index;
+    job->begin_ns = begin_ns;
+    job->wait_ns = wait_ns;
+    job->results = calloc(count, sizeof(*job->results));
+    job->rows = calloc(count, sizeof(*job->rows));
+    job->sets = calloc(count + 1, sizeof(*job->sets));
+    job->why = calloc(count + 1, sizeof(*job->why));
+    if (job->rows == NULL || job->results == NULL || job->sets == NULL || job->why == NULL) {
+        free_read(job);
         return NULL;
     }
-    memcpy(asking->rows, records->rows, count * sizeof(*asking->rows));
+    memcpy(job->rows, records->rows, count * sizeof(*job->rows));
     for (size_t i = 0; i < count; i++) {
-        asking->rows[i].why = "out of memory";
-        asking->results[i].status = ST_NO_MEMORY;
+        job->rows[i].why = "out of memory";
+        job->results[i].status = ST_NO_MEMORY;
     }
-    asking->has_thread = thread_start(&asking->thread, ask, asking, NULL) == ST_OK;
-    if (!asking->has_thread) {
-        (void)ask(asking);
+    job->has_thread = thread_start(&job->thread, read_provider, job, NULL) == ST_OK;
+    if (!job->has_thread) {
+        (void)read_provider(job);
     }
-    return asking;
+    return job;
 }
 
-/* Is it through? Then it has no thread any more. */
-static bool has_ended(struct dns_asking *asking, int64_t until_ns)
+/* Wait for the read's thread until until_ns. True if it has ended and was joined. */
+static bool has_ended(struct dns_asking *job, int64_t until_ns)
 {
-    asking->has_thread = asking->has_thread && !thread_join_until(asking->thread, until_ns);
-    return !asking->has_thread;
+    job->has_thread = job->has_thread && !thread_join_until(job->thread, until_ns);
+    return !job->has_thread;
 }
 
 /* Wait until end_ns, and longer while throttling moves the deadline. Returns whether it has ended. */
-static bool await_end(struct dns_asking *asking, int64_t end_ns)
+static bool await_end(struct dns_asking *job, int64_t end_ns)
 {
-    while (!has_ended(asking, end_ns)) {
-        int64_t later_ns = deadline_of(asking, asking->wait_ns);
+    while (!has_ended(job, end_ns)) {
+        int64_t later_ns = deadline_of(job, job->wait_ns);
         if (later_ns <= end_ns || later_ns == INT64_MAX) {
             return false;
         }
@@ -291,29 +294,28 @@ static bool await_end(struct dns_asking *asking, int64_t end_ns)
     return true;
 }
 
-/* What a provider told into the rows of all; or why it did not. */
-static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
-                      struct dns_readings *out)
+/* Copy one provider's results into `out`, or the reason why there are none. */
+static void take_results(struct dns_records *records, size_t index, int64_t end_ns,
+                         struct dns_readings *out)
 {
-    struct dns_asking *asking = records->entries[index].asking;
-    bool is_reported = asking != NULL && await_end(asking, end_ns);
+    struct dns_asking *job = records->entries[index].job;
+    bool is_reported = job != NULL && await_end(job, end_ns);
     for (size_t i = 0; i < out->count; i++) {
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
-            out->rows[i] = is_reported ? asking->rows[i] : out->rows[i];
+            out->rows[i] = is_reported ? job->rows[i] : out->rows[i];
             out->results[i] =
-                is_reported ? asking->results[i]
-                            : (struct dns_read_result){.status = asking != NULL ? ST_TIMEOUT
-                                                                                : ST_NO_MEMORY};
-            out->rows[i].why = is_reported      ? out->rows[i].why
-                               : asking != NULL ? "the provider did not respond in time"
-                                                : "out of memory";
+                is_reported
+                    ? job->results[i]
+                    : (struct dns_read_result){.status = job != NULL ? ST_TIMEOUT : ST_NO_MEMORY};
+            out->rows[i].why = is_reported   ? out->rows[i].why
+                               : job != NULL ? "the provider did not respond in time"
+                                             : "out of memory";
         }
     }
     if (is_reported) {
-        records->entries[index].asking = NULL;
-        out->askings[index] = asking;
-        out->read_mono_ns =
-            asking->begin_ns < out->read_mono_ns ? asking->begin_ns : out->read_mono_ns;
+        records->entries[index].job = NULL;
+        out->askings[index] = job;
+        out->read_mono_ns = job->begin_ns < out->read_mono_ns ? job->begin_ns : out->read_mono_ns;
     }
 }
 
@@ -342,15 +344,14 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_r
     }
     for (size_t i = 0; i < records->count; i++) {
         struct entry *entry = &records->entries[i];
-        if (entry->asking != NULL && has_ended(entry->asking, 0)) {
-            dns_asking_end(entry->asking); /* what it told is old */
-            entry->asking = NULL;
+        if (entry->job != NULL && has_ended(entry->job, 0)) {
+            dns_asking_end(entry->job); /* its results are stale */
+            entry->job = NULL;
         }
-        entry->asking =
-            entry->asking != NULL ? entry->asking : begin_asking(records, i, begin_ns, wait_ns);
+        entry->job = entry->job != NULL ? entry->job : start_read(records, i, begin_ns, wait_ns);
     }
     for (size_t i = 0; i < records->count; i++) {
-        take_told(records, i, end_ns, out);
+        take_results(records, i, end_ns, out);
     }
     dns_take_offline_doubts(records, out);
     out->took_ns = clock_mono_ns() - begin_ns;

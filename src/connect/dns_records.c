@@ -1,9 +1,9 @@
 /*
  * dns_records.c - see dns_records.h.
  *
- * Rules: targets are compared as sets: sorted here as drivers sort what they read, each once, and addresses written as
- *        everybody writes them. Names are in lower case, as in the model, which knows what the zone's servers answer.
- * See:   dns_read.c asks for them; core/plan_flip.c; tests/unit/connect/test_dns_records.c
+ * Rules: targets are compared as sets, so they are sorted and deduplicated as drivers do, with
+ *        addresses in canonical form. Names are in lower case, as in the model.
+ * See:   dns_read.c reads them; core/plan_flip.c; tests/unit/connect/test_dns_records.c
  */
 #include "dns_records.h"
 
@@ -52,8 +52,8 @@ static char *normalise_alias(const char *value)
     return out;
 }
 
-/* In the spelling of who serves it: addresses in their shortest form, names in lower case with their last dot. NULL
- * without memory. */
+/* Copy a value in canonical form: addresses in their shortest form, names in lower case with a
+ * trailing dot. Returns NULL if out of memory. */
 static char *normalise(const char *value, bool is_name)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
@@ -84,8 +84,8 @@ static void free_target(const struct plan_target *target)
     free((void *)(uintptr_t)target->values);
 }
 
-/* Those that stand behind an equal one go; returns how many are left. */
-static size_t drop_twins(const char **sorted, size_t count)
+/* Free and remove duplicates; returns the remaining count. */
+static size_t drop_duplicates(const char **sorted, size_t count)
 {
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
@@ -112,7 +112,7 @@ static bool take_target(const struct config_target *from, bool is_name, struct p
     }
     if (sorted != NULL) {
         qsort(sorted, out->value_count, sizeof(*sorted), compare_texts);
-        out->value_count = drop_twins(sorted, out->value_count);
+        out->value_count = drop_duplicates(sorted, out->value_count);
     }
     return sorted != NULL;
 }
@@ -264,7 +264,7 @@ const struct run_provider *dns_records_providers(const struct dns_records *recor
     return records != NULL ? records->providers : NULL;
 }
 
-/* ---- for people ---- */
+/* ---- display ---- */
 
 void dns_records_print(struct dns_records *records, struct plan *plan)
 {

@@ -2,10 +2,12 @@
  * dns_restore.c - decide whether a flip restores a record set as it was before an earlier flip.
  *
  * Why:   values alone do not bring back weights, comments, tags or a fallback pool.
- * How:   the newest flip that took the set away from the target is looked up. The set is restored only
- *        if it was exactly as each flip since had left it when the next one began, and is so now.
- * Rules: what is not restored is said. No value outside the configured target is ever written.
- * See:   actions/flip_history.h; docs/OPERATIONS.md "Flipping back"; tests/unit/connect/test_dns_restore.c
+ * How:   the newest flip away from the target is looked up. The set is restored only if nothing but
+ *        farshore's flips has changed it since.
+ * Rules: settings that are not restored are reported. No value outside the configured target is
+ *        ever written.
+ * See:   actions/flip_history.h; docs/OPERATIONS.md "Flipping back";
+ *        tests/unit/connect/test_dns_restore.c
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -16,7 +18,7 @@
 #include "farshore/actions/flip_history.h"
 #include "farshore/base/text.h"
 
-#define OWN_NOTE "farshore " /* and the run: how step_flip.c begins a note */
+#define OWN_NOTE "farshore " /* step_flip.c writes this and the run's id as a note */
 
 struct dns_restores {
     struct flip_history history; /* has the texts of rows */
@@ -76,7 +78,7 @@ static bool has_note_of(const struct record_set *set, const char *run)
     return set->detail != NULL && strstr(set->detail, note) != NULL;
 }
 
-/* Is `later` what the flip left? */
+/* Compare `later` with the state in which the flip left the record set. */
 static enum drift find_drift(const struct provider *provider, const struct flip_entry *flip,
                              const struct record_set *later)
 {

@@ -27,7 +27,9 @@ enum fs_status kube_connect(struct kube_client **out, const struct config *confi
 enum fs_status kube_check_distinct(const struct config *config, const char *region,
                                    struct err *err);
 
-/* What settles whether the operator's client reaches the same cluster as the read-only context. */
+/*
+ * Objects that can show whether the operator's client and the read-only context reach one cluster.
+ */
 #define KUBE_EVIDENCE_MOST 8
 
 struct kube_evidence {
@@ -40,10 +42,10 @@ void kube_evidence_add(struct kube_evidence *evidence, const struct plan_step *s
                        const char *region);
 
 /*
- * Equal URLs settle it without a request. Otherwise both identities read the steps' objects, until one
- * has a UID to compare. This blocks until until_ns at most.
+ * Check that both identities reach the same cluster. Equal URLs prove it without a request.
+ * Otherwise both read the steps' objects and compare a UID, blocking until until_ns at most.
  *
- * Returns  ST_OK; ST_REFUSED for another cluster; ST_AGAIN if it is unknown.
+ * Returns ST_OK; ST_REFUSED for another cluster; ST_AGAIN if it is unknown.
  */
 enum fs_status kube_check_same(const struct config *config, const char *region,
                                struct kube_client *operator_client,

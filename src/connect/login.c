@@ -1,5 +1,5 @@
 /*
- * login.c - what one region's connection needs, fetched from where the configuration says.
+ * login.c - fetch the credentials and settings for one region's connection.
  *
  * Why:   secrets come from files, variables and commands, some slow; the loop must not wait.
  * How:   the region's context, its `tls` section and the login are applied in that order.
@@ -15,7 +15,7 @@
 
 #define PATH_BYTES 4096
 
-static const char *keep(struct login *login, char *text)
+static const char *own_text(struct login *login, char *text)
 {
     if (login->text_count == LOGIN_TEXTS) {
         secret_forget(text);
@@ -31,7 +31,7 @@ static enum fs_status fetch(struct login *login, const struct config_secret *sec
     char *text = NULL;
     enum fs_status status = secret_fetch(secret, config_path, login->cancel_fd, &text, &login->err);
     if (text != NULL) {
-        *out = keep(login, text);
+        *out = own_text(login, text);
     }
     return status;
 }
@@ -47,7 +47,7 @@ static enum fs_status keep_path(struct login *login, const char *path, const cha
     if (copy == NULL) {
         return err_set(&login->err, ST_NO_MEMORY, "out of memory");
     }
-    *out = keep(login, copy);
+    *out = own_text(login, copy);
     return ST_OK;
 }
 
@@ -181,8 +181,8 @@ void login_resolve(struct login *login, const char *config_path)
     }
 }
 
-/* Hold nothing any more, without a look at who else holds it. */
-static void let_go(struct login *login)
+/* Reset the members without freeing or wiping what they point to. */
+static void clear_members(struct login *login)
 {
     login->text_count = 0;
     login->has_context = false;
@@ -215,9 +215,9 @@ void login_take(struct login *out, struct login *from)
 {
     *out = *from;
     if (out->has_context) {
-        out->urls = (const char *const *)out->context.urls; /* was inside of from */
+        out->urls = (const char *const *)out->context.urls; /* pointed into `from` */
     }
-    let_go(from);
+    clear_members(from);
 }
 
 void login_forget(struct login *login)
@@ -229,5 +229,5 @@ void login_forget(struct login *login)
         nats_context_destroy(&login->context);
     }
     nats_context_destroy(&login->named);
-    let_go(login);
+    clear_members(login);
 }

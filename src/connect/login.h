@@ -1,8 +1,7 @@
 /*
- * login.h - what one region's connection needs, fetched from where the configuration says.
+ * login.h - fetch the credentials and settings for one region's connection.
  *
- * The view login, unless another one is named: write probes name `observe`, and `check` the
- * operator's, to test them.
+ * The default is the view login. Write probes name `observe`, and `check` names the operator's.
  */
 #ifndef FARSHORE_CONNECT_LOGIN_H
 #define FARSHORE_CONNECT_LOGIN_H
@@ -22,7 +21,7 @@
 struct login {
     const struct config_region *region;
     const struct config_login *which; /* instead of the region's view; NULL: view */
-    int cancel_fd; /* readable once nobody waits for the login any more; -1 none */
+    int cancel_fd;                    /* becomes readable to cancel the fetch; -1 if none */
     enum fs_status status;
     struct err err; /* why it is not usable; never a secret */
     const char *const *urls;
@@ -37,10 +36,9 @@ struct login {
 };
 
 /*
- * Fetch everything; status and err tell how it went.
+ * Fetch everything, and set `status` and `err`.
  *
- * Thread: any but the loop's; may wait as long as a command runs (10 s at most each), unless
- * cancelled.
+ * Thread: any but the loop's. Each secret command may block for up to 10 s, unless cancelled.
  */
 void login_resolve(struct login *login, const char *config_path);
 
@@ -52,11 +50,8 @@ void login_resolve(struct login *login, const char *config_path);
 enum fs_status login_read_context(struct nats_context *out, const char *name,
                                   const char *config_path, bool with_login, struct err *err);
 
-/*
- * A region to connect to with a login that was fetched; its texts are the login's.
- *
- * source   fetches it anew for the connection, when the server refused it.
- */
+/* An endpoint for a fetched login, whose texts it borrows. `source` fetches the login again if the
+ * server refuses it. */
 struct nats_endpoint login_region(const struct login *login,
                                   const struct nats_login_source *source);
 
@@ -64,7 +59,7 @@ struct nats_endpoint login_region(const struct login *login,
 struct nats_endpoint login_shared_region(const struct login *login,
                                          const struct nats_login_source *source);
 
-/* Move what from holds to out. */
+/* Move the contents of `from` to `out`. */
 void login_take(struct login *out, struct login *from);
 
 /* Wipe the texts, once the connection has copied them. */

@@ -1,12 +1,11 @@
 /*
- * logins.c - fetches every region's login, each on a worker of its own, and tries again.
+ * logins.c - fetch each region's login on its own worker, with retries.
  *
- * Why:   a password may come from a slow command, or from a file that is written a minute later;
- *        neither may hold up another region or want a restart.
- * How:   a job per login; what it found is handed on from the loop, then wiped. After a failure a
- *        timer starts the next job.
- * Rules: a job owns its login until its done runs on the loop; what it found is moved out, as from
- *        the moment it is handed on the connection's thread owns the place.
+ * Why:   a password may come from a slow command, or from a file that appears a minute later.
+ *        Neither may delay another region or require a restart.
+ * How:   the loop passes each job's result to `done`, then wipes it. A timer starts the retry.
+ * Rules: a job owns its login until resolved() runs. The result is moved out first, because after
+ *        `done` the connection's thread may reuse that storage.
  * See:   docs/CONFIG.md "Logins"
  */
 #include "logins.h"
@@ -26,14 +25,14 @@
 struct one_login {
     struct logins *logins;
     struct login login;
-    struct worker *worker; /* its last job's; joined before the next */
+    struct worker *worker; /* the last job's worker; joined before the next starts */
     ev_timer retry;
     double wait_s;
 };
 
 struct logins {
     struct logins_options options;
-    int cancel_fd; /* ends commands that print secrets, when nobody waits for them any more */
+    int cancel_fd; /* cancels running secret commands */
     size_t count;
     struct one_login all[];
 };
@@ -44,7 +43,7 @@ static void resolve(void *context)
     login_resolve(&one->login, one->logins->options.config->path);
 }
 
-/* On the connection's thread: the job that filled the login is done, and there is no other. */
+/* Runs on the connection's thread. No lock is needed, because no job uses this login any more. */
 static enum fs_status fetch_again(void *context, struct nats_login *out, struct err *err)
 {
     struct one_login *one = context;
@@ -94,11 +93,11 @@ static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)events;
     struct err err = {0};
-    enum fs_status status = begin(one, &err); /* from here on the login is the job's */
+    enum fs_status status = begin(one, &err); /* the job now owns the login */
     if (status != ST_OK) {
         one->login.status = status;
         one->login.err = err;
-        resolved(one); /* no thread is to be had now: another time */
+        resolved(one); /* no thread could be started; schedule a retry */
     }
 }
 

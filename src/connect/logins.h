@@ -1,9 +1,9 @@
 /*
- * logins.h - the logins of all regions: fetched side by side, and again until they are had.
+ * logins.h - fetch the logins of all regions in parallel, retrying until each succeeds.
  *
- * A login that cannot be fetched (a file that is not there yet, a command that fails) is tried anew
- * after 10 s, later after up to a minute. One slow command costs only its own region. A login that
- * the server refused is fetched again by its connection, as its file may hold another one by then.
+ * A failed fetch (a missing file, a failing command) is retried after 10 s, backing off to a
+ * minute. A slow command delays only its own region. If the server refuses a login, its connection
+ * fetches it again, in case it was rotated.
  */
 #ifndef FARSHORE_CONNECT_LOGINS_H
 #define FARSHORE_CONNECT_LOGINS_H
@@ -29,24 +29,23 @@ size_t logins_count(const struct config_region *region, enum logins_kind which);
 struct logins_options {
     struct ev_loop *loop;
     struct bridge *bridge;       /* outlives the logins */
-    const struct config *config; /* the same */
-    enum logins_kind which;      /* a region without URLs is left out */
+    const struct config *config; /* outlives the logins */
+    enum logins_kind which;      /* regions without URLs are skipped */
     /*
-     * A login was fetched (status ST_OK), or not: then err tells why, and it is tried again. Its
-     * texts are wiped when this returns.
+     * Called after each attempt. Unless login->status is ST_OK, login->err has the reason and the
+     * fetch is retried. The login's texts are wiped when this returns.
      *
-     * source  fetches it anew for its connection, when the server refused it; valid until
-     *         logins_close().
+     * source  fetches the login again if the server refuses it; valid until logins_close().
      */
     void (*done)(void *context, const struct login *login, const struct nats_login_source *source);
     void *context;
 };
 
-/* Begin to fetch. Thread: the loop's, as for all here. Returns ST_OK, ST_NO_MEMORY, ST_IO. */
+/* Start fetching. Returns ST_OK, ST_NO_MEMORY or ST_IO. Call all functions here on the loop. */
 enum fs_status logins_start(struct logins **out, const struct logins_options *options,
                             struct err *err);
 
-/* End: commands that still run are ended. After bridge_stop(); NULL is fine. */
+/* Stop, and end secret commands that still run. Call after bridge_stop(). Accepts NULL. */
 void logins_stop(struct logins *logins);
 
 /* Free, when no connection can fetch a login any more. NULL is fine. */

@@ -1,5 +1,5 @@
 /*
- * operator.c - the operator's logins of a configuration, as a way to the servers.
+ * operator.c - connect to the servers with the configured operator logins.
  *
  * Rules: secrets are wiped as soon as the connections have them.
  * See:   login.c
@@ -34,7 +34,7 @@ static size_t most_logins(const struct config *config)
     const struct config_region *regions = config->regions.rows;
     size_t count = 0;
     for (size_t i = 0; i < config->regions.count; i++) {
-        count += regions[i].nats.operator_login.app.count + 2; /* and sys, and view */
+        count += regions[i].nats.operator_login.app.count + 2; /* plus sys and view */
     }
     return count;
 }
@@ -89,7 +89,7 @@ static void fetch_all(struct operator_link *link)
     }
 }
 
-/* A login that failed keeps its position: the next one must not pass for the first. */
+/* A login that failed keeps its position, so that the second is not mistaken for the first. */
 static enum fs_status connect_all(struct operator_link *link,
                                   const struct operator_options *options, struct api_login *logins,
                                   struct err *err)

@@ -1,8 +1,7 @@
 /*
- * operator.h - the operator's logins of a configuration, as a way to the servers (actions/api.h).
+ * operator.h - connect to the servers (actions/api.h) with the configured operator logins.
  *
- * Opened by `plan` to read, and by whoever was armed or confirmed to act: what changes anything needs
- * a permit beside it.
+ * Used by `plan` to read, and by an armed console or a confirmed run. Changes also need a permit.
  */
 #ifndef FARSHORE_CONNECT_OPERATOR_H
 #define FARSHORE_CONNECT_OPERATOR_H
@@ -18,15 +17,15 @@ struct operator_options {
     const struct config *config; /* outlives the link */
     const char *name, *run;      /* connections are called farshore/NAME/RUN */
     bool has_system;             /* open nats.operator.sys, too */
-    int cancel_fd; /* readable once nobody waits any more, for slow commands; -1 none */
+    int cancel_fd;               /* becomes readable to cancel secret commands; -1 if none */
 };
 
 /*
- * Fetch the logins, all at the same time, and begin to connect.
+ * Fetch the logins in parallel, and start connecting.
  *
- * Returns  ST_OK when one of them can be used; ST_NOT_FOUND when none is configured; else why the
- *          first one cannot. ST_NO_MEMORY, ST_IO.
- * Thread   any but the loop's: it waits as long as a command runs.
+ * Returns  ST_OK if at least one is usable; ST_NOT_FOUND if none is configured; ST_NO_MEMORY;
+ *          ST_IO; else the first login's error.
+ * Thread   any but the loop's: it blocks while secret commands run.
  */
 enum fs_status operator_open(struct operator_link **out, const struct operator_options *options,
                              struct err *err);

@@ -1,5 +1,5 @@
 /*
- * wall_config.h - a configuration for the wallboard: nothing in it but what looks.
+ * wall_config.h - reduce a configuration to what the read-only wallboard needs.
  */
 #ifndef FARSHORE_CONNECT_WALL_CONFIG_H
 #define FARSHORE_CONNECT_WALL_CONFIG_H
@@ -7,7 +7,7 @@
 #include "config/config.h"
 
 /*
- * Is every `view` a login of its own?
+ * True if no `view` login is also a privileged one.
  *
  * A problem is added for each region whose `view` (or context, where it has none) is the login of
  * `observe` or `operator` of any region: by the same user, context, file, variable, command or
@@ -16,10 +16,8 @@
  */
 bool wall_config_check(const struct config *config, struct config_problems *problems);
 
-/*
- * Take `observe`, `operator`, `operate_context` and the DNS providers' keys out, and wipe where they
- * stood: what is not there can be opened by no mistake.
- */
+/* Remove and wipe `observe`, `operator`, `operate_context` and the DNS providers' keys, so that no
+ * bug can use them. */
 void wall_config_strip(struct config *config);
 
 #endif

@@ -10,7 +10,7 @@
 #include "farshore/net/bridge.h"
 #include "session.h"
 
-/* What a feed may use. All of it outlives the feed. */
+/* What a feed may use; all of it outlives the feed. */
 struct feed_env {
     struct session *session;
     const struct session_options *options;
@@ -26,23 +26,25 @@ struct feed_env {
 
 /* Only open() is required. The others run in this order, and only while the state is not NULL. */
 struct session_feed {
-    /*
-     * Start without blocking; nats_lib_open() was called. Leave *state NULL when there is nothing to
-     * do. A state that is set is closed, also after a failure.
-     */
+    /* Start without blocking; nats_lib_open() was called. Leave *state NULL if there is nothing to
+     * do. A non-NULL state is closed later, even after a failure. */
     enum fs_status (*open)(const struct feed_env *env, void **state, struct err *err);
-    /* Has it delivered what the session should begin with? */
+    /* True once the feed has delivered its initial data. */
     bool (*is_ready)(const void *state);
-    /* Do now what its first round needs, instead of at a timer. True: that round is complete. */
+    /*
+     * Send the first round of requests now, without waiting for timers. True once it is complete.
+     */
     bool (*hurry)(void *state, const struct agreement *agreement, enum agreement_use use);
     /* After each EVT_TICK. */
     void (*tick)(void *state, const struct feed_env *env);
     /* Send and fetch nothing more, without blocking. The bridge is stopped. */
     void (*stop)(void *state);
-    /* Wait for its workers, and for its NATS connections. ST_TIMEOUT: a thread is left behind. */
+    /*
+     * Wait for the feed's workers, and for its NATS connections. ST_TIMEOUT: a thread still runs.
+     */
     enum fs_status (*join)(void *state, int wait_ms);
     enum fs_status (*disconnect)(void *state, int wait_ms);
-    /* Free the state. Not called when any feed left a thread behind: the process ends instead. */
+    /* Free the state. Not called if a thread of any feed still runs; the process exits instead. */
     void (*close)(void *state);
 };
 

@@ -1,10 +1,10 @@
 /*
- * run_history.c - what this machine's journals know that a plan needs.
+ * run_history.c - facts for a plan from this machine's journals.
  *
- * Why:   a stream that was fenced tells its parking subject alone; its own ones stand in the journal
- *        of who fenced it, as the request that takes the fence back.
- * How:   a run's name begins with its time, so that names in falling order are runs from the newest on.
- * Rules: journals are of this user, not of these servers: those of others are passed over.
+ * Why:   a fenced stream reports only its parking subject. Its original subjects are in the journal
+ *        of the run that fenced it, in the undo request.
+ * How:   a run's id starts with its time, so descending file names give the newest run first.
+ * Rules: a user's journals of all deployments share a folder; other deployments' are skipped.
  * See:   docs/FORMATS.md "Journal"
  */
 #include "run_history.h"
@@ -44,7 +44,7 @@ static int newest_first(const struct dirent **a, const struct dirent **b)
     return strcmp((*b)->d_name, (*a)->d_name);
 }
 
-static bool is_kept(const struct plan_past *past, const struct plan_step *step)
+static bool has_original(const struct plan_past *past, const struct plan_step *step)
 {
     for (size_t i = 0; i < past->original_count; i++) {
         if (strcmp(past->originals[i].stream, step->stream) == 0 &&
@@ -61,7 +61,7 @@ static void take_originals(struct plan_past *past, const struct journal_state *l
         const struct plan_step *step = &logged->steps[i].plan;
         if (step_kind_has(step->kind, STEP_FENCES) && logged->steps[i].state != STEP_NOT_STARTED &&
             step->account != NULL && step->stream != NULL && step->undo_body != NULL &&
-            past->original_count < PAST_ORIGINALS_MOST && !is_kept(past, step)) {
+            past->original_count < PAST_ORIGINALS_MOST && !has_original(past, step)) {
             past->originals[past->original_count++] =
                 (struct plan_original){step->account, step->stream, step->undo_body};
         }
@@ -81,8 +81,8 @@ bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUS
     return out[0] != '\0';
 }
 
-/* Who does not know where it is, or cannot say where it was made, has no part in what is done here. */
-static bool is_of(const struct journal_state *logged, const char *cluster)
+/* True if the run was on this deployment. False if either identity is unknown. */
+static bool is_of_cluster(const struct journal_state *logged, const char *cluster)
 {
     char own[PAST_CLUSTER_BYTES];
     return plan_past_cluster_of(logged, own) && strcmp(own, cluster) == 0;
@@ -99,7 +99,7 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
         if (out->run_count < PAST_RUNS_MOST &&
             path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
             journal_read(path, &logged, NULL) == ST_OK) {
-            if (is_of(logged, cluster)) {
+            if (is_of_cluster(logged, cluster)) {
                 out->runs[out->run_count++] = logged;
                 take_originals(out, logged);
             } else {
@@ -119,7 +119,8 @@ void plan_past_end(struct plan_past *past)
     memset(past, 0, sizeof(*past));
 }
 
-/* Who was refused, or only changed who leads or Kubernetes objects, neither went anywhere nor left anything half done. */
+/* False for a run whose requests were all refused, or that changed only leaders or Kubernetes
+ * objects. Such a run moved no stream and left no move half done. */
 static bool has_moved(const struct journal_state *logged)
 {
     bool has_sent = logged->state != RUN_STOPPED;
@@ -130,7 +131,8 @@ static bool has_moved(const struct journal_state *logged)
     return has_sent && !verb_name_has(logged->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
 }
 
-/* A command or HTTP step that the newest runs started, back to the last one that went elsewhere. */
+/* Find a command or HTTP step that a recent run to `target` started. The search stops at the newest
+ * run that moved to another region. */
 static const char *find_custom_step(const struct plan_past *past, const char *target)
 {
     for (size_t i = 0; i < past->run_count; i++) {

@@ -1,6 +1,6 @@
 /*
- * run_history.h - what this machine's journals know that a plan needs: the last run, and the configs of
- * streams from before their fence.
+ * run_history.h - facts for a plan from this machine's journals: the last run, and the configs that
+ * streams had before they were fenced.
  */
 #ifndef FARSHORE_SESSION_RUN_HISTORY_H
 #define FARSHORE_SESSION_RUN_HISTORY_H
@@ -10,10 +10,11 @@
 #include "farshore/core/model.h"
 #include "farshore/core/plan_facts.h"
 
-#define PAST_RUNS_MOST 16       /* the newest ones are looked through */
-#define PAST_ORIGINALS_MOST 256 /* of one stream the newest counts */
+#define PAST_RUNS_MOST 16       /* only the newest journals are used */
+#define PAST_ORIGINALS_MOST 256 /* one per stream, from its newest journal */
 #define PAST_CLUSTER_BYTES DURATION_TEXT_BYTES
-#define PAST_CLUSTER_VALUE "cluster" /* of the step `setup`: the run began before its lock bucket */
+/* recorded by the step `setup`, which creates the lock bucket */
+#define PAST_CLUSTER_VALUE "cluster"
 
 struct bus;
 
@@ -24,33 +25,22 @@ struct plan_past {
     size_t original_count;
 };
 
-/*
- * What tells these servers from others whose regions have the same names: when the lock's bucket was
- * made. "" not known yet, or there is none.
- */
+/* Write the deployment's identity, which is its lock bucket's creation time; region names are not
+ * unique. Writes "" if the bucket is not known yet or does not exist. */
 void plan_past_cluster(const struct model *model, char out[PAST_CLUSTER_BYTES]);
 
-/* The same of the servers that a run was made on. False: its journal does not say. */
+/* Write the identity of the deployment that a run acted on. False if its journal has none. */
 bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES]);
 
-/*
- * Read those that were made on these servers. A folder that is not there has none, and a journal that
- * cannot be read is left out.
- */
+/* Read the journals of deployment `cluster`. A missing folder or unreadable journal is skipped. */
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out);
 void plan_past_end(struct plan_past *past);
 
-/*
- * Into the facts, which borrow them.
- *
- * at_ns  UTC, now.
- */
+/* Point `facts` at the history, which must outlive that use. `at_ns` is the current UTC time. */
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts);
 
-/*
- * Publish on the bus which streams these runs promoted in the place of origins that no observer saw,
- * where the model does not know that yet (run_history_successors.c). Thread: the loop's.
- */
+/* Publish which streams these runs promoted to replace origins that no observer saw, unless the
+ * model already knows (run_history_successors.c). Thread: the loop's. */
 void plan_past_publish_successors(const struct plan_past *past, struct bus *bus);
 
 #endif

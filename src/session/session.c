@@ -1,9 +1,9 @@
 /*
- * session.c - a configuration at work: model, bus, ticks and feeds on one loop.
+ * session.c - a running configuration: the model, bus, ticks and feeds on one event loop.
  *
- * Why:   the console paints before anything answers; secrets may come from slow commands.
- * How:   session_open() makes the model and the first events. session_start() opens the feeds that
- *        feed.h lists.
+ * Why:   the console must draw before any server replies or a slow command delivers a secret.
+ * How:   session_open() creates the model and the first events. session_start() opens the feeds
+ *        that feed.h lists.
  * See:   docs/ARCHITECTURE.md "Threads"
  */
 #include "session.h"
@@ -47,7 +47,7 @@ struct session {
     struct session_options options;
     struct model *model;
     struct bus bus;
-    struct verdict_events verdicts; /* everybody's way to the bus */
+    struct verdict_events verdicts; /* all feeds reach the bus through this */
     ev_timer tick;
     int64_t tick_due_ns;
     struct sleep_watch sleep;
@@ -128,7 +128,7 @@ void session_note(struct session *session, enum severity severity, const char *s
               clean);
 }
 
-static void name_ourselves(struct session *session)
+static void read_identity(struct session *session)
 {
     char host[256] = "";
     user_name_read(session->operator_name, sizeof(session->operator_name));
@@ -211,7 +211,7 @@ enum fs_status session_open(const struct session_options *options, struct sessio
     bus_init(&session->bus, session->model, NULL);
     session->bus.shows_canary = options->is_canary;
     verdict_events_init(&session->verdicts, &session->bus);
-    name_ourselves(session);
+    read_identity(session);
     if (options->is_recorded) {
         struct session_recorder_options recorder = {.config = options->config,
                                                     .bus = &session->bus,
@@ -296,15 +296,15 @@ enum fs_status session_start(struct session *session, struct err *err)
     return status;
 }
 
-/* Ends the process before anything that a thread left behind may still use is torn down. */
-static void leave_at_once(int code, void *context)
+/* Exit before exit handlers tear down anything that an abandoned thread may still use. */
+static void exit_immediately(int code, void *context)
 {
     (void)context;
     (void)fflush(NULL);
     _exit(code);
 }
 
-/* The screen is gone: what is missing must be said where the operator looks next. */
+/* The screen is closed by now, so recording errors go to standard error. */
 static void end_recording(struct session *session)
 {
     struct err err = {0};
@@ -327,13 +327,13 @@ void session_close(struct session *session)
             feeds[i]->stop(session->states[i]);
         }
     }
-    bool is_read = true;
+    bool are_joined = true;
     for (size_t i = 0; i < FEEDS; i++) {
         if (session->states[i] != NULL && feeds[i]->join != NULL) {
-            is_read = feeds[i]->join(session->states[i], CLOSE_WAIT_MS) == ST_OK && is_read;
+            are_joined = feeds[i]->join(session->states[i], CLOSE_WAIT_MS) == ST_OK && are_joined;
         }
     }
-    /* A connection that hangs in a connect is left behind; the library then ends with the process. */
+    /* A thread that hangs in connect is abandoned, and nats.c is then not shut down. */
     bool is_closed = true;
     for (size_t i = 0; i < FEEDS; i++) {
         if (session->states[i] != NULL && feeds[i]->disconnect != NULL) {
@@ -344,16 +344,16 @@ void session_close(struct session *session)
     if (session->has_library && is_closed && !session->options.is_canary) {
         is_closed = nats_lib_close(CLOSE_WAIT_MS, NULL) == ST_OK;
     }
-    is_closed = is_closed && is_read;
+    is_closed = is_closed && are_joined;
     if (!is_closed) {
-        (void)on_exit(leave_at_once, NULL);
+        (void)on_exit(exit_immediately, NULL);
     }
-    if (is_read) {
+    if (are_joined) {
         bridge_close(session->bridge);
     }
     end_recording(session);
     if (!is_closed) {
-        return; /* a thread that was left behind may fetch its login; the process ends now */
+        return; /* an abandoned thread may still use the feeds, so free nothing */
     }
     for (size_t i = 0; i < FEEDS; i++) {
         if (session->states[i] != NULL && feeds[i]->close != NULL) {

@@ -1,9 +1,8 @@
 /*
- * session_dns.c - from rows of the configuration to records of the DNS feed.
+ * session_dns.c - convert the configured DNS records into the DNS feed's records.
  *
- * Why:   feeds know no configuration.
- * Rules: sets are written as the feed writes what it is told: addresses in their shortest form, names in lower case
- *        with their last dot, sorted, each once.
+ * Rules: values are normalised as the feed normalises answers: addresses in their shortest form,
+ *        names in lower case with a trailing dot, sorted, without duplicates.
  * See:   docs/CONCEPTS.md "DNS"; tests/unit/session/test_session_dns.c
  */
 #include "session_dns.h"
@@ -23,9 +22,9 @@
 #define VALUE_BYTES 1025
 #define SCHEME "dns://"
 
-/* What the feed's options point to. */
+/* Storage for the feed's options. */
 struct draft {
-    struct strbuf *texts; /* each in a buffer of its own, so that none moves */
+    struct strbuf *texts; /* separate buffers, so that pointers stay valid */
     size_t text_count, text_capacity;
     struct dns_feed_record *records;
     struct dns_feed_target *targets;
@@ -62,7 +61,7 @@ static struct strbuf *new_text(struct draft *draft)
     return text;
 }
 
-/* ---- one spelling ---- */
+/* ---- normalisation ---- */
 
 void session_dns_put_name(struct strbuf *out, const char *name)
 {
@@ -121,16 +120,19 @@ static const char *put_set(struct draft *draft, const struct config_list *list, 
 
 /* ---- records ---- */
 
-/* "https://api.example.org/healthz" is a page of "api.example.org." */
+/* True if the URL's host is `name`, as with "https://api.example.org/healthz" and
+ * "api.example.org.". */
 static bool is_page_of(const char *url, const char *name)
 {
     const char *host = url != NULL ? strstr(url, "://") : NULL;
-    size_t length = strlen(name) - 1; /* without its last dot */
+    size_t length = strlen(name) - 1; /* without the trailing dot */
     return host != NULL && strncasecmp(host + 3, name, length) == 0 &&
            strchr(":/?#", host[3 + length]) != NULL;
 }
 
-/* Who looks for a text on a page of this name knows how the region's page differs. */
+/*
+ * If a region's probe of this name has expect_text, use that text to recognise the region's page.
+ */
 static void put_page(const struct config *config, struct dns_feed_record *record,
                      struct dns_feed_target *target)
 {
@@ -160,7 +162,7 @@ static const struct config_provider *provider_of(const struct config *config, co
     return NULL;
 }
 
-/* The others' ids of a zone have no dots. */
+/* A `zone` with a dot is a zone name; one without is a provider's zone id. */
 static void put_provider(struct draft *draft, const struct config_provider *provider,
                          struct dns_feed_record *out)
 {

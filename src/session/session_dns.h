@@ -18,7 +18,7 @@ enum fs_status session_dns_open(struct dns_feed **out, struct ev_loop *loop,
                                 const struct config *config, struct event_sink sink,
                                 struct err *err);
 
-/* A record's name as events have it: lower case, last dot. Appended. */
+/* Append a record's name as events spell it: in lower case, with a trailing dot. */
 void session_dns_put_name(struct strbuf *out, const char *name);
 
 #endif

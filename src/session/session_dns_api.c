@@ -1,10 +1,10 @@
 /*
- * session_dns_api.c - the providers' own view of their records, as events.
+ * session_dns_api.c - publish the records as the DNS providers' APIs report them.
  *
- * Why:   a record that its provider has and its servers do not answer, or the other way round, is one that somebody else
- *        changed, or that did not spread.
+ * Why:   if a provider's API and its name servers disagree, the record was changed by a third party
+ *        or has not propagated.
  * Rules: the providers' keys are fetched for each request.
- * See:   farshore/feeds/dns_api.h asks; dns_records.h has the providers
+ * See:   farshore/feeds/dns_api.h schedules the reads; dns_records.h has the providers
  */
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -18,11 +18,11 @@
 struct session_dns_api {
     struct dns_api *api;
     struct dns_records *records;
-    struct dns_readings reported; /* the reading thread's, until it has ended */
+    struct dns_readings reported; /* owned by the reading thread until it ends */
     atomic_bool is_stopping;
 };
 
-static void on_status(const struct plan_record *record, struct event_sink out)
+static void publish_record(const struct plan_record *record, struct event_sink out)
 {
     struct strbuf name;
     struct strbuf values;
@@ -62,12 +62,14 @@ static void read_all(void *context, struct event_sink out)
     struct session_dns_api *api = context;
     dns_records_read(api->records, INT64_MAX, &api->reported);
     for (size_t i = 0; i < api->reported.count && !atomic_load(&api->is_stopping); i++) {
-        on_status(&api->reported.rows[i], out);
+        publish_record(&api->reported.rows[i], out);
     }
 }
 
-/* Who stays: one look needs no second opinion, and a wallboard has no keys. */
-static bool asks_providers(const struct session_options *options)
+/*
+ * Only long-running modes poll providers. One-shot commands need not, and a wallboard has no keys.
+ */
+static bool polls_providers(const struct session_options *options)
 {
     const char *mode = options->mode;
     return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || options->is_observer;
@@ -75,7 +77,7 @@ static bool asks_providers(const struct session_options *options)
 
 static enum fs_status open_dns_api(const struct feed_env *env, void **out, struct err *err)
 {
-    if (env->config->dns.records.count == 0 || !asks_providers(env->options)) {
+    if (env->config->dns.records.count == 0 || !polls_providers(env->options)) {
         return ST_OK;
     }
     struct session_dns_api *api = calloc(1, sizeof(*api));

@@ -1,8 +1,8 @@
 /*
- * session_first_look.c - hurry a new session's first round, and end the look once it agrees with the
- * observer.
+ * session_first_look.c - speed up a new session's first requests, and stop observing once the
+ * replies agree with the observer.
  *
- * See: include/farshore/core/agreement.h; tests/integration/monitoring/early_start.py
+ * See:   include/farshore/core/agreement.h; tests/integration/monitoring/early_start.py
  */
 #include "session_first_look.h"
 

@@ -31,16 +31,16 @@ struct first_look {
 };
 
 /*
- * Call before session_start(). The look ends when the observer and the first replies agree
- * (core/agreement.h), or after most_ns; the log says which, and why.
+ * Call before session_start(). The initial observation ends when the observer and the first replies
+ * agree (core/agreement.h), or after most_ns; the log says which, and why.
  *
- * look     is a sink of the session's bus, so it must outlive the session.
- * Returns  ST_OK, or the error of bus_add_sink().
+ * `look` is a sink of the session's bus, so it must outlive the session. Returns ST_OK, or the
+ * error of bus_add_sink().
  */
 enum fs_status first_look_start(struct first_look *look, const struct first_look_options *options,
                                 struct err *err);
 
-/* `done` is not called after this. A look that is zeroed or has ended is fine. */
+/* `done` is not called after this. Safe if `look` is zeroed or has ended. */
 void first_look_stop(struct first_look *look);
 
 #endif

@@ -1,13 +1,12 @@
 /*
- * session_handover.c - what the newest recording on this machine knows, where no observer can tell.
+ * session_handover.c - without an observer, load the last known state from a local recording.
  *
- * Why:   without an observer the last console that ran here is the only one who saw the origins.
- * How:   the recording's last state is a model; what an observer would hand on is told of it and put
- *        on the bus with its age.
- * Rules: only of the same super-cluster: a server that answers now must have answered then, by its
- *        id, for two configurations may have one name and other streams' numbers would tell a false
- *        loss. Only when it is needed: on a calm day no recording is opened. What a recording says is
- *        from outside, as all that is handed on.
+ * Why:   the last console that ran here may be the only process that saw the dead origins.
+ * How:   the recording's final model emits the events that an observer would hand over, and they
+ *        are put on the bus with their age.
+ * Rules: the recording must be of this super-cluster, which a live server's id proves; another
+ *        deployment's sequences would give a false loss. Recordings are opened only if a silent
+ *        region was never seen. Their contents are untrusted input, like all handed-over state.
  * See:   include/farshore/core/handover.h; session_state.c
  */
 #include <stdatomic.h>
@@ -32,16 +31,16 @@
 
 #define PATH_BYTES 4096
 #define OLDEST_NS (24 * 60 * NS_PER_MINUTE)
-#define TRIES 16 /* recordings that are opened: others' consoles may have run here since */
+#define TRIES 16 /* recordings to try; the newest may be of other deployments */
 
-struct session_past {
+struct handover {
     const struct feed_env *env;
     struct worker *worker;
     bool has_looked;
     atomic_bool is_stopping;
-    /* the job's, until its done runs */
+    /* The worker owns these until its `done` callback runs. */
     char folder[PATH_BYTES];
-    char own_file[256];  /* that this session writes itself */
+    char own_file[256];  /* this session's own recording */
     struct strbuf alive; /* ids of the servers that answer: " id id " */
     struct strbuf lines;
     int64_t at_ns;
@@ -81,7 +80,7 @@ static void put_search(void *context, const struct event *event)
     }
 }
 
-static bool is_same(const struct session_past *past, const struct model *model)
+static bool is_same(const struct handover *past, const struct model *model)
 {
     struct search search = {.alive = past->alive.text};
     hand_over_emit(model, HAND_OVER_SERVERS, &(struct event_sink){&search, put_search});
@@ -90,8 +89,8 @@ static bool is_same(const struct session_past *past, const struct model *model)
 
 /* ---- reading ---- */
 
-/* False: it is of other servers. */
-static bool on_status(struct session_past *past, const struct player *player)
+/* Collect the recording's handover events. Returns false if it is of another deployment. */
+static bool collect_events(struct handover *past, const struct player *player)
 {
     struct event_sink out = {&past->lines, put_line};
     if (!is_same(past, player_model(player))) {
@@ -104,20 +103,20 @@ static bool on_status(struct session_past *past, const struct player *player)
     return true;
 }
 
-static bool read_one(struct session_past *past, const char *path)
+static bool read_one(struct handover *past, const char *path)
 {
     struct player *player = NULL;
     bool is_reported = player_open(path, &player, NULL) == ST_OK &&
                        player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
-                       on_status(past, player);
+                       collect_events(past, player);
     player_close(player);
     return is_reported;
 }
 
-/* On a thread of its own: a folder may be slow. It may outlive the configuration. */
-static void run(void *context)
+/* Runs on a worker, because the folder may be slow. It may outlive the configuration. */
+static void find_recording(void *context)
 {
-    struct session_past *past = context;
+    struct handover *past = context;
     char path[PATH_BYTES];
     char before[sizeof(past->own_file)];
     text_copy(before, sizeof(before), past->own_file);
@@ -131,9 +130,9 @@ static void run(void *context)
     err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other deployments", TRIES);
 }
 
-static void done(void *context)
+static void publish_events(void *context)
 {
-    struct session_past *past = context;
+    struct handover *past = context;
     struct event_texts *texts = malloc(sizeof(*texts));
     struct event event;
     int64_t passed_ns = clock_wall_ns() - past->at_ns;
@@ -159,7 +158,7 @@ static enum fs_status open_handover(const struct feed_env *env, void **out, stru
     if (env->options->is_view_only) {
         return ST_OK;
     }
-    struct session_past *past = calloc(1, sizeof(*past));
+    struct handover *past = calloc(1, sizeof(*past));
     if (past == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
@@ -170,8 +169,8 @@ static enum fs_status open_handover(const struct feed_env *env, void **out, stru
     return ST_OK;
 }
 
-/* Is a region in doubt of which nothing was ever heard here? */
-static bool is_missed(const struct model *model)
+/* True if a region is SUSPECT to DOWN, and this session has no data from it at all. */
+static bool has_unseen_silent_region(const struct model *model)
 {
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
@@ -187,25 +186,26 @@ static bool is_missed(const struct model *model)
 /* Once the observer's state is known: if a silent region was never seen, read a recording, once. */
 static void tick_handover(void *context, const struct feed_env *env)
 {
-    struct session_past *past = context;
+    struct handover *past = context;
     struct observer_view observer;
     struct recorder_view recorder;
     struct err err = {0};
-    if (past->has_looked || !session_is_ready(env->session) || !is_missed(env->model)) {
+    if (past->has_looked || !session_is_ready(env->session) ||
+        !has_unseen_silent_region(env->model)) {
         return;
     }
     past->has_looked = true;
     view_observer(env->model, &observer);
     view_recorder(env->model, &recorder);
     if (observer.host != NULL && observer.state == OBSERVER_ALIVE) {
-        return; /* it has told all that it knows */
+        return; /* the observer's state is already loaded */
     }
     if (!recording_folder(env->config, past->folder, sizeof(past->folder))) {
         return;
     }
     text_copy(past->own_file, sizeof(past->own_file), recorder.file);
     hand_over_emit(env->model, HAND_OVER_SERVERS, &(struct event_sink){&past->alive, put_alive});
-    struct worker_job job = {run, done, past};
+    struct worker_job job = {find_recording, publish_events, past};
     if (worker_start(&past->worker, env->bridge, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "session",
                   "cannot load the last known state from a recording: %s", err.text);
@@ -214,14 +214,14 @@ static void tick_handover(void *context, const struct feed_env *env)
 
 static enum fs_status join_handover(void *context, int wait_ms)
 {
-    struct session_past *past = context;
+    struct handover *past = context;
     atomic_store(&past->is_stopping, true);
     return worker_leave(past->worker, wait_ms);
 }
 
 static void close_handover(void *context)
 {
-    struct session_past *past = context;
+    struct handover *past = context;
     strbuf_destroy(&past->lines);
     strbuf_destroy(&past->alive);
     free(past);

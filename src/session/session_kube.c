@@ -24,7 +24,7 @@ struct session_cluster {
     const char *region;
     char warning[KUBE_MESSAGE_BYTES]; /* lent to the feed */
     struct worker *worker;
-    struct kube_client *client; /* with `err`, the worker's until it has ended */
+    struct kube_client *client; /* the worker owns this and `err` until it ends */
     struct err err;
     struct kube_feed *feed;
     int64_t retry_mono_ns;

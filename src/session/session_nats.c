@@ -58,7 +58,7 @@ static void login_done(void *context, const struct login *login,
     }
 }
 
-/* Whatever plans a failover, or checks whether one would work, needs them. */
+/* Consumers are needed by the observer, and by every mode that plans or checks a failover. */
 enum feed_consumers session_consumers(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
@@ -87,7 +87,7 @@ static void on_event(void *context, const struct event *event)
     }
 }
 
-/* Every region by name; their connections come with their logins. */
+/* Regions are registered by name here; each is connected when its login has been fetched. */
 static enum fs_status open_nats(const struct feed_env *env, void **out, struct err *err)
 {
     if (env->config->has_no_system_account) {
@@ -134,7 +134,7 @@ const struct connections *session_nats_connections(void *state)
                : &none;
 }
 
-/* Whether the replies are complete shows in the model. */
+/* Always true: the caller checks in the model whether the replies are complete. */
 static bool hurry_nats(void *context, const struct agreement *agreement, enum agreement_use use)
 {
     struct session_nats *nats = context;

@@ -1,8 +1,7 @@
 /*
- * session_probes.c - from rows of the configuration to targets of the probe feed.
+ * session_probes.c - convert the configured probes and controls into the probe feed's targets.
  *
- * Why:   feeds know no configuration.
- * Rules: a control is well with any status: that our link works is all that it is asked for.
+ * Rules: a control passes with any HTTP status, because it only tests this machine's connectivity.
  * See:   config_check_probes.c for the defaults
  */
 #include "session_probes.h"

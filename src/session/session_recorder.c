@@ -1,11 +1,11 @@
 /*
- * session_recorder.c - records what a session's bus carries, and says how that fares.
+ * session_recorder.c - record a session's events, and report the recorder's health.
  *
- * Why:   what happened at 3 a.m. must be there at 9, whoever thought of recording it.
- * How:   a sink before the model: the recorder takes each event, and what an index should name is
- *        an incident. On each tick the recorder is asked how it fares, and news go on the bus.
- * Rules: a dead disk costs the recording and nothing else; it is shown, and nothing may be armed.
- *        The head holds a hash of the configuration as `config show` prints it: without secrets.
+ * Why:   an incident at 3 a.m. must be on record even if no operator thought of recording it.
+ * How:   a sink passes each event to the recorder, and marks key events as incidents for the index.
+ *        The recorder's health is polled at each tick, and changes are published.
+ * Rules: a failed disk affects only the recording; it is shown, and prevents arming. The header has
+ *        a hash of the configuration as `config show` prints it, without secrets.
  * See:   docs/FORMATS.md "Recording"; include/farshore/record/recorder.h
  */
 #include "session_recorder.h"
@@ -31,21 +31,20 @@
 #define PATH_BYTES 4096
 #define NO_FOLDER "neither XDG_STATE_HOME nor HOME is set"
 
-#define STEP_SYNCS_MOST                                                                            \
-    50 /* in a second: the syncs of a large run would compete with its journal's */
+#define STEP_SYNCS_MOST 50 /* per second; more would compete with the syncs of a run's journal */
 
 struct session_recorder {
     struct bus *bus;
     struct recorder *recorder; /* NULL: there is no folder */
     struct event_sink sink;
-    struct recorder_state said; /* in the last EVT_RECORDER */
-    int64_t said_mono_ns;
-    bool has_said;
-    int64_t second; /* of the last step event, and how many of them were synced in it */
+    struct recorder_state published; /* in the last EVT_RECORDER */
+    int64_t published_mono_ns;
+    bool has_published;
+    int64_t second; /* of the last step event; step_syncs counts the syncs within it */
     int step_syncs;
 };
 
-/* ---- what the recorder asks for ---- */
+/* ---- the recorder's callbacks ---- */
 
 static void put_snapshot(void *context, struct strbuf *lines)
 {
@@ -84,7 +83,7 @@ static void put_summary(void *context, struct strbuf *object)
 
 /* ---- events ---- */
 
-/* What a review stops at is in the index; verdicts, actions and notes of the operator's on the disk. */
+/* Add key events to the index, and sync the file after verdicts, marks, runs and steps. */
 static void note_incident(struct session_recorder *recorder, const struct event *event)
 {
     struct incident incident;
@@ -109,7 +108,7 @@ static void put(void *context, const struct event *event)
     note_incident(recorder, event);
 }
 
-/* ---- begin ---- */
+/* ---- opening ---- */
 
 static enum fs_status open_recorder(struct session_recorder *recorder,
                                     const struct session_recorder_options *options,
@@ -172,9 +171,9 @@ enum fs_status session_recorder_open(const struct session_recorder_options *opti
     return ST_OK;
 }
 
-/* ---- how it fares ---- */
+/* ---- health ---- */
 
-static void ask(struct session_recorder *recorder, struct recorder_state *out)
+static void read_state(struct session_recorder *recorder, struct recorder_state *out)
 {
     if (recorder->recorder != NULL) {
         recorder_state(recorder->recorder, out);
@@ -184,14 +183,14 @@ static void ask(struct session_recorder *recorder, struct recorder_state *out)
     text_copy(out->reason, sizeof(out->reason), NO_FOLDER);
 }
 
-/* Losses alone are told once a second. */
-static bool is_news(const struct session_recorder *recorder, const struct recorder_state *now)
+/* A change of only the lost-event count is published at most once a second. */
+static bool has_changed(const struct session_recorder *recorder, const struct recorder_state *now)
 {
-    const struct recorder_state *said = &recorder->said;
+    const struct recorder_state *published = &recorder->published;
     int64_t mono_ns = model_mono_ns(recorder->bus->model);
-    return !recorder->has_said || now->health != said->health ||
-           strcmp(now->path, said->path) != 0 ||
-           (now->lost != said->lost && mono_ns - recorder->said_mono_ns >= NS_PER_S);
+    return !recorder->has_published || now->health != published->health ||
+           strcmp(now->path, published->path) != 0 ||
+           (now->lost != published->lost && mono_ns - recorder->published_mono_ns >= NS_PER_S);
 }
 
 void session_recorder_watch(struct session_recorder *recorder)
@@ -202,8 +201,8 @@ void session_recorder_watch(struct session_recorder *recorder)
     if (recorder == NULL) {
         return;
     }
-    ask(recorder, &now);
-    if (!is_news(recorder, &now)) {
+    read_state(recorder, &now);
+    if (!has_changed(recorder, &now)) {
         return;
     }
     const char *name = path_name(now.path);
@@ -214,9 +213,9 @@ void session_recorder_watch(struct session_recorder *recorder)
                                          .file = file[0] != '\0' ? file : NULL,
                                          .reason = reason[0] != '\0' ? reason : NULL,
                                          .lost = (int64_t)now.lost}};
-    recorder->said = now;
-    recorder->said_mono_ns = model_mono_ns(recorder->bus->model);
-    recorder->has_said = true;
+    recorder->published = now;
+    recorder->published_mono_ns = model_mono_ns(recorder->bus->model);
+    recorder->has_published = true;
     bus_put(recorder->bus, &event);
 }
 
@@ -238,7 +237,7 @@ bool session_recorder_is_sound(struct session_recorder *recorder, char *why, siz
         text_copy(why, why_bytes, "recording is off (--no-record)");
         return false;
     }
-    ask(recorder, &now);
+    read_state(recorder, &now);
     text_copy(why, why_bytes,
               now.health == RECORDER_FAILING    ? now.reason
               : now.health == RECORDER_STARTING ? "the recording has not started yet"

@@ -1,7 +1,7 @@
 /*
- * session_recorder.h - records what a session's bus carries, and says how that fares.
+ * session_recorder.h - record a session's events, and report the recorder's health.
  *
- * Thread  loop thread only.   Owner  the session.
+ * Thread: loop thread only. Owner: the session.
  */
 #ifndef FARSHORE_SESSION_SESSION_RECORDER_H
 #define FARSHORE_SESSION_SESSION_RECORDER_H
@@ -17,35 +17,36 @@ struct session_recorder;
 
 struct session_recorder_options {
     const struct config *config;
-    struct bus *bus;  /* nothing was put on it yet */
-    const char *mode; /* of EVT_START; in the file's name */
+    struct bus *bus;  /* must not have carried an event yet */
+    const char *mode; /* as in EVT_START; part of the file's name */
     const char *host;
-    const char *file; /* exactly this one; NULL: a new one in the configuration's folder */
+    const char *file; /* NULL: a new file in the configured folder */
 };
 
 /*
- * Record everything from the next event on.
+ * Record everything from the next event on. An unwritable folder is not a failure here: it is
+ * retried, and reported by EVT_RECORDER.
  *
- * A folder that cannot be written is no failure: it is tried again, and EVT_RECORDER says so.
- *
- * Returns  ST_OK, ST_NO_MEMORY or ST_IO.
+ * Returns ST_OK, ST_NO_MEMORY or ST_IO.
  */
 enum fs_status session_recorder_open(const struct session_recorder_options *options,
                                      struct session_recorder **out, struct err *err);
 
-/* Put an EVT_RECORDER on the bus when there is news of the recording. NULL is fine. */
+/* Publish an EVT_RECORDER if the recorder's state has changed. Accepts NULL. */
 void session_recorder_watch(struct session_recorder *recorder);
 
-/* The file that is written now; false while there is none. NULL is fine. */
+/* The path of the current recording; false if there is none. Accepts NULL. */
 bool session_recorder_path(struct session_recorder *recorder, char *out, size_t out_bytes);
 
-/* Is everything kept now? why says what is not; NULL: there is no recorder. */
+/*
+ * True if events are being recorded; else `why` has the reason. A NULL recorder means --no-record.
+ */
 bool session_recorder_is_sound(struct session_recorder *recorder, char *why, size_t why_bytes);
 
 /*
- * Write and sync what waits, for 3 s at most; nothing may be put on the bus any more.
+ * Flush and sync pending events, for at most 3 s. No event may be put on the bus afterwards.
  *
- * Returns  ST_OK, also for NULL; else what was lost.
+ * Returns ST_OK, also for NULL; else err says what was lost.
  */
 enum fs_status session_recorder_close(struct session_recorder *recorder, struct err *err);
 

@@ -1,9 +1,9 @@
 /*
- * session_remote_runs.c - who changes the servers from elsewhere, on a session's bus.
+ * session_remote_runs.c - publish other processes' runs on a session's bus.
  *
- * Why:   two people must not act at once, and everybody must see that one does.
- * How:   run_watch.h reads a run's whole state each time; only what differs from the model goes on,
- *        so that a recording has each change once.
+ * Why:   two operators must not act at once, so every console must show an active run.
+ * How:   run_watch.h reads a run's whole state each time. Only differences from the model are
+ *        published, so that a recording has each change once.
  * See:   docs/OPERATIONS.md "Who is running a failover"
  */
 #include "session_remote_runs.h"
@@ -19,9 +19,9 @@
 #include "feed.h"
 #include "session_state.h"
 
-#define SLACK_NS NS_PER_S /* between the end of our run and the last word of it that stands there */
+#define SLACK_NS NS_PER_S /* allowed delay between our run's end and its last stored state */
 
-struct session_told {
+struct remote_runs {
     const struct feed_env *env;
     struct remote_run_filter filter;
     struct run_watch *watch;
@@ -29,9 +29,9 @@ struct session_told {
     bool is_view;
 };
 
-/* ---- what is news ---- */
+/* ---- the filter ---- */
 
-/* Ours, told back: unless another process took it up after it stopped here. */
+/* True if the stored state is an echo of our own run, which no other process has resumed since. */
 static bool is_ours(const struct model *model, const char *run, int64_t age_ns)
 {
     struct run_view here;
@@ -55,7 +55,7 @@ static void put_lock(const struct remote_run_filter *filter, const struct event 
         is_ours(filter->model, event->u.lock.run, event->u.lock.age_ns)) {
         (void)view_run(filter->model, RUN_HERE, &here);
         if (here.state != ACT_RUNNING) {
-            return; /* it was given back a moment ago */
+            return; /* a stale read: we just released the lock */
         }
         copy.u.lock.state = LOCK_OURS;
     }
@@ -88,11 +88,11 @@ void remote_run_filter_put(void *context, const struct event *event)
 static void login_done(void *context, const struct login *login,
                        const struct nats_login_source *source)
 {
-    struct session_told *reported = context;
+    struct remote_runs *runs = context;
     struct nats_endpoint region = login_shared_region(login, source);
-    bool is_first = login->region == session_lock_region(reported->env->config);
-    if (login->status == ST_OK) { /* why not, others tell that use the same one */
-        (void)run_watch_connect(reported->watch, &region, reported->is_view, is_first, NULL);
+    bool is_first = login->region == session_lock_region(runs->env->config);
+    if (login->status == ST_OK) { /* other feeds with this login report a failure */
+        (void)run_watch_connect(runs->watch, &region, runs->is_view, is_first, NULL);
     }
 }
 
@@ -102,56 +102,55 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     if (region == NULL) {
         return ST_OK;
     }
-    struct session_told *reported = calloc(1, sizeof(*reported));
-    if (reported == NULL) {
+    struct remote_runs *runs = calloc(1, sizeof(*runs));
+    if (runs == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    *out = reported;
-    reported->env = env;
-    reported->is_view = region->nats.observe.count == 0;
-    reported->filter = (struct remote_run_filter){.sink = env->sink, .model = env->model};
+    *out = runs;
+    runs->env = env;
+    runs->is_view = region->nats.observe.count == 0;
+    runs->filter = (struct remote_run_filter){.sink = env->sink, .model = env->model};
     const struct logins_options logins = {.loop = env->loop,
                                           .bridge = env->bridge,
                                           .config = env->config,
-                                          .which = reported->is_view ? LOGINS_VIEW
-                                                                     : LOGINS_FIRST_OBSERVE,
+                                          .which =
+                                              runs->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
-                                          .context = reported};
-    enum fs_status status =
-        run_watch_open(&reported->watch, env->loop,
-                       &(struct event_sink){&reported->filter, remote_run_filter_put}, err);
-    return status == ST_OK ? logins_start(&reported->logins, &logins, err) : status;
+                                          .context = runs};
+    enum fs_status status = run_watch_open(
+        &runs->watch, env->loop, &(struct event_sink){&runs->filter, remote_run_filter_put}, err);
+    return status == ST_OK ? logins_start(&runs->logins, &logins, err) : status;
 }
 
 static bool hurry_remote_runs(void *context, const struct agreement *agreement,
                               enum agreement_use use)
 {
-    const struct session_told *reported = context;
+    const struct remote_runs *runs = context;
     (void)agreement;
     (void)use;
-    return run_watch_knows_run(reported->watch);
+    return run_watch_knows_run(runs->watch);
 }
 
 static void stop_remote_runs(void *context)
 {
-    struct session_told *reported = context;
-    logins_stop(reported->logins);
-    run_watch_stop(reported->watch);
+    struct remote_runs *runs = context;
+    logins_stop(runs->logins);
+    run_watch_stop(runs->watch);
 }
 
 static enum fs_status disconnect_remote_runs(void *context, int wait_ms)
 {
-    struct session_told *reported = context;
-    enum fs_status status = run_watch_close(reported->watch, wait_ms);
-    reported->watch = NULL;
+    struct remote_runs *runs = context;
+    enum fs_status status = run_watch_close(runs->watch, wait_ms);
+    runs->watch = NULL;
     return status;
 }
 
 static void close_remote_runs(void *context)
 {
-    struct session_told *reported = context;
-    logins_close(reported->logins);
-    free(reported);
+    struct remote_runs *runs = context;
+    logins_close(runs->logins);
+    free(runs);
 }
 
 const struct session_feed feed_remote_runs = {

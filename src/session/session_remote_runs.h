@@ -1,8 +1,8 @@
 /*
- * session_remote_runs.h - who changes the servers from elsewhere, on a session's bus.
+ * session_remote_runs.h - publish other processes' runs on a session's bus.
  *
- * Asked in the lock's region with its login `observe`, else with `view` (run_watch.h). What this
- * process runs itself is told by running.h alone. Thread: the loop's.
+ * They are read in the lock's region with its `observe` login, else with `view` (run_watch.h). This
+ * process's own run is published only by live_run.h. Thread: the loop's.
  */
 #ifndef FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
 #define FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
@@ -10,11 +10,11 @@
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"
 
-/* What was read, on its way to the bus: only what is news, and nothing of our own run. */
+/* Passes on only events that change the model and are not about this process's own run. */
 struct remote_run_filter {
     struct event_sink sink;
     const struct model *model;
-    bool is_passed_over; /* the run whose steps come now */
+    bool is_passed_over; /* the steps that follow belong to our own run */
 };
 
 /* context is the filter. */

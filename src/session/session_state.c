@@ -1,11 +1,11 @@
 /*
- * session_state.c - the state bucket of a session: its login and connection.
+ * session_state.c - the login and connection for a session's state bucket.
  *
- * Why:   a console that starts in an outage begins with what an observer saw; on a calm day it says
- *        that there is one.
- * How:   each region's first `observe` login, fetched as the others are: the lock's region is asked, another one
- *        while that is down. What is read goes to the bus as events. An observer's store is a sink of
- *        the bus, too: it writes the verdicts' history.
+ * Why:   a console that starts during an outage needs the state that an observer saved. At other
+ *        times it shows whether an observer is running.
+ * How:   each region's first `observe` login is fetched. The lock's region is queried, or another
+ *        while that is down, and the results become events. An observer's store is also a sink of
+ *        the bus, and writes the verdict history.
  * See:   include/farshore/feeds/state_store.h; docs/SETUP.md "The observer"
  */
 #include "session_state.h"
@@ -61,7 +61,7 @@ static void login_done(void *context, const struct login *login,
                                       ? login_region(login, source)
                                       : login_shared_region(login, source);
     bool is_first = login->region == session_lock_region(state->env->config);
-    if (login->status != ST_OK) { /* why, write probes tell: it is theirs, too */
+    if (login->status != ST_OK) { /* the write probes report this login's failure */
         state->is_ready = state->is_ready || is_first;
     } else if (state_store_connect(state->store, &region, is_first, &err) != ST_OK) {
         note(state, err.text);

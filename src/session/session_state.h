@@ -1,16 +1,18 @@
 /*
- * session_state.h - the state bucket of a session: read at its start, and written by an observer.
+ * session_state.h - a session's state bucket, which is read at startup and written by an observer.
  *
- * The bucket is in the lock's region and is reached with that region's login `observe`; while that is down,
- * with another's. Without one the session begins with nothing and judges for itself. A wallboard reads it with `view`,
- * through the servers' subject mapping. Thread: the loop's.
+ * The bucket is in the lock's region, and is reached with that region's `observe` login, or another
+ * region's while that is down. Without such a login the session starts with no saved state. A
+ * wallboard reads it with `view`, through the servers' subject mapping. Thread: the loop's.
  */
 #ifndef FARSHORE_SESSION_SESSION_STATE_H
 #define FARSHORE_SESSION_SESSION_STATE_H
 
 #include "config/config_types.h"
 
-/* The region that is asked for farshore's buckets: lock.region, else the standby; NULL none. */
+/*
+ * The region that hosts farshore's buckets: lock.region, else the standby; NULL if there is none.
+ */
 const struct config_region *session_lock_region(const struct config *config);
 
 struct session;

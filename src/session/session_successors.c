@@ -1,8 +1,8 @@
 /*
- * session_successors.c - read this machine's journals off the loop, and publish their promotions.
+ * session_successors.c - read this machine's journals on a worker, and publish their promotions.
  *
- * Why:   after a failover without an observer nothing else says which stream replaced which origin, and
- *        a session would take the dead region for one that may start as always.
+ * Why:   after a failover without an observer, only the journals say which stream replaced which
+ *        origin. Without them a session would assume that the dead region can restart normally.
  * See:   run_history_successors.c; tests/integration/failover/night.py
  */
 #include <stdlib.h>
@@ -15,9 +15,9 @@
 #include "feed.h"
 #include "run_history.h"
 
-#define PUBLISH_NS (5 * NS_PER_S) /* other servers may report a promoted stream after the bucket */
+#define PUBLISH_NS (5 * NS_PER_S) /* keep publishing: a promoted stream may be reported late */
 
-struct session_heirs {
+struct session_successors {
     struct bridge *bridge;
     struct bus *bus;
     struct worker *worker;
@@ -29,13 +29,13 @@ struct session_heirs {
 
 static void read_journals(void *context)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     plan_past_read(successors->folder, successors->cluster, &successors->past);
 }
 
 static void journals_read(void *context)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     successors->has_read = true;
     successors->until_ns = model_mono_ns(successors->bus->model) + PUBLISH_NS;
     plan_past_publish_successors(&successors->past, successors->bus);
@@ -46,7 +46,7 @@ static enum fs_status open_successors(const struct feed_env *env, void **out, st
     if (env->options->is_view_only) {
         return ST_OK;
     }
-    struct session_heirs *successors = calloc(1, sizeof(*successors));
+    struct session_successors *successors = calloc(1, sizeof(*successors));
     if (successors == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
@@ -56,7 +56,7 @@ static enum fs_status open_successors(const struct feed_env *env, void **out, st
     return ST_OK;
 }
 
-static void begin(struct session_heirs *successors)
+static void begin(struct session_successors *successors)
 {
     struct err err = {0};
     const struct worker_job job = {read_journals, journals_read, successors};
@@ -72,7 +72,7 @@ static void begin(struct session_heirs *successors)
 /* Once the lock bucket identifies the servers, a worker reads the journals. */
 static void tick_successors(void *context, const struct feed_env *env)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     if (!session_is_ready(env->session)) {
         return;
     }
@@ -90,7 +90,7 @@ static void tick_successors(void *context, const struct feed_env *env)
 static bool hurry_successors(void *context, const struct agreement *agreement,
                              enum agreement_use use)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     (void)agreement;
     if (use == AGREE_FOR_PLAN) {
         return true;
@@ -105,13 +105,13 @@ static bool hurry_successors(void *context, const struct agreement *agreement,
 
 static enum fs_status join_successors(void *context, int wait_ms)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     return worker_leave(successors->worker, wait_ms);
 }
 
 static void close_successors(void *context)
 {
-    struct session_heirs *successors = context;
+    struct session_successors *successors = context;
     plan_past_end(&successors->past);
     free(successors);
 }

@@ -1,10 +1,10 @@
 /*
- * session_writes.c - write probes of a session: their logins, connections and subjects.
+ * session_writes.c - a session's write probes: their logins, connections and subjects.
  *
- * Why:   who takes writes is asked with a login of its own, which may do nothing else.
- * How:   a set of logins beside that of `view`; each that is had becomes a connection. At each tick
- *        the model's subjects are looked at when they changed.
- * Rules: what is not probed is said, once for each reason and set of names.
+ * Why:   finding the stream that accepts writes needs a login of its own, with minimal permissions.
+ * How:   each `observe` login becomes a connection. The probed subjects are updated at a tick if
+ *        the model's subjects have changed.
+ * Rules: streams that are not probed are reported once for each reason and set of names.
  * See:   include/farshore/feeds/write_probe.h; docs/CONFIG.md "Write probes"
  */
 #include <stdio.h>
@@ -22,7 +22,7 @@
 #include "farshore/feeds/write_probe.h"
 #include "feed.h"
 
-#define NAMED 5 /* streams that a line names */
+#define NAMED 5 /* most streams to name in one line */
 
 /* Why a stream is not probed. */
 enum reason {
@@ -40,9 +40,9 @@ struct session_writes {
     struct logins *logins;
     struct logins *views; /* NULL until an account must be looked up with CONNZ */
     bool has_looked;
-    uint64_t revision;      /* of the subjects that are probed, and of the logins' accounts */
-    uint64_t said[REASONS]; /* hash of what was said last */
-    size_t said_rest;
+    uint64_t revision;        /* of the subjects that are probed, and of the logins' accounts */
+    uint64_t logged[REASONS]; /* hash of the last line logged */
+    size_t logged_rest;
 };
 
 static void note(struct session_writes *writes, enum severity severity, const char *text)
@@ -146,8 +146,10 @@ static size_t select_rows(const struct session_writes *writes, enum reason reaso
                          rows, most);
 }
 
-/* "not probed: A, B and 3 more: why"; nothing when there is none, or it was said last. */
-static void say_unprobed(struct session_writes *writes, enum reason reason)
+/*
+ * Log "not probed: A, B and 3 more: why", unless there is no such stream or the line is unchanged.
+ */
+static void log_unprobed(struct session_writes *writes, enum reason reason)
 {
     struct subject_view rows[NAMED];
     struct strbuf line;
@@ -166,27 +168,27 @@ static void say_unprobed(struct session_writes *writes, enum reason reason)
     strbuf_printf(&line, ": %s", reason_texts[reason]);
     if (!line.has_failed) {
         uint64_t hash = found == 0 ? 0 : hash_finish(hash_text(HASH_SEED, line.text)) | 1;
-        if (hash != 0 && hash != writes->said[reason]) {
+        if (hash != 0 && hash != writes->logged[reason]) {
             note(writes, reason == REASON_BUCKET ? SEV_INFO : SEV_WARN, line.text);
         }
-        writes->said[reason] = hash;
+        writes->logged[reason] = hash;
     }
     strbuf_destroy(&line);
 }
 
-static void say_rest(struct session_writes *writes, size_t rest)
+static void log_over_limit(struct session_writes *writes, size_t rest)
 {
     char line[160];
-    if (rest > 0 && writes->said_rest != rest) {
+    if (rest > 0 && writes->logged_rest != rest) {
         (void)snprintf(line, sizeof(line),
                        "%zu more streams are not probed: the limit is %d subjects", rest,
                        WRITE_PROBE_SUBJECTS);
         note(writes, SEV_WARN, line);
     }
-    writes->said_rest = rest;
+    writes->logged_rest = rest;
 }
 
-/* Probe what the model says now, when that changed. */
+/* Update the probed subjects if the model's subjects or the logins have changed. */
 static void tick_writes(void *context, const struct feed_env *env)
 {
     struct session_writes *writes = context;
@@ -212,11 +214,11 @@ static void tick_writes(void *context, const struct feed_env *env)
                                          .subject = rows[i].subject};
     }
     write_probe_set(writes->probe, subjects, count);
-    say_unprobed(writes, REASON_PARKED);
-    say_unprobed(writes, REASON_UNFIT);
-    say_unprobed(writes, REASON_BUCKET);
-    say_unprobed(writes, REASON_NO_LOGIN);
-    say_rest(writes, all - count);
+    log_unprobed(writes, REASON_PARKED);
+    log_unprobed(writes, REASON_UNFIT);
+    log_unprobed(writes, REASON_BUCKET);
+    log_unprobed(writes, REASON_NO_LOGIN);
+    log_over_limit(writes, all - count);
 }
 
 /* ---- begin and end ---- */

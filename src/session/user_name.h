@@ -6,7 +6,9 @@
 
 #include <stddef.h>
 
-/* Cleaned: from the user database, else $USER, $LOGNAME or "uid N". Waits at most 250 ms. */
+/*
+ * The sanitised name from the user database, else $USER, $LOGNAME or "uid N". Waits up to 250 ms.
+ */
 void user_name_read(char *out, size_t out_bytes);
 
 #endif

@@ -62,7 +62,6 @@ void run_form_explain(struct ui_form *out);
  */
 void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out);
 
-#define RUN_KEY_TAKE_OVER 't'
 /* True if another machine's run is unfinished and no process is executing it. */
 bool run_form_can_take_over(const struct model *model, struct run_view *out);
 

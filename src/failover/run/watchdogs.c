@@ -71,7 +71,7 @@ static enum holding find_descriptor(pid_t pid, const struct stat *journal)
         } else if (file.st_dev == journal->st_dev && file.st_ino == journal->st_ino &&
                    fstatat(dirfd(dir), entry->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
                    (file.st_mode & S_IWUSR) != 0) {
-            holding = HOLDING_YES; /* the link's mode is the descriptor's access mode */
+            holding = HOLDING_YES; /* a link in /proc/PID/fd has the descriptor's access mode */
         }
     }
     (void)closedir(dir);
@@ -93,7 +93,7 @@ static bool is_watching(pid_t pid, const char *program, const char *run)
             stat(path, &process) == 0 && process.st_uid == journal.st_uid);
 }
 
-/* Each argument ends with a NUL. Returns their length together: 0 for a process that has exited. */
+/* Read the NUL-separated arguments. Returns their total length; 0 if the process has exited. */
 static size_t read_command_line(pid_t pid, char out[COMMAND_LINE_BYTES])
 {
     char path[PROC_PATH_BYTES];
@@ -182,7 +182,7 @@ bool watchdog_journal_is_locked(const char *run)
     return is_locked;
 }
 
-/* ---- ending one ---- */
+/* ---- stopping a watchdog ---- */
 
 /* ST_TIMEOUT: the process is still there after wait_ms. */
 static enum fs_status signal_and_wait(int pidfd, pid_t pid, int number, int wait_ms,

@@ -1,15 +1,13 @@
 /*
- * bus.c - every event's one way: stamp, sinks in order, model.
+ * bus.c - stamp each event, and deliver it to the sinks in order and then to the model.
  *
- * Why:   what is recorded must be what the model saw, in the same order and with the same stamps.
- * How:   seq counts from 1; mono_ns is CLOCK_MONOTONIC, at_ns CLOCK_REALTIME. What arrives within a
- *        millisecond has one stamp (seq orders it), stamps are whole milliseconds apart, and at_ns
- *        keeps its distance from mono_ns until the wall clock has been set; numbers that move all
- *        the time are rounded to the steps that mean anything: so a record of thousands of events
- *        a minute stays small.
- * Rules: mono_ns never goes back. CLOCK_MONOTONIC and not CLOCK_BOOTTIME: timers of the loop run on
- *        it, and the time of a suspended machine is no silence of the servers (it counts for
- *        nothing, as any standstill of our own).
+ * Why:   a recording must have the events that the model saw, in the same order and with the same
+ *        stamps.
+ * How:   seq counts from 1; mono_ns is CLOCK_MONOTONIC, at_ns CLOCK_REALTIME. To keep recordings
+ *        small, stamps advance in whole milliseconds (seq orders events within one), at_ns keeps a
+ *        fixed offset from mono_ns until the wall clock is set, and noisy values are rounded.
+ * Rules: mono_ns never decreases. It is not CLOCK_BOOTTIME, because the loop's timers use
+ *        CLOCK_MONOTONIC and a suspend of this machine must not count as silence of the servers.
  * See:   docs/ARCHITECTURE.md "Events"
  */
 #include "bus.h"
@@ -23,7 +21,7 @@
 #include "farshore/core/move.h"
 
 #define STAMP_NS NS_PER_MS
-#define WALL_SET_NS (2 * NS_PER_MS) /* further off, somebody set the clock */
+#define WALL_SET_NS (2 * NS_PER_MS) /* a larger shift means that the wall clock was set */
 
 static int64_t system_mono(void *context)
 {
@@ -84,7 +82,9 @@ static const char *stream_of(const struct event *event)
 
 void bus_put(struct bus *bus, const struct event *event)
 {
-    /* To every other process, a rehearsal or a trial would look like a fence, a promotion and a deletion. */
+    /*
+     * Hide canary and trial streams: other processes would take their changes for a real failover.
+     */
     const char *stream = stream_of(event);
     if (move_is_trial(stream) || (!bus->shows_canary && canary_is_stream(stream))) {
         return;

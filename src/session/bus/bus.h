@@ -1,5 +1,5 @@
 /*
- * bus.h - every event's one way: stamp, sinks in order, model.
+ * bus.h - the path of every event: it is stamped, passed to each sink in order, then to the model.
  *
  * Thread: loop thread only. Owner: the caller of bus_init(); the model and the sinks are borrowed.
  */
@@ -15,7 +15,7 @@
 
 #define BUS_SINKS 6
 
-/* Where time comes from; tests hand in their own. */
+/* The time source, which tests replace. */
 struct bus_clock {
     int64_t (*mono_ns)(void *context);
     int64_t (*wall_ns)(void *context);
@@ -28,19 +28,19 @@ struct bus {
     struct event_sink sinks[BUS_SINKS];
     size_t sink_count;
     uint64_t next_seq;
-    bool shows_canary; /* else events about the streams of `drill canary` are left out */
-    bool has_time;     /* an event was stamped */
+    bool shows_canary; /* if false, events about `drill canary` streams are dropped */
+    bool has_time;     /* at least one event was stamped */
     int64_t last_mono_ns;
     int64_t wall_ahead_ns; /* at_ns - mono_ns */
 };
 
-/* clock NULL: CLOCK_MONOTONIC and CLOCK_REALTIME. */
+/* A NULL clock means CLOCK_MONOTONIC and CLOCK_REALTIME. */
 void bus_init(struct bus *bus, struct model *model, const struct bus_clock *clock);
 
 /* A sink sees each event stamped and before the model. ST_FULL beyond BUS_SINKS. */
 enum fs_status bus_add_sink(struct bus *bus, struct event_sink sink, struct err *err);
 
-/* Stamp a copy of the event and hand it on. */
+/* Stamp a copy of the event, and deliver it to the sinks and the model. */
 void bus_put(struct bus *bus, const struct event *event);
 
 /* The bus as a sink, for feeds. */

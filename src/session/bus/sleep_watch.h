@@ -1,8 +1,7 @@
 /*
- * sleep_watch.h - how long the machine was suspended between two looks.
+ * sleep_watch.h - measure how long the machine was suspended between two checks.
  *
- * Monotonic time stands still meanwhile, so that no age and no timer shows it; what was seen before
- * is old all the same.
+ * Monotonic time stops during a suspend, so ages and timers do not show that earlier data is stale.
  */
 #ifndef FARSHORE_SESSION_SLEEP_WATCH_H
 #define FARSHORE_SESSION_SLEEP_WATCH_H
@@ -15,13 +14,8 @@ struct sleep_watch {
     int64_t before_ns;
 };
 
-/*
- * Look.
- *
- * suspended_ns  of clock_suspended_ns().
- * Returns       how much it grew since the last look; 0 at the first one, and for what is only the
- *               time between reading two clocks.
- */
+/* Returns how much suspended_ns, a value of clock_suspended_ns(), has grown since the last call.
+ * Returns 0 on the first call, and for the jitter of reading two clocks. */
 int64_t sleep_watch_look(struct sleep_watch *watch, int64_t suspended_ns);
 
 #endif

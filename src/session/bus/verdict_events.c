@@ -1,11 +1,11 @@
 /*
- * verdict_events.c - asks the model what changed after each event, and says it on the bus.
+ * verdict_events.c - after each event, publish the model's new verdict transitions on the bus.
  *
- * Why:   replay judges again, by the rules of its own version; the record keeps what was said then.
- * How:   the model numbers its transitions and keeps the last ones; we know the next number.
- * Rules: an EVT_VERDICT goes to the bus directly, and a round ends at the number that it began
- *        with, so that nothing runs in a circle: what an EVT_VERDICT itself should bring about
- *        waits for the next event. What the model has forgotten already is counted as EVT_DROP.
+ * Why:   a replay recomputes verdicts by its own version's rules; the recording keeps the
+ *        originals.
+ * How:   the model numbers its transitions and stores the latest ones.
+ * Rules: to prevent recursion, a transition that an EVT_VERDICT itself causes waits for the next
+ *        event. Transitions that the model has already discarded are counted in an EVT_DROP.
  * See:   core/witness.h; tests/unit/session/bus/test_verdict_events.c
  */
 #include "verdict_events.h"

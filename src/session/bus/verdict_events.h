@@ -1,7 +1,8 @@
 /*
- * verdict_events.h - changed verdicts become events, right behind the event that changed them.
+ * verdict_events.h - publish each verdict change as an event, right after the event that caused it.
  *
- * The model judges but writes no events; a recording is to say what was concluded and from what.
+ * The model computes verdicts but emits no events, and a recording must show them with their
+ * causes.
  * Thread: loop thread only. Owner: the caller; the bus is borrowed.
  */
 #ifndef FARSHORE_SESSION_VERDICT_EVENTS_H
@@ -13,16 +14,16 @@
 
 struct verdict_events {
     struct bus *bus;
-    uint64_t next; /* transition that is to be written next */
+    uint64_t next; /* number of the next transition to publish */
 };
 
-/* From now on; what the model concluded before stays unwritten. */
+/* Transitions from before this call are not published. */
 void verdict_events_init(struct verdict_events *writer, struct bus *bus);
 
 /* Put an event on the bus, then an EVT_VERDICT for each verdict that it changed. */
 void verdict_events_put(struct verdict_events *writer, const struct event *event);
 
-/* The same as a sink for feeds. */
+/* verdict_events_put() as a sink, for feeds. */
 struct event_sink verdict_events_sink(struct verdict_events *writer);
 
 #endif
