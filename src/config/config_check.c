@@ -1,9 +1,9 @@
 /*
- * config_check.c - what the keys of a configuration must be to each other.
+ * config_check.c - checks between the keys of a configuration.
  *
- * Why:   a name that refers to nothing is found when it is needed, which is too late.
- * How:   one function a rule; each adds problems at the place of the value that is wrong.
- * Rules: pure. Rows may be incomplete (a member is NULL) after an error of its own.
+ * Why:   a dangling name would otherwise be found only during a failover.
+ * How:   one function per rule; each adds problems at the position of the wrong value.
+ * Rules: pure. Rows may be incomplete (a member is NULL) after an earlier error.
  * See:   docs/CONFIG.md
  */
 #include <arpa/inet.h>
@@ -19,7 +19,7 @@
 #include "farshore/core/alias.h"
 #include "farshore/net/url.h"
 
-#define NAME_BYTES 260 /* of a domain name, its last dot and some more */
+#define NAME_BYTES 260 /* a domain name, its trailing dot, and slack */
 
 static const struct config_region *region_at(const struct config *config, size_t index)
 {
@@ -67,7 +67,7 @@ static void check_login(const struct config_login *login, const char *what,
                (login->token.source != SECRET_NONE) + (login->nkey.source != SECRET_NONE) +
                (login->creds.source != SECRET_NONE) + (login->context != NULL) +
                login->is_anonymous;
-    /* For an auth callout the creds select the account, and the service checks the other one. */
+    /* With an auth callout, creds select the account and the service checks the user or token. */
     bool has_secret = login->user.source != SECRET_NONE || login->password.source != SECRET_NONE ||
                       login->token.source != SECRET_NONE;
     ways -= login->creds.source != SECRET_NONE && has_secret ? 1 : 0;
@@ -101,7 +101,7 @@ static bool is_same_place(struct config_place a, struct config_place b)
     return a.line == b.line && a.column == b.column;
 }
 
-/* What a region has inherited from `shared` is left out: it is checked there, once. */
+/* Settings inherited from `shared` are skipped, because they are checked once at the top level. */
 static void check_nats(const struct config_nats *nats, const struct config_nats *shared,
                        struct config_problems *problems)
 {
@@ -141,7 +141,7 @@ static void check_urls(const struct config *config, struct config_problems *prob
     bool is_any_given = config->regions.count == 0;
     for (size_t i = 0; i < config->regions.count; i++) {
         const struct config_nats *nats = &region_at(config, i)->nats;
-        /* A value that is wrong has an error of its own. */
+        /* An invalid value has already been reported. */
         is_any_given = is_any_given || nats->urls.rows != NULL || nats->context_place.line != 0;
     }
     if (!is_any_given) {
@@ -257,7 +257,7 @@ static const struct config_provider *provider_of(const struct config *config, co
     return NULL;
 }
 
-/* What is wrong with a value that names a record to answer with; NULL nothing. */
+/* What is wrong with a Route 53 alias value, or NULL. */
 static const char *alias_problem(const struct config *config, const struct config_record *record,
                                  const struct config_target *target, const char *value)
 {
@@ -282,7 +282,7 @@ static const char *alias_problem(const struct config *config, const struct confi
         return "an alias of type CNAME must name a CNAME in the provider's own zone; an alias to "
                "a load balancer has type A or AAAA";
     }
-    bool has_dot = name[strlen(name) - 1] == '.'; /* AWS shows it without */
+    bool has_dot = name[strlen(name) - 1] == '.'; /* AWS shows names without the dot */
     int length = snprintf(full, sizeof(full), "%s%s", name, has_dot ? "" : ".");
     return (size_t)length < sizeof(full) ? config_value_problem(KIND_DOMAIN, full, (size_t)length)
                                          : "the alias name is too long";
@@ -357,9 +357,10 @@ static void check_record(const struct config *config, const struct config_record
     }
 }
 
-/* No provider changes a record twice at once: a flip would be refused behind a failover of all streams. Two providers
- * may have the same one. */
-static void check_twins(const struct config *config, size_t index, struct config_problems *problems)
+/* Providers reject two changes to one record in a request, so a duplicate would fail the flip after
+ * the streams have moved. Two different providers may have the same record. */
+static void check_duplicate_record(const struct config *config, size_t index,
+                                   struct config_problems *problems)
 {
     const struct config_record *records = config->dns.records.rows;
     const struct config_record *record = &records[index];
@@ -460,7 +461,7 @@ static void check_providers(const struct config *config, struct config_problems 
                                "providers: set txt_prefix or txt_suffix, not both, as in "
                                "external-dns");
         }
-        bool needs_url = rows[i].type < 2; /* powerdns, rfc2136: nobody knows where they are */
+        bool needs_url = rows[i].type < 2; /* powerdns and rfc2136 have no default URL */
         if (needs_url && rows[i].url == NULL) {
             config_problem_add(problems, CONFIG_ERROR, rows[i].place,
                                "providers: type %s needs a url",
@@ -602,7 +603,7 @@ void config_cross_check(const struct config *config, struct config_problems *pro
     const struct config_record *records = config->dns.records.rows;
     for (size_t i = 0; i < config->dns.records.count; i++) {
         check_record(config, &records[i], problems);
-        check_twins(config, i, problems);
+        check_duplicate_record(config, i, problems);
         check_zone(config, &records[i], problems);
     }
     if (config->verdict.clear_ns > 0 && config->verdict.hold_ns > 24 * 60 * NS_PER_MINUTE) {

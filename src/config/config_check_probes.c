@@ -1,15 +1,11 @@
 /*
- * config_check_probes.c - defaults of probes and controls, and what their keys must be to each
- * other.
+ * config_check_probes.c - defaults and cross-checks of probes and controls.
  *
- * Why:   a canary with a mistake is silent for ever, and a silent canary is evidence.
- * How:   rows that give no time get the defaults below, so that `config show` shows what holds;
- *        then one function a rule.
- * Rules: pure. Rows may be incomplete (a member is NULL) after an error of its own.
- *        TIMEOUT_NS: a region that falls silent is silent for this probe at most an interval and a
- *        timeout later, 2.5 s, which leaves room to be SUSPECT within 3 s.
- *        Two intervals: a witness is out of date after three, so that a probe that times out again
- *        and again must say so more often than that.
+ * Why:   a misconfigured probe never succeeds, which counts as evidence that its region is down.
+ * How:   missing timings get the defaults below, so that `config show` prints the effective values.
+ * Rules: pure. Rows may be incomplete (a member is NULL) after an earlier error. With the defaults
+ *        a probe notices a silent region within 2.5 s (interval plus timeout), in time for SUSPECT
+ *        within 3 s. A timeout may be at most two intervals, because a result is stale after three.
  * See:   docs/CONFIG.md "Probes and controls"
  */
 #include <string.h>
@@ -65,8 +61,8 @@ static void check_timing(const struct config_timing *timing, struct config_place
     }
 }
 
-static void check_ways(const struct config_ways *ways, struct config_place place, const char *what,
-                       struct config_problems *problems)
+static void check_target(const struct config_ways *ways, struct config_place place,
+                         const char *what, struct config_problems *problems)
 {
     if (ways->url_place.line == 0 && ways->tcp_place.line == 0) {
         config_problem_add(problems, CONFIG_ERROR, place, "%s: give url or tcp", what);
@@ -76,16 +72,16 @@ static void check_ways(const struct config_ways *ways, struct config_place place
     }
 }
 
-static void say_again(const char *name, struct config_place place, struct config_place first,
-                      const char *what, struct config_problems *problems)
+static void report_duplicate(const char *name, struct config_place place, struct config_place first,
+                             const char *what, struct config_problems *problems)
 {
     config_problem_add(problems, CONFIG_ERROR, place, "%s \"%s\" is already on line %u", what, name,
                        first.line);
 }
 
-/* Between two answers that lie far apart a region that lives would be called silent. */
-static void check_pace(const struct config_probe *probe, int64_t interval_ns,
-                       struct config_problems *problems)
+/* With too long an interval, a live region would count as silent between two replies. */
+static void check_interval(const struct config_probe *probe, int64_t interval_ns,
+                           struct config_problems *problems)
 {
     int64_t most_ns = interval_ns > PROBE_APART_NS ? interval_ns : PROBE_APART_NS;
     if (!probe->is_third_party && probe->timing.interval_ns > most_ns) {
@@ -98,8 +94,8 @@ static void check_pace(const struct config_probe *probe, int64_t interval_ns,
 static void check_probe(const struct config_probe *probe, int64_t interval_ns,
                         struct config_problems *problems)
 {
-    check_pace(probe, interval_ns, problems);
-    check_ways(&probe->ways, probe->place, "probes", problems);
+    check_interval(probe, interval_ns, problems);
+    check_target(&probe->ways, probe->place, "probes", problems);
     check_timing(&probe->timing, probe->place, "probes", problems);
     if (probe->ways.tcp != NULL && (probe->expect != 0 || probe->expect_text != NULL)) {
         config_problem_add(
@@ -121,8 +117,8 @@ static void check_region(const struct config *config, const struct config_region
         check_probe(&rows[i], config->interval_ns, problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
-                say_again(config_shown(config, rows[i].name), rows[i].place, rows[k].place, "probe",
-                          problems);
+                report_duplicate(config_shown(config, rows[i].name), rows[i].place, rows[k].place,
+                                 "probe", problems);
                 break;
             }
         }
@@ -138,12 +134,12 @@ static void check_controls(const struct config *config, struct config_problems *
                            CONFIG_MAX_PROBES);
     }
     for (size_t i = 0; i < config->controls.count; i++) {
-        check_ways(&rows[i].ways, rows[i].place, "controls", problems);
+        check_target(&rows[i].ways, rows[i].place, "controls", problems);
         check_timing(&rows[i].timing, rows[i].place, "controls", problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
-                say_again(config_shown(config, rows[i].name), rows[i].place, rows[k].place,
-                          "control", problems);
+                report_duplicate(config_shown(config, rows[i].name), rows[i].place, rows[k].place,
+                                 "control", problems);
                 break;
             }
         }

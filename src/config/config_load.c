@@ -1,9 +1,9 @@
 /*
- * config_load.c - the configuration's file: where it is, who may read it, what was wrong.
+ * config_load.c - find and read the configuration file, and check its permissions.
  *
- * Why:   config_parse() is pure; files, modes and the environment are here.
- * How:   read at most CONFIG_MAX_BYTES from a regular file, parse, then judge its permissions.
- * Rules: a file with a secret in it must be 0600 (or stricter) and ours, else it is an error.
+ * Why:   config_parse() is pure, so file and environment access is here.
+ * Rules: at most CONFIG_MAX_BYTES are read, from a regular file. A file with a secret in it must be
+ *        0600 (or stricter) and owned by this user.
  * See:   config.h
  */
 #include <errno.h>
@@ -37,7 +37,7 @@ bool config_find(const char *explicit_path, char *out, size_t out_bytes)
     return length > 0 && (size_t)length < out_bytes;
 }
 
-/* What the file's mode means for the secrets in it. */
+/* Report permissions that expose the file's secrets, or let other users edit it. */
 static void check_mode(const struct stat *info, const struct config *config,
                        struct config_problems *out)
 {
@@ -66,7 +66,7 @@ static const char *keep_text(struct config *config, const char *text, size_t len
     return copy;
 }
 
-/* The file's name without folder and ending, for a config that names no place. */
+/* Without a `name` key, use the file's name without its folder and extension. */
 static void name_after_file(struct config *config, const char *path)
 {
     const char *base = path_name(path);

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Where something stands in the file, both from 1; line 0 means "not given". */
+/* A position in the file, counted from 1; line 0 means "not given". */
 struct config_place {
     unsigned line;
     unsigned column;

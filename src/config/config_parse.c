@@ -96,7 +96,7 @@ static void set_defaults(struct config *config)
     config->recording.size_bytes = INT64_C(4) << 30;
 }
 
-/* Stable, and short enough for insertion: by line, then column. */
+/* A stable insertion sort by line and column; the list is short. */
 static void sort_problems(struct config_problems *problems)
 {
     for (size_t i = 1; i < problems->count; i++) {

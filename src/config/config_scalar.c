@@ -175,7 +175,7 @@ static void respell(char *text, const struct config_key *key, enum config_kind k
     }
 }
 
-/* A placeholder stands for a name, so its braces count as letters. */
+/* Validate a text with placeholders, treating their braces as letters. */
 static const char *template_problem(enum config_kind kind, const char *template)
 {
     char text[CONFIG_MAX_TEXT + 1];

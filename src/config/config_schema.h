@@ -32,7 +32,7 @@ enum config_kind {
     KIND_RESOLVER,     /* "system" or an address with an optional port */
     KIND_DOMAIN,       /* a full domain name; stored with its last dot */
     KIND_SUBJECT,      /* a literal NATS subject, or null */
-    KIND_STREAM,       /* account/stream; a last * takes any ending */
+    KIND_STREAM,       /* account/stream; a trailing * matches any suffix */
     KIND_NAMESPACE,    /* of Kubernetes: an RFC 1123 label */
     KIND_KUBE_NAME,    /* of a Kubernetes object: an RFC 1123 subdomain */
     KIND_WORKLOAD,     /* NAMESPACE/NAME */
@@ -61,7 +61,7 @@ struct config_key {
     enum secret_source source;
     enum config_kind item;
     size_t offset;       /* in the struct of the map */
-    size_t place_offset; /* where its place goes as well; 0 nowhere */
+    size_t place_offset; /* where to store the value's position; 0 for nowhere */
     const struct config_map *map;
     const struct name_table *words;
     int64_t least, most;
@@ -90,10 +90,8 @@ const char *config_kind_help(enum config_kind kind);
  */
 const char *config_value_problem(enum config_kind kind, const char *text, size_t length);
 
-/*
- * A wrong value as a message may show it, clean and cut. What stands before an @ in a URL or an
- * address may be a login, and what follows a ? a key: "nats://…@host", "https://host/?…".
- */
+/* Sanitise and truncate a wrong value for a message. A login before an @ and a query after a ? may
+ * be secret, so they are masked: "nats://…@host", "https://host/?…". */
 void config_value_shown(enum config_kind kind, const char *text, size_t length, char *out,
                         size_t out_bytes);
 
@@ -104,7 +102,7 @@ void config_cross_check(const struct config *config, struct config_problems *pro
 /* Give each region the top-level `nats` settings that it does not set itself. */
 void config_share_nats(struct config *config);
 
-/* Probes and controls: give what was not given its default, then check them. */
+/* Fill in the defaults of probes and controls; check them. */
 void config_fill_probes(struct config *config);
 void config_check_probes(const struct config *config, struct config_problems *problems);
 
@@ -115,17 +113,15 @@ void config_fill_webhooks(struct config *config);
 enum fs_status config_fill_kube(struct config *config);
 void config_check_kube(const struct config *config, struct config_problems *problems);
 
-/* A part of the configuration that a higher folder completes. */
+/* A section whose checks and defaults are implemented in a higher layer. */
 struct config_part {
     void (*check)(const struct config *config, struct config_problems *problems);
     enum fs_status (*fill)(struct config *config); /* only of a valid file; ST_OK or ST_NO_MEMORY */
 };
 extern const struct config_part config_part_steps;
 
-/*
- * How the file has a value that was expanded from ${NAME}; NULL for any other. value is a text of the
- * config, or the address of a member that is no text.
- */
+/* The text in the file of a value that was expanded from ${NAME}; NULL for any other value. `value`
+ * is a string of the config, or the address of a member that is not a string. */
 const char *config_written(const struct config *config, const void *value);
 
 /* A text of the config as it may be printed: config_written(), else the text itself. */

@@ -1,10 +1,11 @@
 /*
  * config_show.c - the effective configuration as YAML, with every secret masked.
  *
- * Why:   an operator should see what holds, defaults included, and paste it into a ticket.
- * How:   the tables of config_schema.c are walked over the struct; what is not set is left out.
- * Rules: a secret, and a command that prints one, is shown as ***; where it comes from is shown.
- *        A value that was expanded from ${NAME} is shown as the file has it.
+ * Why:   an operator should be able to see all settings, with defaults, and paste them into a
+ *        ticket.
+ * How:   the tables of config_schema.c are walked over the struct; unset keys are left out.
+ * Rules: a secret, and a command that prints one, is shown as ***; its source is shown. A value
+ *        that was expanded from ${NAME} is shown as the file has it.
  * See:   config.h
  */
 #include <stdio.h>
@@ -241,7 +242,7 @@ static void put_value(struct strbuf *out, const struct config *config, const str
     }
 }
 
-/* A row's first key stands behind its dash. */
+/* A row's first key goes on the same line as its dash. */
 static void put_map(struct strbuf *out, const struct config *config, const struct config_map *map,
                     const char *base, unsigned depth, bool is_row)
 {

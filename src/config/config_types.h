@@ -17,12 +17,12 @@
 #define CONFIG_MAX_BYTES (1024 * 1024)
 #define CONFIG_MAX_DEPTH 32 /* with aliases written out */
 #define CONFIG_MAX_ANCHORS 256
-#define CONFIG_MAX_ALIAS_BYTES (1024 * 1024) /* of all that aliases stand for */
+#define CONFIG_MAX_ALIAS_BYTES (1024 * 1024) /* total size of expanded aliases */
 #define CONFIG_MAX_EXPANSIONS 1024           /* values with ${NAME} */
 #define CONFIG_MAX_TEXT 1024                 /* bytes of one value */
 #define CONFIG_MAX_ROWS 256
 #define CONFIG_MAX_REGIONS 16
-#define CONFIG_MAX_PROBES 16      /* of one region, and controls: what a verdict can list */
+#define CONFIG_MAX_PROBES 16      /* per region, and for controls; a verdict lists no more */
 #define CONFIG_MAX_STEP_VALUES 16 /* headers, or variables, of one step */
 #define CONFIG_MAX_STEP_NAME 48
 #define CONFIG_MAX_WEBHOOKS 16
@@ -46,12 +46,12 @@ struct config_nats {
     struct config_operator operator_login;
 };
 
-/* When and how patiently a probe or control asks; filled in by config_parse(). */
+/* The timing of a probe or control; config_parse() fills in defaults. */
 struct config_timing {
     int64_t interval_ns, timeout_ns, slow_ns;
 };
 
-/* What is asked; one of the two. The places say whether a key is given, right or wrong. */
+/* A probe's target: url or tcp. The places show whether a key was given, even with a bad value. */
 struct config_ways {
     const char *url, *tcp;
     struct config_place url_place, tcp_place;
@@ -189,8 +189,8 @@ struct config_provider {
     struct config_list command;  /* const char *: the program of type exec, and its arguments */
     int64_t timeout_ns;          /* of one run of it; 0 not given */
     struct config_list peers;    /* const char * */
-    struct config_list switches; /* const char *: health checks that lead by being inverted */
-    struct config_list servers;  /* const char *: of its zone, instead of those that are found */
+    struct config_list switches; /* const char *: health checks that are inverted to flip */
+    struct config_list servers;  /* const char *: name servers, instead of discovered ones */
     bool is_private;             /* only resolvers inside its networks answer for the zone */
     const char *txt_prefix, *txt_suffix, *txt_wildcard; /* of external-dns's TXT registry; NULL */
     struct config_secret key, secret;
@@ -301,9 +301,9 @@ struct config_expansion;
 struct config {
     struct config_place place;
     int64_t version;
-    const char *name;    /* what screens call this place; never NULL after config_parse() */
+    const char *name;    /* the deployment's name; never NULL after config_parse() */
     bool has_name;       /* the file gives it */
-    const char *on_call; /* who is, for the wallboard; NULL not given */
+    const char *on_call; /* shown on the wallboard; NULL if not given */
     const char *path;    /* the file; NULL for a bare text */
     int64_t interval_ns;
     bool has_mouse, has_no_bell; /* of the console */

@@ -1,8 +1,8 @@
 /*
- * config_value.c - what a single value of the configuration may look like.
+ * config_value.c - validate single values of the configuration.
  *
- * Why:   a wrong address or URL should be told while reading the file, not at 3 a.m.
- * How:   one small checker a kind; they answer with what is wrong, never with the value.
+ * Why:   a wrong address or URL should be reported when the file is read, not during an outage.
+ * How:   each kind has a checker, which returns the problem and never quotes the value.
  * Rules: pure; no name is resolved.
  * See:   config_schema.h for the kinds.
  */

@@ -1,9 +1,9 @@
 /*
- * config_walk.c - a loaded YAML document into struct config, by the tables of config_schema.c.
+ * config_walk.c - fill struct config from a YAML document, using the tables of config_schema.c.
  *
- * Why:   every mistake in a file should be told at once, with its place and the nearest valid name.
- * How:   parse_map() walks a mapping along a table of keys; each kind of value has one function.
- *        A value that is wrong becomes a problem and leaves its member at the default.
+ * Why:   all mistakes in a file should be reported at once, with position and nearest valid name.
+ * How:   parse_map() walks a mapping along a table of keys; each kind of value has one function. A
+ *        wrong value becomes a problem and leaves its member at the default.
  * Rules: a node is read once for each alias of it; config_yaml_load() has bounded that work. The
  *        text of a secret never enters a message.
  * See:   docs/CONFIG.md; tests/unit/config/test_config_parse.c, test_config_forms.c

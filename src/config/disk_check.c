@@ -1,5 +1,5 @@
 /*
- * disk_check.c - could a folder of our own be written, and how much fits there?
+ * disk_check.c - check whether one of farshore's folders is writable, and its free space.
  */
 #include "disk_check.h"
 
@@ -11,7 +11,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
-/* The nearest folder that is there: who may write it may make what is below. */
+/* Find the nearest existing ancestor; if that is writable, the folder can be created. */
 static void climb_to_existing(char *path)
 {
     while (access(path, F_OK) != 0 && errno == ENOENT && strcmp(path, "/") != 0) {

@@ -44,7 +44,7 @@ enum fs_status secret_fetch_key(const struct config_secret *secret, const char *
 /* Wipe and free; NULL is fine. */
 void secret_forget(char *text);
 
-/* The path of a *_file as it will be opened: "~/" and relative paths worked out. */
+/* Resolve "~/" and relative paths of a *_file key to the path that will be opened. */
 bool secret_path(const char *path, const char *config_path, char *out, size_t out_bytes);
 
 /* Turn core files off for this process; called by the first fetch too. */

@@ -1,5 +1,5 @@
 /*
- * state_folder.c - where what this program keeps for its user lies.
+ * state_folder.c - the folders for the user's journals, recordings and other state.
  *
  * See:   https://specifications.freedesktop.org/basedir-spec/latest/
  */

@@ -1,5 +1,5 @@
 /*
- * state_folder.h - where what this program keeps for its user lies.
+ * state_folder.h - the folders for the user's journals, recordings and other state.
  */
 #ifndef FARSHORE_CONFIG_STATE_FOLDER_H
 #define FARSHORE_CONFIG_STATE_FOLDER_H
@@ -10,13 +10,13 @@
 #include "config_types.h"
 
 /*
- * $XDG_STATE_HOME/farshore/NAME, else ~/.local/state/farshore/NAME; it need not be there.
+ * $XDG_STATE_HOME/farshore/NAME, else ~/.local/state/farshore/NAME; it need not exist.
  *
- * Returns  false when nothing names a home, or out is too small.
+ * Returns false if no home directory is set, or out is too small.
  */
 bool state_folder(const char *name, char *out, size_t out_bytes);
 
-/* Of recordings: the configuration's, or that of the user's state. */
+/* The folder for recordings: the configured one, else the default in the user's state folder. */
 bool recording_folder(const struct config *config, char *out, size_t out_bytes);
 
 #endif

@@ -21,14 +21,14 @@ struct custom_problems {
 struct custom_steps custom_steps_check(const struct config *config, enum plan_verb verb,
                                        struct custom_problems *problems);
 
-/* The same of all verbs, for `check`. */
+/* The same for all verbs, for `check`. */
 void custom_steps_survey(const struct config *config, struct ready_custom_steps *out);
 
-/* What placeholders and FARSHORE_ variables stand for. */
+/* The values of placeholders and FARSHORE_ variables. */
 struct custom_run {
     const char *run;
     enum plan_verb verb;
-    const char *from, *to; /* as the writes go */
+    const char *from, *to; /* the direction in which writes move */
 };
 
 /*

@@ -298,7 +298,7 @@ static bool await_end(struct dns_asking *job, int64_t end_ns)
 static void take_results(struct dns_records *records, size_t index, int64_t end_ns,
                          struct dns_readings *out)
 {
-    struct dns_asking *job = records->entries[index].job;
+    struct dns_asking *job = records->entries[index].asking;
     bool is_reported = job != NULL && await_end(job, end_ns);
     for (size_t i = 0; i < out->count; i++) {
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
@@ -313,7 +313,7 @@ static void take_results(struct dns_records *records, size_t index, int64_t end_
         }
     }
     if (is_reported) {
-        records->entries[index].job = NULL;
+        records->entries[index].asking = NULL;
         out->askings[index] = job;
         out->read_mono_ns = job->begin_ns < out->read_mono_ns ? job->begin_ns : out->read_mono_ns;
     }
@@ -344,11 +344,12 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_r
     }
     for (size_t i = 0; i < records->count; i++) {
         struct entry *entry = &records->entries[i];
-        if (entry->job != NULL && has_ended(entry->job, 0)) {
-            dns_asking_end(entry->job); /* its results are stale */
-            entry->job = NULL;
+        if (entry->asking != NULL && has_ended(entry->asking, 0)) {
+            dns_asking_end(entry->asking); /* its results are stale */
+            entry->asking = NULL;
         }
-        entry->job = entry->job != NULL ? entry->job : start_read(records, i, begin_ns, wait_ns);
+        entry->asking =
+            entry->asking != NULL ? entry->asking : start_read(records, i, begin_ns, wait_ns);
     }
     for (size_t i = 0; i < records->count; i++) {
         take_results(records, i, end_ns, out);

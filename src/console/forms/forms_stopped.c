@@ -192,7 +192,7 @@ static void on_journal_job_done(void *context)
     forms_refresh(forms);
 }
 
-/* Start the journal worker for a choice. `sentence` is the typed phrase; NULL if none is needed. */
+/* Start the journal worker for a choice. The typed phrase is NULL if none is needed. */
 static void start_journal_job(struct forms *forms, const char *run, enum run_key choice,
                               const char *sentence)
 {

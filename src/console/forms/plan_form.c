@@ -368,7 +368,7 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
     strbuf_destroy(&ids);
 }
 
-void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
+void plan_form(const struct plan *plan, const struct guard_report *report, const char *phrase,
                enum plan_page page, struct ui_form *out)
 {
     const struct guard_finding *obstacle = guard_first_obstacle(report);
@@ -376,7 +376,7 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     memset(out, 0, sizeof(*out));
     set_title(plan, out);
     text_copy(out->label, sizeof(out->label), "Type");
-    text_copy(out->wanted, sizeof(out->wanted), sentence);
+    text_copy(out->wanted, sizeof(out->wanted), phrase);
     text_copy(out->cancel, sizeof(out->cancel), "Cancel");
     text_copy(out->act, sizeof(out->act), verb_of(plan->verb)->button);
     out->left_ns = -1;

@@ -18,9 +18,9 @@ enum plan_page {
  * Overwrite `out` with the plan's form. It has no timeout until the caller sets `left_ns`.
  *
  * report    all guards, evaluated with the waivers that the phrase names.
- * sentence  the confirmation phrase, from plan_phrase().
+ * phrase    the confirmation phrase, from plan_phrase().
  */
-void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
+void plan_form(const struct plan *plan, const struct guard_report *report, const char *phrase,
                enum plan_page page, struct ui_form *out);
 
 #endif

@@ -201,8 +201,7 @@ static void on_polled(struct ev_loop *loop, ev_async *done, int events)
     ev_break(loop, EVBREAK_ALL);
 }
 
-/* Publish the promoted streams that local journals record. Returns false if the model has not yet
- * identified the deployment. */
+/* Publish the promotions in local journals. False while the deployment is still unidentified. */
 static bool publish_successors(struct session *session)
 {
     char folder[PLACE_BYTES];
