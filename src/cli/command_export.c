@@ -211,9 +211,7 @@ static int run(struct export_job *job)
     return 0;
 }
 
-/*
- * Runs for every format, to report damage and to supply the last hash for exports that get signed.
- */
+/* Runs for every format: it reports damage, and supplies the last hash for signed exports. */
 static int verify(const char *path, struct export_job *job, struct recording_report **report)
 {
     struct err err = {.status = ST_OK};

@@ -127,9 +127,7 @@ static enum fs_status read_run_journal(struct keep *keep, struct journal_state *
     return journal_read(path, out, err);
 }
 
-/*
- * True if a step in state `least` or later deletes the fence's stream, or any stream if it is NULL.
- */
+/* True if a step in state `least` or later deletes the fence's stream (any stream if NULL). */
 static bool is_deleted(const struct journal_state *logged, const struct plan_step *fence,
                        enum step_state least)
 {

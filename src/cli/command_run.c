@@ -382,9 +382,7 @@ static int start(const struct options *options, const struct config *config,
     return cmd.code;
 }
 
-/*
- * A run resumes as it was confirmed, so reject planning options instead of silently ignoring them.
- */
+/* A run resumes as it was confirmed, so reject planning options rather than ignore them. */
 static int check_resume(const struct options *options)
 {
     static const char *const planning[] = {"--from",          "--to",

@@ -23,8 +23,7 @@ struct output {
 int output_open(struct output *output, const char *option, const char *path, bool force,
                 FILE **out);
 
-/* Close the file, and discard it unless is_done. Returns 0, or EXIT_OUTPUT after printing the
- * error. */
+/* Close the file; discard it unless is_done. Returns 0, or EXIT_OUTPUT after printing why. */
 int output_close(struct output *output, FILE *out, bool is_done);
 
 #endif

@@ -73,8 +73,7 @@ static bool is_readable(const struct config *config, const char *written)
     return secret_path(written, config->path, path, sizeof(path)) && access(path, R_OK) == 0;
 }
 
-/* A user may have pasted the secret itself in place of its source, so the source is not quoted
- * verbatim. */
+/* The source is not quoted verbatim, in case the user pasted the secret itself there. */
 static enum fs_status check_secret(const struct config *config, const struct config_secret *secret,
                                    const char *name, struct err *err)
 {

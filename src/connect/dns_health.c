@@ -133,9 +133,7 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *r
             }
             out->is_unwell = doubt.is_unwell;
             text_copy(out->text, sizeof(out->text), doubt.text);
-            /*
-             * Seed the cache for dns_records_doubt(), without overwriting a health check's result.
-             */
+            /* Seed dns_records_doubt()'s cache, unless it has a health check's result. */
             if (records->received[at + k].mono_ns == 0) {
                 records->received[at + k].doubt = *out;
             }

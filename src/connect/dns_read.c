@@ -103,9 +103,7 @@ static void take_set(const struct record_set *set, const struct provider_honesty
     out->why = NULL;
 }
 
-/*
- * Format each target's request without sending it, to find now what the driver would reject later.
- */
+/* Format each target's request without sending it, to find out what the driver would reject. */
 static void find_lacks(const struct provider *provider, const struct record_set *set,
                        struct plan_record *out)
 {
@@ -136,9 +134,7 @@ static void free_lacks(const struct plan_record *row)
     free((void *)(uintptr_t)row->lacks);
 }
 
-/*
- * Read each record separately, so that one unsupported record does not make the others unreadable.
- */
+/* Read each record separately, so that an unsupported record does not hide the others. */
 static void read_alone(struct dns_asking *job)
 {
     struct provider *provider = job->records->providers[job->index].provider;

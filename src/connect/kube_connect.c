@@ -60,8 +60,6 @@ static enum fs_status open_context(struct kube_client **out, const struct config
     return status == ST_OK ? ST_OK : err_set(err, status, "kubernetes %s: %s", key, cause.text);
 }
 
-/* ---- which cluster a context reaches ---- */
-
 /* The other region whose read-only context has the client's URL; NULL none. */
 static const char *find_other_region(const struct config *config, const char *region,
                                      const struct kube_client *client)

@@ -27,9 +27,7 @@ enum fs_status kube_connect(struct kube_client **out, const struct config *confi
 enum fs_status kube_check_distinct(const struct config *config, const char *region,
                                    struct err *err);
 
-/*
- * Objects that can show whether the operator's client and the read-only context reach one cluster.
- */
+/* Objects whose UIDs can show that the operator's and the read-only context reach one cluster. */
 #define KUBE_EVIDENCE_MOST 8
 
 struct kube_evidence {

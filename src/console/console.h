@@ -36,9 +36,7 @@ int console_run(const struct console_options *options);
 /* Run without a screen: print a line for each change of state until SIGINT, SIGTERM or SIGHUP. */
 int plain_run(const struct console_options *options);
 
-/*
- * Call console_run() if the terminal allows it; else warn on standard error and call plain_run().
- */
+/* Call console_run() or, without a usable terminal, print a notice and call plain_run(). */
 int console_or_plain(const struct console_options *options);
 
 #endif

@@ -72,8 +72,6 @@ static void on_run(struct ev_loop *loop, ev_timer *timer, int events)
     console->wants_draw = replay_advance(console->replay, clock_mono_ns()) || console->wants_draw;
 }
 
-/* ---- requests from the UI ---- */
-
 static void on_quit(void *context)
 {
     ev_break(((struct replay_console *)context)->loop, EVBREAK_ALL);
@@ -103,8 +101,6 @@ static const struct model *model_shown(void *context)
 {
     return replay_model(((struct replay_console *)context)->replay);
 }
-
-/* ---- begin and end ---- */
 
 static void load_assets(struct replay_console *console)
 {

@@ -31,17 +31,13 @@ struct session_feed {
     enum fs_status (*open)(const struct feed_env *env, void **state, struct err *err);
     /* True once the feed has delivered its initial data. */
     bool (*is_ready)(const void *state);
-    /*
-     * Send the first round of requests now, without waiting for timers. True once it is complete.
-     */
+    /* Send the first round of requests now, not at a timer. True once it is complete. */
     bool (*hurry)(void *state, const struct agreement *agreement, enum agreement_use use);
     /* After each EVT_TICK. */
     void (*tick)(void *state, const struct feed_env *env);
     /* Send and fetch nothing more, without blocking. The bridge is stopped. */
     void (*stop)(void *state);
-    /*
-     * Wait for the feed's workers, and for its NATS connections. ST_TIMEOUT: a thread still runs.
-     */
+    /* Wait for the feed's workers and NATS connections. ST_TIMEOUT: a thread still runs. */
     enum fs_status (*join)(void *state, int wait_ms);
     enum fs_status (*disconnect)(void *state, int wait_ms);
     /* Free the state. Not called if a thread of any feed still runs; the process exits instead. */

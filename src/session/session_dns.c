@@ -120,8 +120,7 @@ static const char *put_set(struct draft *draft, const struct config_list *list, 
 
 /* ---- records ---- */
 
-/* True if the URL's host is `name`, as with "https://api.example.org/healthz" and
- * "api.example.org.". */
+/* True if the URL's host is `name`, which has a trailing dot. */
 static bool is_page_of(const char *url, const char *name)
 {
     const char *host = url != NULL ? strstr(url, "://") : NULL;
@@ -130,9 +129,7 @@ static bool is_page_of(const char *url, const char *name)
            strchr(":/?#", host[3 + length]) != NULL;
 }
 
-/*
- * If a region's probe of this name has expect_text, use that text to recognise the region's page.
- */
+/* If a region's probe of this name has expect_text, use it to recognise the region's page. */
 static void put_page(const struct config *config, struct dns_feed_record *record,
                      struct dns_feed_target *target)
 {

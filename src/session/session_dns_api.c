@@ -66,9 +66,7 @@ static void read_all(void *context, struct event_sink out)
     }
 }
 
-/*
- * Only long-running modes poll providers. One-shot commands need not, and a wallboard has no keys.
- */
+/* Only long-running modes poll the providers, except the wallboard, which has no keys. */
 static bool polls_providers(const struct session_options *options)
 {
     const char *mode = options->mode;

@@ -54,8 +54,6 @@ static void put_line(void *context, const struct event *event)
     strbuf_put_char(lines, '\n');
 }
 
-/* ---- is it the same super-cluster? ---- */
-
 static void put_alive(void *context, const struct event *event)
 {
     struct strbuf *alive = context;
@@ -86,8 +84,6 @@ static bool is_same(const struct handover *past, const struct model *model)
     hand_over_emit(model, HAND_OVER_SERVERS, &(struct event_sink){&search, put_search});
     return search.is_found;
 }
-
-/* ---- reading ---- */
 
 /* Collect the recording's handover events. Returns false if it is of another deployment. */
 static bool collect_events(struct handover *past, const struct player *player)

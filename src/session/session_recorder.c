@@ -44,8 +44,6 @@ struct session_recorder {
     int step_syncs;
 };
 
-/* ---- the recorder's callbacks ---- */
-
 static void put_snapshot(void *context, struct strbuf *lines)
 {
     const struct session_recorder *recorder = context;
@@ -81,8 +79,6 @@ static void put_summary(void *context, struct strbuf *object)
     json_close(&out, '}');
 }
 
-/* ---- events ---- */
-
 /* Add key events to the index, and sync the file after verdicts, marks, runs and steps. */
 static void note_incident(struct session_recorder *recorder, const struct event *event)
 {
@@ -107,8 +103,6 @@ static void put(void *context, const struct event *event)
     recorder->sink.put(recorder->sink.context, event);
     note_incident(recorder, event);
 }
-
-/* ---- opening ---- */
 
 static enum fs_status open_recorder(struct session_recorder *recorder,
                                     const struct session_recorder_options *options,
@@ -170,8 +164,6 @@ enum fs_status session_recorder_open(const struct session_recorder_options *opti
     *out = recorder;
     return ST_OK;
 }
-
-/* ---- health ---- */
 
 static void read_state(struct session_recorder *recorder, struct recorder_state *out)
 {

@@ -29,8 +29,6 @@ struct remote_runs {
     bool is_view;
 };
 
-/* ---- the filter ---- */
-
 /* True if the stored state is an echo of our own run, which no other process has resumed since. */
 static bool is_ours(const struct model *model, const char *run, int64_t age_ns)
 {
@@ -82,8 +80,6 @@ void remote_run_filter_put(void *context, const struct event *event)
         filter->sink.put(filter->sink.context, event);
     }
 }
-
-/* ---- the watch ---- */
 
 static void login_done(void *context, const struct login *login,
                        const struct nats_login_source *source)

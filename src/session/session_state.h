@@ -10,9 +10,7 @@
 
 #include "config/config_types.h"
 
-/*
- * The region that hosts farshore's buckets: lock.region, else the standby; NULL if there is none.
- */
+/* The region that hosts farshore's buckets: lock.region, else the standby, else NULL. */
 const struct config_region *session_lock_region(const struct config *config);
 
 struct session;

@@ -146,9 +146,7 @@ static size_t select_rows(const struct session_writes *writes, enum reason reaso
                          rows, most);
 }
 
-/*
- * Log "not probed: A, B and 3 more: why", unless there is no such stream or the line is unchanged.
- */
+/* Log "not probed: A, B and 3 more: why" if there are such streams and the line has changed. */
 static void log_unprobed(struct session_writes *writes, enum reason reason)
 {
     struct subject_view rows[NAMED];

@@ -6,9 +6,7 @@
 
 #include <stddef.h>
 
-/*
- * The sanitised name from the user database, else $USER, $LOGNAME or "uid N". Waits up to 250 ms.
- */
+/* The sanitised name from the user database, $USER, $LOGNAME or "uid N". Waits up to 250 ms. */
 void user_name_read(char *out, size_t out_bytes);
 
 #endif

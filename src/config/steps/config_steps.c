@@ -46,8 +46,6 @@ const struct config_step *config_find_step(const struct config *config, enum pla
     return NULL;
 }
 
-/* ---- the body ---- */
-
 static void put_member(struct strbuf *out, const char *name, const char *text)
 {
     if (text != NULL) {
@@ -109,8 +107,6 @@ static void put_body(struct strbuf *out, const struct config *config,
     put_values(out, config, "env", &step->env);
     strbuf_put_char(out, '}');
 }
-
-/* ---- for people ---- */
 
 static void put_command(struct strbuf *out, const struct config_list *command)
 {

@@ -119,9 +119,7 @@ static void take_facts(struct forms *forms, char *unrecorded, size_t bytes, stru
     out->journal.unrecorded = unrecorded;
 }
 
-/*
- * Add the waivers that the operator typed. Unknown ids are included, so that G10 can report them.
- */
+/* Add the waivers that the operator typed, even unknown ids, so that G10 can report those. */
 static void add_waived(const struct ask *ask, struct plan_facts *facts, struct plan_waiver *out)
 {
     for (size_t i = 0; i < ask->waived_count && facts->waiver_count < OPTIONS_LIST; i++) {

@@ -25,8 +25,6 @@ static const char *lock_region_of(const struct forms *forms)
     return region != NULL ? region->name : NULL;
 }
 
-/* ---- the form ---- */
-
 static void add_line(void *context, enum severity severity, const char *label, const char *text)
 {
     struct ui_form_line head = {.severity = severity, .age_ns = -1};
@@ -99,8 +97,6 @@ void approval_form_fill(struct forms *forms)
     }
 }
 
-/* ---- the workers ---- */
-
 static void end_worker(struct forms *forms)
 {
     worker_join(forms->approval.worker);
@@ -168,8 +164,6 @@ static void start_worker(struct forms *forms, const struct worker_job *job)
     }
     forms_refresh(forms);
 }
-
-/* ---- keys ---- */
 
 bool approval_form_open(struct forms *forms, char key, const char *reason)
 {

@@ -211,8 +211,7 @@ void run_begin(struct forms *forms);  /* start the run prepared in forms->curren
 void run_finish(struct forms *forms); /* waits for the current steps */
 
 /* forms_approval.c */
-/* Returns false if `key` is not approve, reject or override. If `reason` is "", the form asks for
- * one. */
+/* False unless `key` is approve, reject or override. If `reason` is "", the form asks for one. */
 bool approval_form_open(struct forms *forms, char key, const char *reason);
 void approval_form_fill(struct forms *forms);
 void approval_form_answer(struct forms *forms, const char *typed);

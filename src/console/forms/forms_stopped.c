@@ -125,9 +125,7 @@ static void report_ended_elsewhere(struct forms *forms)
                         : "another console has given up this run; nothing was sent");
 }
 
-/*
- * Resume the run. Continue and skip were confirmed by a phrase; reread only reads and needs none.
- */
+/* Resume the run. Continue and skip were confirmed by a phrase; a reread needs none. */
 static void resume_run(struct forms *forms)
 {
     struct console_run *current = &forms->current;
@@ -235,9 +233,7 @@ static void copy_report(struct forms *forms)
     strbuf_destroy(&text);
 }
 
-/*
- * Copy the local run's id, because the model's string may be freed later. False if there is no run.
- */
+/* Copy the local run's id, as the model may free its string. Returns false if there is no run. */
 static bool get_run_id(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
 {
     struct run_view run;

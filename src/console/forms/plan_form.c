@@ -64,9 +64,7 @@ static void describe_relocated(const struct plan *plan, const struct plan_stream
                    is_failback ? plan->to : plan->from);
 }
 
-/*
- * Add a line for each of the first `most` DNS records: its new target, or why it does not change.
- */
+/* Add a line for each of the first `most` DNS records: its new target, or why it stays as is. */
 static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_form *out)
 {
     struct strbuf text;
@@ -97,9 +95,7 @@ static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_fo
     strbuf_destroy(&text);
 }
 
-/*
- * List the objects that a Kubernetes verb changes. Readiness waits appear only on the steps page.
- */
+/* List the objects that a Kubernetes verb changes; readiness waits are on the steps page. */
 static void add_objects(const struct plan *plan, struct ui_form *out)
 {
     const struct kube_plan *kube = plan->kube;
@@ -340,9 +336,7 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     }
 }
 
-/*
- * Lock the form and say why. For a waivable STOP, show the command that waives all such findings.
- */
+/* Lock the form and say why. For a waivable STOP, show a command that waives all such STOPs. */
 static void set_locked(const struct plan *plan, const struct guard_report *report,
                        const struct guard_finding *obstacle, struct ui_form *out)
 {

@@ -33,9 +33,7 @@ enum run_key {
 bool run_form(const struct model *model, enum run_place place, bool lists_steps,
               struct ui_form *out);
 
-/*
- * The form for a run that is starting. Until it has the lock, the model may have the previous run.
- */
+/* The form for a starting run. Until it has the lock, the model may show the previous run. */
 void run_form_begin(bool is_reading, bool is_stopping, struct ui_form *out);
 
 /* Write the run as plain text, for a ticket or a colleague: each step with its outcome. */

@@ -27,8 +27,6 @@
 
 #define PATH_BYTES 4096
 
-/* ---- directories ---- */
-
 /* `folder` is "" if the environment names no home directory. */
 static void check_directory(struct ready_facts *facts, const char *purpose, const char *folder)
 {
@@ -54,8 +52,6 @@ static void check_directories(const struct config *config, struct ready_facts *f
     check_directory(facts, "journal", state_folder("runs", path, sizeof(path)) ? path : "");
     check_directory(facts, "recordings", recording_folder(config, path, sizeof(path)) ? path : "");
 }
-
-/* ---- logins ---- */
 
 /* One login, fetched on a thread of its own. */
 struct fetch_job {
@@ -170,8 +166,6 @@ static void resolve_all(struct fetch_ctx *fetch_ctx)
         asked->login = login->login;
     }
 }
-
-/* ---- the survey ---- */
 
 void check_take_config(const struct config *config, struct ready_facts *facts)
 {

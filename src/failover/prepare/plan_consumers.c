@@ -53,8 +53,6 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
     return is_answered;
 }
 
-/* ---- rows ---- */
-
 struct rows {
     struct plan_live_facts *received;
     size_t capacity;

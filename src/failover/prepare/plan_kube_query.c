@@ -323,8 +323,7 @@ static void start_cluster(struct cluster_query *cluster, const struct config *co
     }
 }
 
-/* True if action `at` differs from the previous one in kind or region or, with by_namespace, in
- * namespace. */
+/* True if action `at` has another kind, region or (optionally) namespace than the one before. */
 static bool begins_group(const struct kube_plan *kube, uint32_t at, bool by_namespace)
 {
     if (at == 0) {

@@ -41,8 +41,7 @@ static bool add_owner(struct plan_live_facts *received, const char *account, con
     return true;
 }
 
-/* The reply is like {"total":1,"streams":["ORDERS"]}; "streams" is null if no stream has the
- * subject. */
+/* Parse a reply like {"total":1,"streams":["ORDERS"]}; "streams" is null if there is no owner. */
 static void take_names(struct plan_live_facts *received, const char *account, const char *subject,
                        struct json_span reply)
 {
@@ -76,9 +75,7 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
     return is_reported;
 }
 
-/*
- * Returns false if the query failed. The caller then stops, as further queries would time out too.
- */
+/* Returns false if the query failed. The caller then stops, as others would time out too. */
 static bool query_subject(struct api *api, const struct plan *plan, const char *account,
                           const char *subject, struct plan_live_facts *received)
 {

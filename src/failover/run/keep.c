@@ -45,9 +45,7 @@ static pid_t spawn_self(char *const arguments[], int out_fd)
     return child;
 }
 
-/*
- * Wait for the child to exit. Returns the watchdog's process id that it printed, or 0 on failure.
- */
+/* Wait for the child to exit, and return the watchdog's pid that it printed; 0 on failure. */
 static int64_t read_watchdog_pid(pid_t child, int in_fd)
 {
     char words[NUMBER_TEXT_BYTES + 1] = "";

@@ -93,8 +93,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
 /* Stop after the steps in progress; the run can be resumed. A signal watcher may call this. */
 void live_run_stop(struct live_run *live);
 
-/* Free the run; NULL is allowed. An active run is stopped first, which blocks until its current
- * steps end. */
+/* Free the run (may be NULL). An active run is stopped, which waits for its current steps. */
 void live_run_free(struct live_run *live);
 
 /* ---- runs that were interrupted ---- */

@@ -63,8 +63,6 @@ static void probe_by_name(const struct config_probe *probe, char *text, size_t t
     http_call_end(&answer);
 }
 
-/* ---- the zone's servers ---- */
-
 struct dns_check {
     const struct record_change *changes;
     size_t count;

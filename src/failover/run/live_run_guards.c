@@ -320,9 +320,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
         dns_records_doubt(live->records, &live->reported);
     }
-    /*
-     * Refuse if a stop cancelled the DNS reads: the plan would omit records, even after a resume.
-     */
+    /* Refuse if a stop cancelled the DNS reads: the plan would omit records. */
     if (atomic_exchange(&live->is_dns_settled, true) && live->records != NULL) {
         return err_set(err, ST_REFUSED, "the run was interrupted while it read the DNS records");
     }

@@ -121,9 +121,7 @@ void live_run_take_waivers(struct live_run *live);
 /* Call before each guard evaluation. At the start or resume of a run, it records the current
  * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);
-/*
- * Call after each guard evaluation. It removes the waiver from findings that were never accepted.
- */
+/* Call after each guard evaluation, to un-waive the findings that were never accepted. */
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report);
 /* Send each blocking finding to the `waiting` hook, except the first, which is the run's result. */
 void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);

@@ -18,9 +18,7 @@
 #define FETCH_NS (15 * NS_PER_S) /* allows for connecting and for a leader election */
 #define AGAIN_NS (200 * NS_PER_MS)
 
-/*
- * Build the journal's path. Returns false if `run` is not a valid id, or there is no state folder.
- */
+/* Build the journal's path. False if `run` is not a valid id, or there is no state folder. */
 static bool path_of(const char *run, char *out, size_t out_bytes)
 {
     char folder[PLACE_BYTES];
@@ -94,8 +92,6 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
     }
     return status;
 }
-
-/* ---- the copy on the servers ---- */
 
 enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err)
 {

@@ -297,9 +297,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
     live_run_take_remedy(live);
 }
 
-/*
- * Take the lock and execute the steps. This is the first point at which a run may write to servers.
- */
+/* Take the lock and execute the steps. A run writes nothing to the servers before this call. */
 static void lock_and_execute(struct live_run *live, struct permit *permit, struct journal *journal)
 {
     struct err err = {0};

@@ -82,9 +82,7 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
         accept_present(live, plan, GUARD_ALL);
         return;
     }
-    /*
-     * Kubernetes steps run in parallel with the other steps, so each group has its own first step.
-     */
+    /* Kubernetes steps run in parallel with the others, so each group has its own first step. */
     bool *has_resumed = step_kind_has(plan->steps[step].kind, STEP_IN_KUBERNETES)
                             ? &live->has_resumed_kube
                             : &live->has_resumed;

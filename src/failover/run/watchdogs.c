@@ -52,8 +52,6 @@ static bool make_journal_path(const char *run, char out[FILE_PATH_BYTES])
     return state_folder(name, out, FILE_PATH_BYTES);
 }
 
-/* ---- one process ---- */
-
 /* Whether the process has that file open for writing. */
 static enum holding find_descriptor(pid_t pid, const struct stat *journal)
 {
@@ -126,8 +124,6 @@ static bool identify(pid_t pid, struct watchdog *out)
     return out->run[0] != '\0';
 }
 
-/* ---- all processes ---- */
-
 static int compare_runs(const void *a, const void *b)
 {
     return strcmp(((const struct watchdog *)a)->run, ((const struct watchdog *)b)->run);
@@ -181,8 +177,6 @@ bool watchdog_journal_is_locked(const char *run)
     file_close(fd);
     return is_locked;
 }
-
-/* ---- stopping a watchdog ---- */
 
 /* ST_TIMEOUT: the process is still there after wait_ms. */
 static enum fs_status signal_and_wait(int pidfd, pid_t pid, int number, int wait_ms,

@@ -82,9 +82,7 @@ static const char *stream_of(const struct event *event)
 
 void bus_put(struct bus *bus, const struct event *event)
 {
-    /*
-     * Hide canary and trial streams: other processes would take their changes for a real failover.
-     */
+    /* Hide canary and trial streams, whose changes would look like a real failover. */
     const char *stream = stream_of(event);
     if (move_is_trial(stream) || (!bus->shows_canary && canary_is_stream(stream))) {
         return;
