@@ -32,6 +32,7 @@ const struct guard guard_custom_programs = {
     .judge = check_programs,
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_STOP,
+    .has_plain_findings = true,
     .remedy = "Install the program, provide the file or set the variable on this machine. "
               "--without-steps leaves all custom steps out; "
               "with --waive G46 the run stops when it reaches that step.",

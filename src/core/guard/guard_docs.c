@@ -70,7 +70,8 @@ static void put_row(struct strbuf *out, const struct guard *guard)
     put_verbs(out, guard);
     strbuf_put(out, " | ");
     put_kinds(out, guard);
-    STRBUF_PUT(out, " | ", waivers[guard->waiver], " |\n");
+    STRBUF_PUT(out, " | ", guard->has_plain_findings ? "even a STOP" : waivers[guard->waiver],
+               " |\n");
 }
 
 static void put_results(struct strbuf *out, const struct guard *guard)

@@ -33,6 +33,7 @@ struct guard {
     unsigned except; /* does not apply to verbs with any of these traits */
     unsigned before; /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
+    bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */
     enum guard_retry retry;
     bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
     bool is_root_cause;    /* reported before other findings of the same state */

@@ -99,6 +99,7 @@ const struct guard guard_tails = {
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_DELETES_ORIGIN,
     .waiver = WAIVE_STOP,
+    .has_plain_findings = true,
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
               "clients that name the stream stay down until then.",

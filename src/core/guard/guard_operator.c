@@ -165,6 +165,9 @@ static void check_waivers(struct guard_ctx *ctx)
         if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(ctx, id, clean)) {
             continue;
         }
+        if (guard != NULL && guard->has_plain_findings && strchr(id, ':') == NULL) {
+            continue;
+        }
         const char *why = guard == NULL                  ? " is not a guard"
                           : guard->waiver == WAIVE_NEVER ? " cannot be waived"
                           : guard->waiver == WAIVE_STOP && plan_waived_stream(ctx->plan, id) == NULL

@@ -482,6 +482,10 @@ static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(
     kill_primary();
     make(VERB_FAILOVER, true);
     expect("G33", GUARD_WARN, "has skipped messages");
+    facts.waivers = &(struct plan_waiver){"G33"};
+    facts.waiver_count = 1;
+    make(VERB_FAILOVER, true);
+    expect("G10", GUARD_GO, "1 waiver is valid");
 }
 
 /* ---- what an earlier run has left ---- */
