@@ -1,14 +1,14 @@
 /*
- * api.h - requests to the servers, one after the other, by those who may wait for the answer.
+ * api.h - blocking requests to the NATS servers.
  *
- * api_read() sends what only reads. api_change() is the one way to send what changes anything; it
- * refuses without a permit, a lock that is still ours, and the intent on the disk. api_publish() takes
- * farshore's own subjects, with a permit.
+ * api_read() sends read-only requests. Every change goes through api_change(), which requires a
+ * permit, a lock that is still ours, and the intent on disk. api_publish() sends to farshore's own
+ * subjects and requires only a permit.
  *
- * A request that is not answered is UNKNOWN: it may have been made, or may still be. Nothing here
- * sends a request twice.
+ * A request without a reply is UNKNOWN: the server may have applied it, or may apply it later.
+ * Nothing here sends a request twice.
  *
- * Thread  any but the loop's: calls wait. Several may call at once.
+ * Thread  any but the event loop's, because calls block. Concurrent calls are safe.
  */
 #ifndef FARSHORE_ACTIONS_API_H
 #define FARSHORE_ACTIONS_API_H
@@ -24,71 +24,72 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/net/nats_conn.h"
 
-#define API_WAIT_NS (5 * INT64_C(1000000000)) /* for an answer, where a request names no time */
-#define API_LEADERLESS 10008  /* code of a server that knows no meta leader; there may be one */
-#define API_NO_PEERS 10005    /* code: the servers cannot place a stream */
-#define API_NO_STREAM 10059   /* code: there is no such stream */
-#define API_NAME_IN_USE 10058 /* code: a stream of that name has another config */
+#define API_WAIT_NS (5 * INT64_C(1000000000)) /* default reply timeout */
+#define API_LEADERLESS 10008                  /* err_code: this server knows no meta leader */
+#define API_NO_PEERS 10005                    /* code: the servers cannot place a stream */
+#define API_NO_STREAM 10059                   /* code: there is no such stream */
+#define API_NAME_IN_USE 10058                 /* code: a stream of that name has another config */
 
 struct lock;
 
 struct api_request {
-    const char
-        *region; /* by whose connection; NULL, or one without a login: the first that is up */
+    const char *region; /* connection to use; if NULL or without a login, the first that is up */
     bool is_system;
     const char *subject;
     const char *body; /* NULL empty */
     const struct nats_header *headers;
     size_t header_count;
     int64_t wait_ns;      /* 0: API_WAIT_NS */
-    bool is_unanswered;   /* a message that nobody answers: OK once it left */
-    bool is_gathered;     /* several servers answer: all bodies of wait_ns, a line each */
-    bool is_shared;       /* of a read: threads that ask the same at the same time get one answer */
-    bool may_have_left;   /* with is_shared: a request that is still waiting for answers will do */
-    bool expects_silence; /* is_seen is asked at once, and not only when the answer is late */
-    /* Asked while it waits, on its thread: does reading show by now that it was made? A dead region's
-     * streams are changed without an answer. NULL: the answer alone counts. */
+    bool is_unanswered;   /* no reply is expected: OK once it is sent */
+    bool is_gathered;     /* collect all replies within wait_ns, one body per line */
+    bool is_shared;       /* identical concurrent reads share one request */
+    bool may_have_left;   /* with is_shared: may also join a request already in flight */
+    bool expects_silence; /* poll is_seen from the start, not only when the reply is late */
+    /* Polled on the calling thread during the wait; returns true if a read shows that the change
+     * was applied. Changes to a dead region's streams get no reply. NULL: only the reply counts. */
     bool (*is_seen)(void *context);
     void *context;
 };
 
-/* Zero-initialised before its first use; then each call fills it anew. api_reply_end() frees. */
+/* Zero it before its first use; each call overwrites it. Free it with api_reply_end(). */
 struct api_reply {
-    enum outcome outcome; /* REFUSED also when it never left */
+    enum outcome outcome; /* also REFUSED if the request was never sent */
     bool is_unsent;
-    bool is_confirmed;   /* the change was seen: by the request's is_seen, or in the answer */
-    bool is_denied;      /* and unsent: the login lacks a permission, so trying again is useless */
+    bool is_confirmed;   /* is_seen or the reply showed that the change was applied */
+    bool is_denied;      /* with is_unsent: the login lacks a permission, so do not retry */
     int status;          /* of the answer's error or header: 400, 503 …; 0 none */
     int64_t code;        /* the server's err_code; 0 none */
-    uint64_t stored_seq; /* of a message that a stream gave directly */
+    uint64_t stored_seq; /* sequence of the message that a direct get returned */
     int64_t took_ns;
-    char text[ERR_TEXT_BYTES]; /* why it is not OK: our sentence, and the server's words */
-    struct strbuf body;        /* as it came */
+    char text[ERR_TEXT_BYTES]; /* why it is not OK, including the server's description */
+    struct strbuf body;        /* as received */
 };
 void api_reply_end(struct api_reply *reply);
 
 /*
- * Send what only reads: questions of the JetStream API and of the system account.
+ * Send a read-only request to the JetStream API or the system account.
  *
- * Returns  ST_OK: reply tells what came; ST_INVALID, and nothing was sent, for a subject that is not
- *          known to be harmless; ST_NO_MEMORY.
+ * Returns  ST_OK: see reply; ST_INVALID, with nothing sent, for a subject that is not known to be
+ *          read-only; ST_NO_MEMORY.
  */
 enum fs_status api_read(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
 /*
- * Append all consumers of a stream: a JSON array of what CONSUMER.LIST tells of each.
+ * Append all consumers of a stream, as a JSON array of CONSUMER.LIST entries.
  *
- * is_named  receives whether some have no leader to tell of them, as those of a returned region's streams on
- *           2.9.10 for good: they stand there by config.durable_name alone. NULL: then it is ST_TIMEOUT.
- * Returns   ST_OK; ST_TIMEOUT when not all of them were told; as api_read().
+ * is_named  set if some consumers have no leader, so that their entries hold only
+ *           config.durable_name. On 2.9.10 this is permanent for the streams of a returned region.
+ *           If NULL, that case is ST_TIMEOUT.
+ * Returns   ST_OK; ST_TIMEOUT if the list is incomplete; as api_read().
  */
 enum fs_status api_list_consumers(struct api *api, const char *region, const char *stream,
                                   struct strbuf *out, bool *is_named, struct err *err);
 
 /*
- * Which stream takes writes on a subject: a publish that none can store (docs/SETUP.md "The observer").
- * A stream that does answers with code 10071 and its name: then the outcome is OK.
+ * Find the stream that accepts writes on a subject, with a publish that cannot be stored
+ * (docs/SETUP.md "The observer"). The outcome is OK if a stream replies with code 10071 and its
+ * name.
  */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);
@@ -106,13 +107,13 @@ bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES]);
 bool api_try_permission(struct api *api, const char *region, const char *subject,
                         struct api_reply *reply);
 
-/* What a change needs beside its request. */
+/* What a change needs in addition to its request. */
 struct api_right {
     const struct permit *permit;
     struct lock *lock;
     struct journal *journal;
-    const char *step; /* of the plan */
-    /* For tests that end the process there: "intent", "sent". NULL: nobody cares. */
+    const char *step; /* id of the plan step */
+    /* Crash point for tests, called with "intent" and "sent". May be NULL. */
     void (*reached)(void *context, const char *point);
     /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
     enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
@@ -121,20 +122,19 @@ struct api_right {
 };
 
 /*
- * Send what changes something, and write down what came of it.
+ * Send a change, and journal its intent and its result.
  *
- * Returns  ST_OK: it was tried, reply and journal tell the outcome. Else nothing was sent, and err
- *          says why: ST_REFUSED without permit or lock, ST_IO when the journal takes no intent.
- *          When only the answer could not be written down, ST_OK and journal_error().
+ * Returns  ST_OK: the request was attempted, and reply has the outcome. Otherwise nothing was sent:
+ *          ST_REFUSED without permit or lock, ST_IO if the intent cannot be journaled. If only the
+ *          result cannot be journaled: ST_OK, and journal_error() is set.
  */
 enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
                           struct err *err);
 
 /*
- * Send what others read of a run: its journal's copy and its state (run_copy.h). It changes no
- * stream but farshore's own, and is no step, so that neither lock nor journal are asked: a run that
- * lost its lock must be able to say so.
+ * Publish a run's journal copy or state (run_copy.h). This writes only to farshore's own streams
+ * and uses neither lock nor journal, so that a run can still report that it lost its lock.
  *
  * Returns  as api_change(); ST_INVALID for any other subject.
  */

@@ -1,13 +1,13 @@
 /*
  * api_logins.h - the operator's connections, and the account in which a request is sent.
  *
- * A request acts in the account of the connection that it leaves on. A `struct api` is therefore bound to
- * one account: the handle from api_open() to that of each region's first application login, which has
- * farshore's own streams, and a handle from api_in_account() to the account with that key. The latter
- * uses a connection only after a server has confirmed its account (core/account.h), anew after each
- * reconnect. Requests of the system account leave on a system login, whichever handle sends them.
+ * A request acts in the account of its connection, so a `struct api` is bound to one account. The
+ * handle from api_open() uses each region's first application login, whose account has farshore's
+ * own streams. A handle from api_in_account() uses a connection only after a server has confirmed
+ * its account (core/account.h), and again after each reconnect. System account requests always use
+ * a system login.
  *
- * Thread  any but the loop's: calls wait. Several may call at once.
+ * Thread  any but the event loop's, because calls block. Concurrent calls are safe.
  */
 #ifndef FARSHORE_ACTIONS_API_LOGINS_H
 #define FARSHORE_ACTIONS_API_LOGINS_H
@@ -25,19 +25,19 @@ struct api;
 enum api_use {
     API_USE_APP,    /* a login of an account that has streams */
     API_USE_SYSTEM, /* a login of the system account */
-    API_USE_LOOKUP, /* the same, which only looks up the accounts of the other connections */
+    API_USE_LOOKUP, /* a system login, only to look up the accounts of other connections */
 };
 
-/* One login of one region. Texts are copied. */
+/* One login of one region. The strings are copied. */
 struct api_login {
     const char *region;
     enum api_use use;
     const char *const *urls;
     size_t url_count;
     struct nats_login login;
-    struct nats_login_source source; /* as nats_conn_options has it */
+    struct nats_login_source source; /* as in nats_conn_options */
     const char *inbox_prefix;        /* NULL: _INBOX */
-    const char *failure; /* why its credentials could not be read: it never connects; NULL none */
+    const char *failure; /* if set, why the credentials are unreadable; it never connects */
 };
 
 struct api_options {
@@ -46,7 +46,7 @@ struct api_options {
     size_t login_count;
 };
 
-/* Begin to connect; requests wait until it is done. ST_OK, ST_INVALID, ST_NO_MEMORY, ST_IO. */
+/* Start connecting; requests wait for the result. ST_OK, ST_INVALID, ST_NO_MEMORY, ST_IO. */
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err);
 
 /* Close the handle from api_open(), and with it all others. NULL is fine. */
@@ -63,7 +63,7 @@ struct api *api_in_account(struct api *api, const char *key);
 /* The same account, for a step: it sends only the subjects that the kind declares (core/step_subjects.h). */
 struct api *api_for_step(struct api *api, enum plan_kind kind);
 
-/* The same step, if any, in the account with farshore's own streams. NULL gives NULL. */
+/* A handle for the same step, if any, in the account of farshore's own streams. NULL gives NULL. */
 struct api *api_home(struct api *api);
 
 /* The accounts that the application logins are confirmed to be in. */
@@ -71,14 +71,14 @@ struct api_accounts {
     struct strbuf keys; /* each once, with a NUL after it */
     size_t count;
     size_t home;                  /* index of the first login's; SIZE_MAX unknown */
-    char unknown[ERR_TEXT_BYTES]; /* why the account of a login is not known; "" all are */
+    char unknown[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" if all are known */
 };
 
 /*
- * Wait until the accounts of a region's logins are known, for a few seconds after they connected.
+ * Wait until the accounts of a region's logins are known, at most a few seconds after they connect.
  *
- * region  NULL, or one whose servers are not reachable: the logins of the other regions count.
- * out     the caller destroys its keys.
+ * region  if NULL or unreachable, the logins of the other regions are used.
+ * out     the caller destroys out->keys.
  */
 void api_accounts(struct api *api, const char *region, struct api_accounts *out);
 
@@ -90,11 +90,8 @@ struct api_permissions {
     size_t text_count;
 };
 
-/*
- * Query them, in one round trip. An application login counts once its account is known (api_accounts()).
- *
- * region  whose system login is waited for while it connects; NULL any.
- */
+/* Query the permissions in one round trip. An application login is included once its account is
+ * known (api_accounts()). Waits while the system login of `region` (NULL: any) is connecting. */
 void api_permissions(struct api *api, const char *region, struct api_permissions *out);
 void api_permissions_end(struct api_permissions *permissions);
 

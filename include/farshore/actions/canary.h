@@ -15,7 +15,7 @@
 
 #define CANARY_RATE_PER_S 50
 #define CANARY_MAX_BYTES (INT64_C(16) << 20) /* of each stream */
-#define CANARY_MESSAGES_MOST 60000           /* they fit into that */
+#define CANARY_MESSAGES_MOST 60000           /* this many fit into CANARY_MAX_BYTES */
 
 /* ---- canary_streams.c. Each api is a handle of the account concerned. ---- */
 

@@ -1,5 +1,5 @@
 /*
- * flip.h - what a DO_FLIP step would send, for people.
+ * flip.h - print the request that a DO_FLIP step would send.
  */
 #ifndef FARSHORE_ACTIONS_FLIP_H
 #define FARSHORE_ACTIONS_FLIP_H

@@ -20,8 +20,8 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/providers/record_set.h"
 
-#define FLIP_HISTORY_VALUE "flips" /* the journal value of a flip step: its entries */
-#define FLIP_HISTORY_DEPTH 8       /* flips that are kept of each record set */
+#define FLIP_HISTORY_VALUE "flips" /* name of the journal value with a flip's entries */
+#define FLIP_HISTORY_DEPTH 8       /* flips retained per record set */
 #define FLIP_HISTORY_BYTES ((size_t)256 << 10)
 #define FLIP_DIGEST_BYTES 65
 
@@ -47,7 +47,7 @@ void flip_history_free(struct flip_history *history);
  * ones are left out. */
 void flip_history_add(struct flip_history *history, struct json_span stored);
 
-/* Add the flips that a run sent and the history lacks, by their time. Journals of 0.1.0 count, too. */
+/* Add, in time order, the flips that a run sent and the history lacks. Reads 0.1.0 journals too. */
 void flip_history_add_run(struct flip_history *history, const struct journal_state *logged);
 
 /*

@@ -1,12 +1,12 @@
 /*
- * journal.h - what a run is about to do, and what came of it, on disk before and after each request.
+ * journal.h - a run's write-ahead log: each request is on disk before it is sent, its result after.
  *
- * One file a run: FOLDER/RUN.jsonl, mode 0600, one JSON object a line, each with the hash of all
- * before it. A request may only leave once journal_intent() returned ST_OK: then its line is on the
- * disk. So whoever reads the file later knows of each step whether it is done, never begun, or
- * perhaps made, however the process ended.
+ * Each run has one file, FOLDER/RUN.jsonl, mode 0600, with one JSON object per line and a hash
+ * chain over the lines. A request may be sent only after journal_intent() has returned ST_OK.
+ * However the process ends, the file therefore shows whether each step is done, not started, or
+ * possibly applied.
  *
- * Thread  any number of threads may write. Two processes cannot: the file is locked.
+ * Thread  any number of threads may write. The file is locked against other processes.
  * Source  docs/FORMATS.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
@@ -22,11 +22,11 @@
 
 #define JOURNAL_RUN_BYTES 64 /* "20261123T031244Z-failover-9f3a" */
 
-/* What came of a request, and of a step. */
+/* The result of a request or a step. */
 enum outcome {
     OUTCOME_OK,
-    OUTCOME_REFUSED, /* the server said no: nothing changed */
-    OUTCOME_UNKNOWN, /* no answer: it may be made, or still be made. Only reading settles it */
+    OUTCOME_REFUSED, /* rejected: nothing changed */
+    OUTCOME_UNKNOWN, /* no reply: it may have been applied, or may be later; read to find out */
 };
 extern const struct name_table names_outcome; /* "OK" "REFUSED" "UNKNOWN" */
 
@@ -34,12 +34,12 @@ extern const struct name_table names_outcome; /* "OK" "REFUSED" "UNKNOWN" */
 struct journal_head {
     const char *run, *verb, *from, *to;
     const char *hash;     /* of the plan */
-    const char *sentence; /* that confirmed it */
+    const char *sentence; /* the typed confirmation phrase */
     const char
         *accepted; /* the reasons that its waivers cover (core/guard_accepted.h); not cleaned */
-    const char *reason;    /* why the operator does it */
+    const char *reason;    /* the operator's reason for the run */
     const char *death;     /* --assert-death's reason */
-    const char *operator_, /* who the servers say we are, else the system's user */
+    const char *operator_, /* the user name that the servers report, else the OS user */
         *host;
     const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
@@ -49,10 +49,10 @@ struct journal_head {
 #define JOURNAL_COPY_AWAITED "awaited"
 
 struct journal_request {
-    const char *step;    /* its id */
-    const char *region;  /* by whose connection */
-    const char *subject; /* as it leaves */
-    const char *body;    /* as it leaves: UTF-8; NULL empty */
+    const char *step;    /* step id */
+    const char *region;  /* of the connection used */
+    const char *subject; /* exactly as sent */
+    const char *body;    /* exactly as sent, UTF-8; NULL if empty */
     uint64_t epoch;      /* of the lock */
 };
 
@@ -66,65 +66,61 @@ struct journal_answer {
 struct journal;
 struct journal_state;
 
-/* Make a run's id of GUARDS.md from the time (UTC), the verb and 16 random bits. */
+/* Build a run id (GUARDS.md) from the time (UTC), the verb and 16 random bits. */
 void journal_make_run(char out[JOURNAL_RUN_BYTES], int64_t at_ns, const char *verb,
                       unsigned random);
 
 /*
- * Begin a run's journal: all of its steps are on the disk when this returns.
+ * Create a run's journal. All of its steps are on disk when this returns.
  *
- * folder  made with mode 0700 where it is missing.
- * Returns  ST_OK; ST_INVALID for a run's id that is no file's name, or without verb; ST_IO with the
- *          cause (no room, no right to write): then nothing may be sent.
+ * folder   created with mode 0700 if it is missing.
+ * Returns  ST_OK; ST_INVALID if the run id is not a valid file name or the verb is missing; ST_IO
+ *          (disk full, no permission), and then no request may be sent.
  */
 enum fs_status journal_begin(struct journal **out, const char *folder,
                              const struct journal_head *head, const struct plan_step *steps,
                              size_t step_count, struct err *err);
 
 /*
- * Go on with a run that was interrupted. What was torn at the end is cut off, and said in a line.
+ * Reopen the journal of an interrupted run. A torn last line is cut off, and a new line records
+ * that.
  *
- * who  run, verb and the like are ignored: only operator_, host and reason are written.
- * Returns  ST_OK; ST_REFUSED when another process writes it; ST_CORRUPT when it is damaged before
- *          its end; ST_INVALID when the run has ended; ST_IO, ST_NOT_FOUND, ST_NO_MEMORY.
+ * who      only operator_, host and reason are used.
+ * Returns  ST_OK; ST_REFUSED if another process has it open; ST_CORRUPT if it is damaged before its
+ *          end; ST_INVALID if the run has ended; ST_IO, ST_NOT_FOUND, ST_NO_MEMORY.
  */
 enum fs_status journal_resume(struct journal **out, const char *path,
                               const struct journal_head *who, struct err *err);
 
-/*
- * What stood in it when it was resumed; lives as long as the journal. An earlier reading may be old:
- * until then another process could write. NULL: it was begun, not resumed.
- */
+/* The content at the time of journal_resume(), owned by the journal; NULL for a new journal. Prefer
+ * this to an earlier journal_read(): another process could still write until the resume. */
 const struct journal_state *journal_taken_up(const struct journal *journal);
 
 /*
- * Write down a request and wait until the disk has it. Unless ST_OK it must not be sent.
- *
- * number  for journal_answer().
+ * Journal a request and sync it to disk. Send it only on ST_OK. Pass *number to journal_answer().
  */
 enum fs_status journal_intent(struct journal *journal, const struct journal_request *request,
                               uint64_t *number, struct err *err);
 
-/* What the servers said to it. A failure is kept: no intent is taken any more. */
+/* Journal the reply to a request. After a write error, every later intent fails. */
 enum fs_status journal_answer(struct journal *journal, uint64_t number,
                               const struct journal_answer *answer, struct err *err);
 
-#define JOURNAL_UNDONE                                                                             \
-    "undone" /* the value of a step that was taken back: it counts as never made */
+#define JOURNAL_UNDONE "undone" /* marks an undone step, which counts as not started */
 
-/* A named value as it was read at its step; json is one JSON value. */
+/* Journal a named value that a step has read. json is one JSON value. */
 enum fs_status journal_value(struct journal *journal, const char *step, const char *name,
                              const char *json, struct err *err);
 
-/* What came of a step, after reading back. OK may come without any request: it was so already. */
+/* Journal a step's verified result. A step that was already satisfied is OK without a request. */
 enum fs_status journal_outcome(struct journal *journal, const char *step,
                                const struct journal_answer *outcome, struct err *err);
 
-/* The run's end: done, or stopped for good. Nothing can be written behind it. */
+/* End the run, as done or permanently stopped. Nothing can be written afterwards. */
 enum fs_status journal_end(struct journal *journal, bool is_done, const char *text,
                            struct err *err);
 
-/* Why nothing can be written any more; NULL when it can. */
+/* The error that blocks further writes; NULL if there is none. */
 const char *journal_error(struct journal *journal);
 const char *journal_path(const struct journal *journal);
 

@@ -17,7 +17,7 @@
 struct journal_pieces {
     struct strbuf text; /* the whole lines so far; has_failed: memory ran out */
     struct strbuf rest; /* the start of a line that continues in the next piece */
-    size_t *ends;       /* of each line in text */
+    size_t *ends;       /* end offset of each line in text */
     size_t count, capacity;
 };
 

@@ -1,7 +1,7 @@
 /*
- * journal_state.h - a run's journal read back: what is done, what may be, what was never begun.
+ * journal_state.h - a parsed journal: which steps are done, possibly applied, or not started.
  *
- * Owner   journal_state_free() gives all of it back, texts too.
+ * Owner   journal_state_free() frees everything, including the strings.
  * Thread  any.
  * Source  docs/FORMATS.md "Journal"
  */
@@ -18,7 +18,7 @@
 
 enum step_state {
     STEP_NOT_STARTED, /* no request was sent, or all were refused */
-    STEP_UNSURE,      /* a request left, and nobody read back what came of it */
+    STEP_UNSURE,      /* a request was sent, and its effect was never verified */
     STEP_DONE,
 };
 extern const struct name_table names_step_state; /* "NOT STARTED" "UNSURE" "DONE" */
@@ -34,11 +34,11 @@ struct journal_value {
 };
 
 struct journal_step {
-    struct plan_step plan; /* as the run began with it */
+    struct plan_step plan; /* as planned when the run began */
     enum step_state state;
-    size_t sent, refused; /* requests that left; those that the servers refused */
+    size_t sent, refused; /* requests sent, and how many of them were refused */
     int64_t code;         /* of the last answer; 0 none */
-    const char *text;     /* the last thing said of it; NULL nothing */
+    const char *text;     /* the last message about the step; NULL if none */
     struct journal_value values[PLAN_VALUES_MOST]; /* read at this step */
     size_t value_count;
 };
@@ -48,30 +48,28 @@ struct journal_state {
     struct journal_step *steps;
     size_t step_count;
     enum run_state state;
-    const char *text;    /* of its end; NULL none */
-    int64_t begun_at_ns; /* UTC */
-    int64_t last_at_ns;  /* of the last line */
-    uint64_t epoch;      /* of the lock at the last request; 0 none */
-    uint64_t lines;      /* whole ones */
-    size_t good_bytes;   /* of them */
-    size_t torn_bytes;   /* behind them: a line that was being written; nothing was sent for it */
-    uint64_t
-        broken_line; /* 0: none. The chain is broken there, and nothing behind it is believed */
-    char chain[JOURNAL_HASH_BYTES]; /* of the last whole line */
+    const char *text;     /* the message of the end line; NULL if none */
+    int64_t begun_at_ns;  /* UTC */
+    int64_t last_at_ns;   /* of the last line */
+    uint64_t epoch;       /* of the lock at the last request; 0 none */
+    uint64_t lines;       /* complete lines */
+    size_t good_bytes;    /* size of the complete lines */
+    size_t torn_bytes;    /* size of an incomplete last line; no request was sent for it */
+    uint64_t broken_line; /* where the hash chain breaks, 0 if intact; the rest is ignored */
+    char chain[JOURNAL_HASH_BYTES]; /* hash of the last complete line */
     void *blocks;
 };
 
 /*
- * Read a journal. A file whose first line is not whole is a run that sent nothing: ST_NOT_FOUND.
+ * Read a journal. If its hash chain is broken, anything may have happened after the break, so steps
+ * that would be NOT STARTED are UNSURE.
  *
- * Behind a broken line anything may have been done: no step is NOT STARTED then, but UNSURE.
- *
- * Returns  ST_OK also for torn and broken ones; ST_NOT_FOUND; ST_CORRUPT for what is no journal;
- *          ST_IO; ST_NO_MEMORY.
+ * Returns  ST_OK, also if it is torn or broken; ST_NOT_FOUND, also if the first line is incomplete
+ *          (the run sent nothing); ST_CORRUPT if it is not a journal; ST_IO; ST_NO_MEMORY.
  */
 enum fs_status journal_read(const char *path, struct journal_state **out, struct err *err);
 
-/* The same of a text in memory. */
+/* As journal_read(), from memory. */
 enum fs_status journal_parse(const char *text, size_t length, struct journal_state **out,
                              struct err *err);
 

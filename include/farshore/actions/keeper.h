@@ -1,12 +1,13 @@
 /*
- * keeper.h - fences again what a returning region may have forgotten, until each of its servers knows.
+ * keeper.h - the fence watchdog: resends fences until every server of a returning region has them.
  *
- * Servers before 2.9.12 that come back and are brought up to date by a snapshot keep the subjects that
- * a stream had when they died: they take writes beside its successor. The same update, sent once more
- * behind the snapshot, is applied. So the keeper waits for the region's first sign of life and then
- * sends each fence every half second. In the end it says where each stream ended that took writes.
+ * A server before 2.9.12 that returns and catches up from a snapshot keeps the subjects that a
+ * stream had before the outage, so the old origin accepts writes alongside the promoted stream. The
+ * same update does apply if it is sent again after the snapshot. The watchdog therefore waits for
+ * the region's first sign of life, then sends each fence every half second. Finally it reports the
+ * last sequence before the outage of each stream that accepted writes.
  *
- * Thread  the caller's, which waits.
+ * Thread  the caller's, which blocks.
  * Source  docs/RUNBOOK.md
  */
 #ifndef FARSHORE_ACTIONS_KEEPER_H
@@ -21,30 +22,28 @@
 
 struct keeper_options {
     struct api *api;
-    const struct api_right *right;  /* lock: of lock_follow() */
-    const struct plan_step *fences; /* of the run that made them */
+    const struct api_right *right;  /* its lock comes from lock_follow() */
+    const struct plan_step *fences; /* the fence steps of the run */
     size_t fence_count;
-    const char *region; /* that is fenced */
-    bool is_unsure;     /* some may have been taken back since: the meta group is asked first */
-    int64_t
-        away_ns; /* UTC: a moment while the region was away; PLAN_AWAY of a fence counts before it */
-    bool (*is_over)(void *context); /* asked several times a second: true ends it */
-    /* Behind the last fence, for each stream that was written to since its region is back. */
+    const char *region; /* the fenced region */
+    bool is_unsure;     /* some fences may have been undone since: query the meta group first */
+    int64_t away_ns;    /* UTC time during the outage; a fence's PLAN_AWAY takes precedence */
+    bool (*is_over)(void *context); /* polled several times a second; true stops the watchdog */
+    /*
+     * Called after the last fence, for each stream that was written to since its region returned.
+     */
     void (*found_end)(void *context, const struct evt_stream_end *end);
     void *context;
 };
 
 enum keeper_end {
     KEEPER_DONE,  /* each server of the region showed each fence */
-    KEEPER_TAKEN, /* the fences were taken back: nothing is left to keep */
-    KEEPER_ENDED, /* before: by is_over(), or it could not go on */
+    KEEPER_TAKEN, /* the fences were undone, so none is left to enforce */
+    KEEPER_ENDED, /* stopped early, by is_over() or an error */
 };
 
-/*
- * Work until all is fenced, no fence is left, or is_over() says so.
- *
- * text  why it ended, for people: ERR_TEXT_BYTES.
- */
+/* Run until every server has every fence, no fence is left, or is_over() returns true. text
+ * (ERR_TEXT_BYTES) receives the reason. */
 enum keeper_end keeper_work(const struct keeper_options *options, char *text);
 
 #endif

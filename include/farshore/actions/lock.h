@@ -1,15 +1,14 @@
 /*
- * lock.h - one run at a time, on whatever machine: the key `lock` of the bucket FARSHORE_LOCK.
+ * lock.h - one run at a time across all machines: the key `lock` of the bucket FARSHORE_LOCK.
  *
- * The bucket's own stream must have its quorum, the meta group need not (made beforehand;
- * `farshore check` says when it is missing). A holder writes a heartbeat every 3 s; after 15 s
- * without one it has lost the lock to whoever wants it. Its epoch is the revision at which it was
- * taken: another epoch is another holder, or another time.
+ * The bucket's stream needs its quorum, but the meta group does not. The bucket is created in
+ * advance, and `farshore check` reports if it is missing. The holder writes a heartbeat every 3 s;
+ * after 15 s without one, any run may take the lock. The epoch is the revision at which the lock
+ * was taken, so it changes with every acquisition.
  *
- * Time  no two clocks are compared to take a lock that was held: it must stand still for 15 s before
- *       our eyes, or for two heartbeats when the last one is an age old: our clock may be wrong.
- *
- * Thread  any but the loop's: calls wait. A thread of its own writes the heartbeats.
+ * Time    our clock may be wrong, so a timestamp alone never frees a lock. We must see its revision
+ *         unchanged for 15 s, or for two heartbeat periods if the last heartbeat is very old.
+ * Thread  any but the event loop's, because calls block. A separate thread writes the heartbeats.
  * Source  GUARDS.md
  */
 #ifndef FARSHORE_ACTIONS_LOCK_H
@@ -24,81 +23,85 @@
 #include "farshore/core/plan_facts.h"
 
 #define LOCK_BEAT_NS (3 * INT64_C(1000000000))
-#define LOCK_SILENCE_NS (15 * INT64_C(1000000000)) /* then others may take it */
+#define LOCK_SILENCE_NS (15 * INT64_C(1000000000)) /* expiry without a heartbeat */
 
 struct api;
 struct lock;
 
-/* Who has it, as the bucket says. */
+/* The lock's holder, as stored in the bucket. */
 struct lock_view {
     enum lock_state state;
-    bool is_held; /* it was not given back; FREE all the same when its holder has been silent */
+    bool is_held; /* not released; the state is still FREE if the heartbeat has expired */
     char operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[LOCK_WORD_BYTES];
-    char holding[LOCK_WORD_BYTES]; /* random; of the one taking that holds it */
-    int64_t age_ns;                /* of its heartbeat by the holder's clock and ours; -1 unknown */
+    char holding[LOCK_WORD_BYTES]; /* random token of this acquisition */
+    int64_t age_ns;                /* our clock minus the heartbeat's timestamp; -1 if unknown */
     uint64_t revision, epoch;      /* 0 none */
-    char why[ERR_TEXT_BYTES];      /* of MISSING and SILENT */
+    char why[ERR_TEXT_BYTES];      /* the cause of MISSING or SILENT */
 };
 
 /*
- * Ask who holds it: reads alone.
+ * Read the lock without changing it.
  *
- * region  by whose connection; by any other while that is down; NULL any.
- * run     whose lock is OURS; NULL: nobody's.
+ * region  whose connection to use, or any other while that is down; NULL for any.
+ * run     the run whose lock counts as OURS; may be NULL.
  */
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err);
 
 struct lock_options {
     struct api *api;    /* outlives the lock */
-    const char *region; /* as lock_read() has it: CONFIG.md `lock.region` */
+    const char *region; /* as for lock_read(); CONFIG.md `lock.region` */
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
 };
 
 /*
- * Take it, and keep it until lock_give(). The same run on the same host takes it back at once: its
- * journal is locked, so its last process is dead. Waits up to LOCK_SILENCE_NS for a holder that may
- * be dead.
+ * Take the lock and hold it until lock_give(). Waits up to LOCK_SILENCE_NS for a holder that may be
+ * dead. The same run on the same host retakes it at once: we hold the journal's file lock, so the
+ * previous process is dead.
  *
- * Returns  ST_OK; ST_REFUSED when another one holds it (err names it) or nothing is permitted;
- *          ST_NOT_FOUND without a bucket; ST_TIMEOUT when it does not take writes; ST_NO_MEMORY.
+ * Returns  ST_OK; ST_REFUSED if another run holds it (err names the run) or the permit is invalid;
+ *          ST_NOT_FOUND without a bucket; ST_TIMEOUT if the bucket accepts no writes; ST_NO_MEMORY.
  */
 enum fs_status lock_take(struct lock **out, const struct lock_options *options, struct err *err);
 
 /*
- * Is it still ours? A heartbeat that the bucket took within the last second answers, else a new one.
+ * Check that the lock is still ours. Writes a heartbeat unless one succeeded within the last
+ * second.
  *
- * Returns  ST_OK; ST_REFUSED when another one has it, for good unless it is followed, and for NULL;
- *          ST_TIMEOUT when the bucket does not say: it may be ours again later.
+ * Returns  ST_OK; ST_REFUSED for NULL, or if another run has it (permanent, except for
+ *          lock_follow()); ST_TIMEOUT if the bucket does not respond, and a later check may
+ *          succeed.
  */
 enum fs_status lock_check(struct lock *lock, struct err *err);
 
 /*
- * The right to go on with a run's fences without its lock. lock_check() reads then. It is ST_REFUSED once
- * another run may have taken some back: one that is no failover, fence, reopen, promote, consumers or
- * rescue, or any while nobody looked for LOCK_SILENCE_NS.
+ * Watch the lock without holding it, so that the watchdog may resend a run's fences. lock_check()
+ * then only reads. It returns ST_REFUSED once another run may have undone fences: after any run
+ * other than failover, fence, reopen, promote, consumers or rescue, or after any run at all if the
+ * lock was not read for LOCK_SILENCE_NS.
  *
- * options  as above; run: whose epoch it is; permit is not asked.
+ * options  run is the run that had this epoch; permit is not used.
  */
 enum fs_status lock_follow(struct lock **out, const struct lock_options *options, uint64_t epoch,
                            struct err *err);
 
 /*
- * Behind that: follow the lock from what it is now. The caller then asks which fences are left.
+ * After such an ST_REFUSED, resume watching from the lock's current state. The caller must then
+ * query which fences remain.
  *
- * Returns  ST_OK; ST_TIMEOUT while such a run still has it, or the bucket does not say; ST_NOT_FOUND
- *          without a bucket.
+ * Returns  ST_OK; ST_TIMEOUT while such a run holds the lock or the bucket does not respond;
+ *          ST_NOT_FOUND without a bucket.
  */
 enum fs_status lock_follow_on(struct lock *lock, struct err *err);
 
 uint64_t lock_epoch(const struct lock *lock);
 
-/* Give it back, when it is still ours, and free it. NULL is fine. */
+/* Release the lock if it is still ours, and free it. NULL is fine. */
 void lock_give(struct lock *lock);
 
-/* Free it and leave it in the bucket: others wait until it has been silent. For a run that stops
- * in the middle and is to go on. */
+/* Free the handle without releasing the lock, for a run that will be resumed. Other runs must wait
+ * until the heartbeat expires. */
 void lock_leave(struct lock *lock);
 
 #endif

@@ -12,8 +12,7 @@
 #include "farshore/actions/api.h"
 
 /*
- * Wait until the mirror hears from its origin with its new replicas, and step its leader down if it
- * does not.
+ * Wait until the scaled-up mirror is in contact with its origin; step its leader down if it is not.
  *
  * Returns  ST_OK; ST_TIMEOUT after 30 s; as api_change().
  */

@@ -29,7 +29,7 @@ enum fs_status move_store_write(struct api *api, const struct permit *permit, co
 
 /* A stream and its mirror. The caller fills in the first four members, and zeroes the rest. */
 struct move_pair {
-    const char *region; /* by whose connection */
+    const char *region; /* whose connection to use */
     const char *account_key, *stream, *mirror;
     struct move_side stream_now, mirror_now; /* their texts are in `texts` */
     struct strbuf texts[4];

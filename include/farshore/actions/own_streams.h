@@ -52,7 +52,7 @@ struct own_streams_options {
     int64_t wait_ns;    /* for a meta leader, and for each stream's leader; 0: 30 s */
 };
 
-/* Their replicas in a region with so many JetStream servers: 1 to 3. */
+/* The replica count (1 to 3) of these streams in a region with this many JetStream servers. */
 unsigned own_streams_replicas(unsigned servers);
 
 /* Append the STREAM.CREATE body of one of them. max_bytes 0: no limit. */

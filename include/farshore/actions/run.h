@@ -1,12 +1,12 @@
 /*
- * run.h - go through a plan's steps: judge, read, send, read back, write down.
+ * run.h - execute a plan's steps: check the guards, read, send, verify, journal.
  *
- * A step that is so already costs no request. After a request the servers are read until it is so;
- * no answer is no outcome. Killed anywhere, the same steps with what the journal tells of them go on
- * to the same end.
+ * A step that is already satisfied sends no request. After a request, the servers are polled until
+ * they show its effect; a missing reply proves nothing. A run that is killed at any point can be
+ * resumed from its journal and reaches the same end state.
  *
- * Thread  the run's own, which waits. Hooks are called on it and on its workers, several at a time.
- * Source  docs/FORMATS.md "Journal"; core/plan_step.h says what "so" means
+ * Thread  the run's own, which blocks. Hooks are called concurrently, on it and on its workers.
+ * Source  docs/FORMATS.md "Journal"; core/plan_step.h defines when a step is satisfied
  */
 #ifndef FARSHORE_ACTIONS_RUN_H
 #define FARSHORE_ACTIONS_RUN_H
@@ -27,8 +27,8 @@
 struct run_news {
     size_t step;
     const struct plan_step *plan;
-    bool has_ended; /* else it begins, or text says how far it is; there is no outcome */
-    bool is_undone; /* it was taken back, and counts as never made; nothing else is told */
+    bool has_ended; /* if false, the step starts or text reports progress; outcome is not set */
+    bool is_undone; /* the step was undone and counts as not started; the rest is not set */
     enum outcome outcome;
     int64_t code; /* the server's err_code; 0 none */
     int64_t took_ns;
@@ -37,17 +37,15 @@ struct run_news {
 
 struct run_hooks {
     void *context;
-    /* Do the guards of this step still hold? Not ST_OK: err says which does not; ST_TIMEOUT: time
-     * alone may mend it. is_of_stream: set if only a stream is in the way. NULL: no guards. */
+    /* Check this step's guards. On failure err names the guard; ST_TIMEOUT means that waiting may
+     * help. *is_of_stream is set if the failure concerns only one stream. NULL: no guards. */
     enum fs_status (*judge)(void *context, size_t step, bool *is_of_stream, struct err *err);
-    /* The same for a step that is about to delete an origin whose region is silent: is it dead? */
+    /* Check that a silent region is really dead, before a step deletes an origin there. */
     enum fs_status (*judge_death)(void *context, size_t step, struct err *err);
-    void (*on_progress)(void *context, const struct run_news *news); /* NULL: nobody listens */
+    void (*on_progress)(void *context, const struct run_news *news); /* may be NULL */
     void (*reached)(void *context, const char *point);               /* as in struct api_right */
-    /*
-     * Do all servers of the zone answer each change's `after`? ST_OK; ST_AGAIN: not yet; ST_UNSUPPORTED: nobody
-     * asks them. text says how many do. NULL: nobody asks.
-     */
+    /* Check that all name servers of the zone return each change's `after`; text says how many do.
+     * Returns ST_OK; ST_AGAIN if not yet; ST_UNSUPPORTED if they are not queried. May be NULL. */
     enum fs_status (*served)(void *context, const struct record_change *changes, size_t count,
                              char *text, size_t text_bytes);
     /* The size of the stream that the step copies; -1, or NULL: unknown. */
@@ -56,14 +54,14 @@ struct run_hooks {
     void (*unfinished)(void *context, const struct plan_step *step, const char *text);
     /* As run_copy_await(), before a step that another machine must not repeat. NULL: no wait. */
     enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
-    /* Leave a keeper behind (keeper.h) and say so in text. NULL: none is left. */
+    /* Start the fence watchdog (keeper.h) and report the result in text. NULL: no watchdog. */
     void (*keep)(void *context, char *text, size_t text_bytes);
 };
 
-/* Who serves DNS records, by its name in the configuration. */
+/* A DNS provider and its name in the configuration. */
 struct run_provider {
     const char *name;
-    struct provider *provider; /* the run's alone as long as it goes on */
+    struct provider *provider; /* used only by the run until it ends */
 };
 
 struct kube_client;
@@ -111,17 +109,16 @@ struct run_options {
     struct run_moves moves;
     const struct journal_state
         *logged;                    /* an interrupted run's, of the same steps; NULL: a new one */
-    const atomic_bool *is_stopping; /* set: stop after the steps in progress; NULL never */
-    int64_t
-        max_wait_ns; /* how long a run that has sent something waits for guards that time mends */
-    const struct run_provider *providers; /* of the flips among the steps */
+    const atomic_bool *is_stopping; /* set it to stop after the steps in progress; may be NULL */
+    int64_t max_wait_ns; /* how long a run that has sent a request waits for guards to pass */
+    const struct run_provider *providers; /* for the DNS flip steps */
     size_t provider_count;
-    const char *operator_; /* who stands in their comments; NULL unknown */
+    const char *operator_; /* named in the comments of DNS changes; NULL if unknown */
     struct run_kubernetes kubernetes;
     const struct run_custom *custom; /* run_custom.h; NULL: no command or HTTP step can run */
     struct run_hooks hooks;
     bool has_no_system_account; /* steps check what the account can see, and not each server */
-    bool is_aborting; /* of an interrupted switchover: only give a stream that is on its way back */
+    bool is_aborting; /* abort an interrupted switchover: only restore a half-moved stream */
     const char *const
         *skips; /* streams (stream_ref.h) whose steps are left out; the run stays open */
     size_t skip_count;
@@ -130,7 +127,7 @@ struct run_options {
 enum run_result {
     RESULT_DONE,
     RESULT_STOPPED,
-    RESULT_REFUSED, /* and no request of the run ever left */
+    RESULT_REFUSED, /* stopped before any request was sent */
 };
 extern const struct name_table names_run_result;
 
@@ -140,22 +137,23 @@ struct run_report {
     char text[ERR_TEXT_BYTES];
 };
 
-/* Can each of them be made by this program? Ask before the run begins. ST_UNSUPPORTED names one. */
+/*
+ * Before a run, check that this build can execute every step. ST_UNSUPPORTED: err names the step.
+ */
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err);
 
-/*
- * Go through the steps. Ends the journal when all are done, or when nothing was ever sent; a run that
- * stopped in between stays open there, to go on or to be given up.
- */
+/* Execute the steps. The journal is ended if all are done or nothing was ever sent. Otherwise it
+ * stays open, so that the run can be resumed or abandoned. */
 void run_steps(const struct run_options *options, struct run_report *report);
 
 /*
- * Only read what became of an interrupted run's UNSURE steps: what is so is DONE from then on. Nothing is
- * sent; lock, skip, patience and the judge are not used, is_stopping ends it. The run stays open, and the report STOPPED.
+ * Check the UNSURE steps of an interrupted run, and mark the satisfied ones DONE. Sends no change
+ * and ignores the lock, skips, max_wait_ns and guards; is_stopping ends it early. The run stays
+ * open, and the result is STOPPED.
  */
 void run_reread(const struct run_options *options, struct run_report *report);
 
-/* The stream that a step's id names, so many bytes of it; NULL: it is about none, but about a server or all. */
+/* The stream name within a step id, and its length. NULL if the step is not about one stream. */
 const char *run_stream_of(const char *id, size_t *length);
 
 /* Is the step about the stream that this reference (stream_ref.h) names? */

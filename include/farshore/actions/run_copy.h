@@ -1,11 +1,11 @@
 /*
- * run_copy.h - what others may know of a run: its journal's copy, and how far it is.
+ * run_copy.h - publish a run's journal and progress for other consoles.
  *
- * A thread beside the run sends both to the lock's region: the journal's bytes, piece by piece, into the
- * stream FARSHORE_JOURNAL, and the newest state over the one before it in the key `run` of the
- * bucket FARSHORE_STATE. Only the steps that must not run twice wait for it. What is not taken is tried again, and the run goes on.
+ * A background thread sends both to the lock region: the journal, piece by piece, to the stream
+ * FARSHORE_JOURNAL, and the latest state to the key `run` of the bucket FARSHORE_STATE. Failed
+ * writes are retried while the run continues. Only steps that must not run twice wait for the copy.
  *
- * Thread  any may call run_copy_state() and run_copy_error(); begin and end are the run's.
+ * Thread  any may call run_copy_state() and run_copy_error(); the run's thread begins and ends it.
  * Source  docs/FORMATS.md "The copy"
  */
 #ifndef FARSHORE_ACTIONS_RUN_COPY_H
@@ -18,7 +18,7 @@
 
 struct run_copy;
 
-/* All of it outlives the copy. */
+/* Everything that this points to must outlive the copy. */
 struct run_copy_options {
     struct api *api;
     const struct permit *permit;
@@ -32,7 +32,7 @@ struct run_copy_options {
 enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_options *options,
                               struct err *err);
 
-/* The run's present state, a text; one that did not leave yet is replaced. NULL copy is fine. */
+/* Queue the run's current state, replacing any that is not sent yet. copy may be NULL. */
 void run_copy_state(struct run_copy *copy, const char *text);
 
 /*
@@ -42,7 +42,7 @@ void run_copy_state(struct run_copy *copy, const char *text);
  */
 enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err);
 
-/* Why the journal is not copied now; false while it is. NULL copy: false. */
+/* True if copying is failing; out then receives the reason. False if copy is NULL. */
 bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes);
 
 /*
@@ -53,12 +53,11 @@ bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes);
 enum fs_status run_copy_end(struct run_copy *copy, struct err *err);
 
 /*
- * Put the last word over the state of a run that nobody makes any more. Another run's state stays.
+ * Publish the final state of a run that is no longer running. Another run's state is left alone.
+ * Only api, permit, region and run of the options are used.
  *
- * Of options only api, permit, region and run are looked at.
- *
- * Returns  ST_OK: no other state of this run stands there now; ST_TIMEOUT when nobody took it, ST_REFUSED
- *          without a permit, ST_INVALID, ST_NO_MEMORY.
+ * Returns  ST_OK: the key holds no older state of this run; ST_TIMEOUT if the write was not
+ *          acknowledged; ST_REFUSED without a permit; ST_INVALID; ST_NO_MEMORY.
  */
 enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
                                    struct err *err);

@@ -41,7 +41,7 @@ struct run_custom {
     enum fs_status (*open)(void *context, const struct plan_step *step, struct custom_call **out,
                            struct err *err);
     void (*close)(struct custom_call *call);
-    /* What the operator said about the step when resuming the run. */
+    /* The operator's decision on the step when resuming the run. */
     enum custom_decision (*decision)(void *context, const struct plan_step *step);
 };
 

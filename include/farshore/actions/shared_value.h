@@ -1,7 +1,7 @@
 /*
- * shared_value.h - change what others read in a key of the bucket FARSHORE_STATE, over what stands there.
+ * shared_value.h - compare-and-set updates of the values that consoles share (FARSHORE_STATE).
  *
- * Thread  any but the loop's: calls wait.
+ * Thread  any but the event loop's, because calls block.
  * Source  docs/FORMATS.md "State bucket"
  */
 #ifndef FARSHORE_ACTIONS_SHARED_VALUE_H
@@ -13,8 +13,8 @@
 #include "farshore/actions/api.h"
 
 enum shared_key {
-    SHARED_KEY_RUN,  /* "run": how far the newest run is */
-    SHARED_KEY_ENDS, /* "ends": where returned streams ended */
+    SHARED_KEY_RUN,  /* "run": the progress of the latest run */
+    SHARED_KEY_ENDS, /* "ends": last sequences of returned streams before the outage */
     SHARED_KEY_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
     SHARED_KEY_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
     SHARED_KEY_MOVES, /* "moves": the streams whose moves are unfinished */
@@ -22,23 +22,23 @@ enum shared_key {
 
 const char *shared_subject(enum shared_key key);
 
-#define JOURNAL_SUBJECT_PREFIX "farshore.journal." /* and a run's id: the copy of its journal */
+#define JOURNAL_SUBJECT_PREFIX "farshore.journal." /* + run id: the copy of that run's journal */
 
 struct shared_value {
     struct api *api;
     const struct permit *permit;
     const char *region; /* that has the lock; NULL any */
     enum shared_key key;
-    /* Append the new value; old is empty where there is none. False: it stays as it is. */
+    /* Append the new value to out; old is empty if there is none. Return false to write nothing. */
     bool (*make)(void *context, const char *old, size_t old_bytes, struct strbuf *out);
     void *context;
 };
 
 /*
- * Read the value, make a new one of it, write that over it. When somebody wrote in between, again.
+ * Read the value, pass it to make(), and write the result. Retries after a concurrent write.
  *
- * Returns  ST_OK; ST_TIMEOUT when nobody told or took it, ST_REFUSED without a permit, ST_INVALID,
- *          ST_NO_MEMORY.
+ * Returns  ST_OK; ST_TIMEOUT if the read or the write got no reply; ST_REFUSED without a permit;
+ *          ST_INVALID; ST_NO_MEMORY.
  */
 enum fs_status shared_value_change(const struct shared_value *value, struct err *err);
 

@@ -1,9 +1,9 @@
 /*
- * tail.h - what a fenced stream has that its successor lacks, looked at without changing anything.
+ * tail.h - read the tail: the messages of a fenced stream that the promoted stream lacks.
  *
- * A plan's step COPY names the two. The servers keep a consumer for it while it is read.
+ * A plan's COPY step names both streams. Nothing changes, apart from a temporary consumer.
  *
- * Thread  any but the loop's, unless it does not run: calls wait, for minutes where streams are long.
+ * Thread  any but that of a running event loop: calls block, for minutes on long streams.
  * Source  docs/OPERATIONS.md "Reconcile"
  */
 #ifndef FARSHORE_ACTIONS_TAIL_H
@@ -13,15 +13,15 @@
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
 
-/* Count it. out is filled in any case, with `why` unless ST_OK; tail_end() frees it. */
+/* Count the tail. out is always filled, with `why` on failure; free it with tail_end(). */
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out);
 void tail_end(struct plan_tail *tail);
 
 /*
- * Give each message that the successor lacks to put, in order, as one line of JSON with its line feed.
+ * Call put for each message of the tail, in order, with one line of JSON including its line feed.
  *
- * count    of those that were given.
- * Returns  ST_OK; what put returned; else err says what went wrong.
+ * count    receives the number of messages passed to put.
+ * Returns  ST_OK; an error from put; or another error, described in err.
  */
 enum fs_status tail_export(struct api *api, const struct plan_step *step,
                            enum fs_status (*put)(void *context, const char *line, size_t length,

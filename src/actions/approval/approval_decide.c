@@ -15,7 +15,7 @@
 #define READ_NS (6 * NS_PER_S)
 #define ACKNOWLEDGE_NS (20 * NS_PER_S)
 
-/* Say why a stored request takes no decision. */
+/* Report why a stored request no longer accepts a decision. */
 static enum fs_status report_ended(const struct approval_value *value, enum fs_status status,
                                    struct err *err)
 {

@@ -1,8 +1,8 @@
 /*
- * approval_people.c - the names by which a run's operators and the second person are told apart.
+ * approval_people.c - the names that distinguish a run's operators from the second person.
  *
- * Rules: a run is known by all of its operator's names, and a decision by the most specific one. So a
- *        person who uses sudo or FARSHORE_OPERATOR on only one side is still recognised.
+ * Rules: a run is known by all of its operator's names, and a decision by the most specific one. So
+ *        a person who uses sudo or FARSHORE_OPERATOR on only one side is still recognised.
  * See:   docs/APPROVALS.md
  */
 #include <stdlib.h>
@@ -67,7 +67,7 @@ void approval_list_operators(const struct run_options *options, const struct jou
     }
 }
 
-/* A journal that cannot take this takes no intent either, so the run stops at its first change. */
+/* Errors are ignored: if this write fails, so does the next intent, which stops the run. */
 static void journal_operators(const struct run_options *options, size_t index)
 {
     const struct journal_step *step =

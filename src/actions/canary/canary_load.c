@@ -132,7 +132,8 @@ static void note_delivery(struct canary_load *load, uint64_t number)
     pthread_mutex_unlock(&load->mutex);
 }
 
-/* One pull request, until a status message or silence ends it. An error: the bulk is broken. */
+/* Send one pull request and consume until a status message or a timeout. After an error the caller
+ * must reopen the bulk. */
 static enum fs_status pull(struct canary_load *load, struct bulk *bulk, const char *stream)
 {
     struct err err = {0};
@@ -250,7 +251,7 @@ static void count(struct canary_load *load, struct canary_counts *out)
     pthread_mutex_unlock(&load->mutex);
 }
 
-/* Both threads have ended. */
+/* Count the stored copies of each message. Call it only after both threads have ended. */
 static enum fs_status read_copies(struct canary_load *load, struct err *err)
 {
     char subject[64];

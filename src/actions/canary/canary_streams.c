@@ -20,7 +20,7 @@
 #define NAME_BYTES 256
 #define ACK_WAIT_NS (5 * NS_PER_S)
 
-/* Pause; false when the time is over. */
+/* Pause, and return false if the deadline has passed. */
 static bool may_retry(int64_t until_ns)
 {
     static const struct timespec pause = {0, 200 * NS_PER_MS};

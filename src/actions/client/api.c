@@ -1,11 +1,12 @@
 /*
- * api.c - requests to the servers that wait for their answer, and the one way to change anything.
+ * api.c - blocking requests to the NATS servers, and their connections.
  *
- * Why:   a run is a list of steps, and reads best as one.
- * How:   one link for each login. A request waits on a queue of its own, so any number of threads may send.
- * Rules: a message that never left changed nothing, nor did one that the server denied; every other silence is
- *        UNKNOWN. A server that knows no meta leader says so by itself: the leader may be there, and has a
- *        moment to answer.
+ * Why:   blocking calls let a run be written as a plain list of steps.
+ * How:   one link for each login. Each request has its own queue, so any number of threads may
+ *        send.
+ * Rules: a request that was never sent, or was denied, changed nothing; any other missing reply is
+ *        UNKNOWN. A "no meta leader" error is only one server's view, so the real leader gets one
+ *        more second to reply.
  * See:   include/farshore/actions/api.h; api_judge.c
  */
 #include "farshore/actions/api.h"
@@ -24,12 +25,12 @@
 
 #define MAX_MSGS 16384
 #define MAX_BYTES (256 * 1024 * 1024)
-#define IDENTITY_HISTORY 1024 /* requests about accounts whose replies still count */
+#define IDENTITY_HISTORY 1024 /* recent account lookups whose replies are still accepted */
 #define CLOSE_MS 500
-#define LOOK_NS (60 * NS_PER_MS) /* between two looks at what a request without an answer did */
-#define FIRST_LOOK_NS (4 * NS_PER_MS)     /* where none is expected; it doubles up to LOOK_NS */
-#define OTHERS_NS NS_PER_S                /* for the leader's answer behind it */
-#define NEVER_STORED "999999999999999999" /* as the last sequence: none has it (ARCHITECTURE.md) */
+#define POLL_NS (60 * NS_PER_MS)          /* between is_seen() polls while no reply has come */
+#define FIRST_POLL_NS (4 * NS_PER_MS)     /* if no reply is expected; doubles up to POLL_NS */
+#define LEADER_REPLY_NS NS_PER_S          /* wait for the leader's reply after API_LEADERLESS */
+#define NEVER_STORED "999999999999999999" /* an expected last sequence that never matches */
 
 /* ---- connections ---- */
 
@@ -97,7 +98,9 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
         .inbox_token = OPERATOR_INBOX_TOKEN,
         .max_msgs = MAX_MSGS,
         .max_bytes = MAX_BYTES,
-        /* A server that sends a snapshot sees no interest in a wildcard: it would wait for 2 s. */
+        /*
+         * A server that sends a snapshot does not count a wildcard as interest, and would wait 2 s.
+         */
         .takes_deliveries = true,
         .handler = {.on_reply = api_on_identity_reply, .on_state = on_state, .on_error = on_error},
         .context = pool,
@@ -161,7 +164,7 @@ void api_reply_end(struct api_reply *reply)
     *reply = (struct api_reply){0};
 }
 
-/* Under the mutex; false when the time is over. */
+/* Call it with the mutex held. Returns false at the deadline. */
 bool api_wait_until(struct api_pool *pool, int64_t until_ns)
 {
     const struct timespec until = {(time_t)(until_ns / NS_PER_S), (long)(until_ns % NS_PER_S)};
@@ -185,7 +188,7 @@ static void set_unsent(struct api_reply *reply, const char *why, const char *det
     (void)snprintf(reply->text, sizeof(reply->text), "nothing was sent: %s%.250s", why, detail);
 }
 
-/* Of several replies the best counts: one server that did it is enough. True when it is the last. */
+/* Of several replies, a success wins over any error. Returns true if no more are awaited. */
 static bool take_reply(struct pending_request *pending, const struct nats_event *event)
 {
     struct api_reply *reply = pending->reply;
@@ -202,8 +205,8 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
         reply->status = event->status;
     }
     reply->stored_seq = event->stored_seq;
-    if (!is_gathered) { /* only API_LEADERLESS is not the last */
-        int64_t others_ns = event->mono_ns + OTHERS_NS;
+    if (!is_gathered) { /* after API_LEADERLESS, wait briefly for another reply */
+        int64_t others_ns = event->mono_ns + LEADER_REPLY_NS;
         pending->until_ns = others_ns < pending->until_ns ? others_ns : pending->until_ns;
         strbuf_reset(&reply->body);
     }
@@ -257,14 +260,14 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
     const struct api_request *request = pending->request;
     struct api_reply *reply = pending->reply;
     bool is_seen = false;
-    int64_t pause_ns = request->expects_silence ? FIRST_LOOK_NS : LOOK_NS;
+    int64_t pause_ns = request->expects_silence ? FIRST_POLL_NS : POLL_NS;
     enum fs_status status = ST_OK;
     reply->outcome = OUTCOME_UNKNOWN;
     while (status != ST_IO) {
         struct nats_event *event = NULL;
-        int64_t look_ns = request->is_seen != NULL ? clock_mono_ns() + pause_ns : INT64_MAX;
-        int64_t until_ns = look_ns < pending->until_ns ? look_ns : pending->until_ns;
-        /* A reply that arrived during the read that saw the change still wins. */
+        int64_t poll_ns = request->is_seen != NULL ? clock_mono_ns() + pause_ns : INT64_MAX;
+        int64_t until_ns = poll_ns < pending->until_ns ? poll_ns : pending->until_ns;
+        /* If is_seen() succeeded, still prefer a reply that arrived in the meantime. */
         status = nats_queue_next(pending->queue, is_seen ? 0 : until_ns, &event);
         if (status == ST_OK) {
             bool is_decided = take_event(pending, event);
@@ -276,7 +279,7 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
             break;
         } else {
             is_seen = request->is_seen(request->context);
-            pause_ns = 2 * pause_ns < LOOK_NS ? 2 * pause_ns : LOOK_NS;
+            pause_ns = 2 * pause_ns < POLL_NS ? 2 * pause_ns : POLL_NS;
         }
     }
     if (is_seen) {
@@ -304,7 +307,7 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
         .replies = request->is_unanswered ? NATS_REPLIES_NONE : NATS_REPLIES_MANY,
         .timeout_ns = wait_ns};
     enum fs_status status = ST_REFUSED;
-    /* Held until the request is queued, so that a reconnect cannot put it into another account. */
+    /* Hold the mutex until the request is queued, so that a reconnect cannot change its account. */
     pthread_mutex_lock(&api->pool->mutex);
     struct api_link *link =
         api_await_link(api, request->region, request->is_system, clock_mono_ns() + wait_ns);

@@ -17,9 +17,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define AGAIN_NS (300 * NS_PER_MS) /* between two requests about one connection */
-#define PATIENCE_NS (5 * NS_PER_S) /* of api_accounts(): for connecting, and again for an answer */
-#define FIRST_NS (2 * NS_PER_S)    /* for a connection that is only being made; once */
+#define RETRY_NS (300 * NS_PER_MS) /* between two requests about one connection */
+/* api_accounts() waits this long to connect, and again for a reply */
+#define IDENTIFY_TIMEOUT_NS (5 * NS_PER_S)
+#define FIRST_CONNECT_NS (2 * NS_PER_S) /* one-time wait for a connection's first attempt */
 
 /* ---- establishing accounts ---- */
 
@@ -58,7 +59,8 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply)
     pthread_mutex_unlock(&pool->mutex);
 }
 
-/* The mutex is released meanwhile: the reply's hook takes it. What is lost is sent again. */
+/* Releases the mutex while sending, because the reply hook takes it. identify() resends lost
+ * requests. */
 static void send_identity_request(struct api_pool *pool, struct api_link *by,
                                   struct identity_tag tag, const char *subject, const char *body)
 {
@@ -69,8 +71,9 @@ static void send_identity_request(struct api_pool *pool, struct api_link *by,
     pthread_mutex_lock(&pool->mutex);
 }
 
-/* Every system login asks: one may lack the permission, or the route to that server. */
-static void look_up(struct api_pool *pool, struct api_link *link)
+/* Send CONNZ on every system login of the region: one may lack the permission or a route to that
+ * server. */
+static void send_connz(struct api_pool *pool, struct api_link *link)
 {
     const struct identity_tag tag = {link, link->identity.search};
     struct strbuf body;
@@ -101,28 +104,28 @@ static void identify(struct api_pool *pool)
             identity->search = ++pool->last_search;
             identity->first_ns = now_ns;
         }
-        identity->due_ns = now_ns + AGAIN_NS;
+        identity->due_ns = now_ns + RETRY_NS;
         identity->was_looked_up = !is_first;
         if (!identity->is_denied) {
             send_identity_request(pool, link, (struct identity_tag){link, identity->search},
                                   ACCOUNT_USER_INFO, NULL);
         }
         if (!is_first) {
-            look_up(pool, link);
+            send_connz(pool, link);
         }
     }
 }
 
-/* Wait for news, at most until the next request is due. False when the time is over. */
-static bool wait_a_moment(struct api_pool *pool, int64_t until_ns)
+/* Wait for a change, at most until the next request is due. Returns false at the deadline. */
+static bool wait_for_change(struct api_pool *pool, int64_t until_ns)
 {
-    int64_t next_ns = clock_mono_ns() + AGAIN_NS / 3;
+    int64_t next_ns = clock_mono_ns() + RETRY_NS / 3;
     return api_wait_until(pool, next_ns < until_ns ? next_ns : until_ns) || next_ns < until_ns;
 }
 
 /* ---- choosing a connection ---- */
 
-/* The region itself, or NULL, which means any, when it has no login of that use. */
+/* Returns region, or NULL (any region) if it has no login for that use. */
 static const char *region_with(const struct api_pool *pool, const char *region, enum api_use use)
 {
     for (size_t i = 0; i < pool->link_count && region != NULL; i++) {
@@ -186,7 +189,7 @@ struct api_link *api_await_link(const struct api *api, const char *region, bool 
         }
         link = api_find_link(api, region, is_system);
         if (link != NULL && !api_is_ready(api, link)) {
-            has_time = wait_a_moment(api->pool, until_ns);
+            has_time = wait_for_change(api->pool, until_ns);
             link = api_find_link(api, region, is_system);
         }
     }
@@ -228,12 +231,12 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
 }
 
 /*
- * farshore's own streams live in one region, and every region's servers lead there. After a switchover the
- * usual region may be the one that dies. src/feeds/kv/own_route.c does the same for readers.
+ * farshore's own streams are stored in one region but reachable through any. After a switchover,
+ * the usual region may be the one that fails. src/feeds/kv/own_route.c does the same for readers.
  */
 const char *api_route_to(struct api *api, const char *region)
 {
-    int64_t until_ns = clock_mono_ns() + FIRST_NS;
+    int64_t until_ns = clock_mono_ns() + FIRST_CONNECT_NS;
     pthread_mutex_lock(&api->pool->mutex);
     struct api_link *own = region != NULL ? api_find_link(api, region, false) : NULL;
     while (own != NULL && !own->is_up && !own->is_awaited && own->status.reason[0] == '\0' &&
@@ -272,13 +275,15 @@ static bool is_pending(const struct api_pool *pool, const struct api_link *link)
 {
     int64_t now_ns = clock_mono_ns();
     if (!link->is_up) {
-        return link->status.reason[0] == '\0' && now_ns < pool->opened_ns + PATIENCE_NS;
+        return link->status.reason[0] == '\0' && now_ns < pool->opened_ns + IDENTIFY_TIMEOUT_NS;
     }
     return !is_known(link) &&
-           (link->identity.search == 0 || now_ns < link->identity.first_ns + PATIENCE_NS);
+           (link->identity.search == 0 || now_ns < link->identity.first_ns + IDENTIFY_TIMEOUT_NS);
 }
 
-/* The region whose logins stand for all: the wanted one, unless only another one is reachable. */
+/*
+ * The region whose logins api_accounts() reports: the wanted one, unless only another is reachable.
+ */
 static const char *counting_region(const struct api_pool *pool, const char *wanted)
 {
     const char *other = NULL;
@@ -326,7 +331,7 @@ void api_accounts(struct api *api, const char *region, struct api_accounts *out)
     strbuf_init(&out->keys, alloc_heap());
     pthread_mutex_lock(&pool->mutex);
     for (identify(pool); is_any_pending(pool, region); identify(pool)) {
-        (void)wait_a_moment(pool, INT64_MAX);
+        (void)wait_for_change(pool, INT64_MAX);
     }
     region = counting_region(pool, region);
     for (size_t i = 0; i < pool->link_count; i++) {

@@ -1,9 +1,8 @@
 /*
- * api_gate.c - the one way to send what changes anything: by NATS, or by whoever else takes requests.
+ * api_gate.c - the gate that every change passes, whether it is a NATS request or not.
  *
- * Why:   permit, lock and journal stand before every change, whatever it changes and by whom.
- * How:   the right is asked for before the intent is written, and again once the disk has it. Then the sender
- *        sends once, and what came of it is written down.
+ * How:   check the permit and the lock, journal the intent, and check both again once it is on
+ *        disk. Then send the request once, and journal its result.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api.c
  */
 #include "api_impl.h"
@@ -63,7 +62,8 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
                                     .code = reply->code,
                                     .text = reply->text,
                                     .took_ns = reply->took_ns};
-    if (status == ST_REFUSED || status == ST_TIMEOUT) { /* by api_check_request() */
+    /* from the checks above, never from send() */
+    if (status == ST_REFUSED || status == ST_TIMEOUT) {
         answer = (struct journal_answer){
             .outcome = OUTCOME_REFUSED,
             .text =
@@ -75,7 +75,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
     return status;
 }
 
-/* ---- by NATS ---- */
+/* ---- NATS requests ---- */
 
 struct request {
     struct api *api;

@@ -1,6 +1,5 @@
 /*
- * api_impl.h - how a request leaves, for api_change() and for the lock, which cannot wait for itself;
- * and the connections, for what travels beside requests (bulk.c).
+ * api_impl.h - internals of the API client: its connections, the change gate, and ungated sending.
  */
 #ifndef FARSHORE_ACTIONS_API_IMPL_H
 #define FARSHORE_ACTIONS_API_IMPL_H
@@ -13,14 +12,14 @@
 
 #define REGION_BYTES 64
 
-/* Which account a connection is in, and the search for it; zeroed when the connection changes. */
+/* A connection's account and the state of its lookup. Zeroed when the connection changes. */
 struct api_identity {
     struct account_id account; /* key "": not known */
     uint64_t search;           /* identifies the requests about this connection; 0: none was sent */
-    int64_t first_ns, due_ns;  /* when the first request left, and the next one does */
+    int64_t first_ns, due_ns;  /* when the first request was sent, and when the next is due */
     bool is_denied;            /* the server denies it USER.INFO */
     bool has_user_info;        /* the server answered USER.INFO */
-    bool was_looked_up;        /* by CONNZ */
+    bool was_looked_up;        /* CONNZ was sent */
 };
 
 struct api_pool;
@@ -33,7 +32,7 @@ struct api_link {
     struct nats_link_status status;
     bool is_up;
     bool is_inbox_denied; /* no reply can reach it */
-    bool is_awaited;      /* by api_route_to(): not again */
+    bool is_awaited;      /* api_route_to() has had its one wait for this link */
     struct api_identity identity;
 };
 
@@ -45,10 +44,10 @@ struct api {
     enum plan_kind kind;
 };
 
-/* Who takes the deliveries to one inbox, on any connection. */
+/* The thread that owns one delivery inbox, across all connections. */
 struct api_inbox {
     pthread_t thread;
-    size_t users;    /* bulks of that thread; 0: it is free */
+    size_t users;    /* open bulks of that thread; 0 if the inbox is free */
     bool is_retired; /* parts of an abandoned snapshot may still arrive */
 };
 
@@ -63,22 +62,28 @@ struct api_pool {
     struct api_flight *flights; /* shared reads that have not ended */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     struct api first;   /* the other handles are listed after it */
-    struct api nowhere; /* of no account */
+    struct api nowhere; /* a handle that matches no account and sends nothing */
     size_t link_count;
     struct api_link links[];
 };
 
-/* Send whatever it is and wait. Rules are the callers': api.c, lock.c, bulk.c,
- * stream_reader.c, canary_load.c, own_streams.c and shared_value.c alone. */
+/*
+ * Send any request and wait, without the gate's checks. Only api.c, lock.c, bulk.c,
+ * stream_reader.c, canary_load.c, own_streams.c and shared_value.c may call it; they apply their
+ * own rules.
+ */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
-/* api_shared.c: the same for a read with is_shared. */
+/* api_shared.c: as api_send(), for a read with is_shared. */
 enum fs_status api_send_shared(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
 
-/* A request as the journal has it, and who sends it: once, and fills in the reply. Unless ST_OK nothing was sent;
- * never ST_REFUSED or ST_TIMEOUT, which are the gate's own. */
+/*
+ * A change as it is journaled, and the function that sends it once and fills in the reply. Unless
+ * send() returns ST_OK, nothing was sent. It must not return ST_REFUSED or ST_TIMEOUT: those are
+ * reserved for the gate.
+ */
 struct api_passing {
     const char *region, *subject, *body;
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
@@ -86,24 +91,23 @@ struct api_passing {
     bool is_nats; /* subject and body are a NATS request; a limited permit allows no other kind */
 };
 
-/* The gate before each change: api_change() for what is no request of NATS. Returns as that one. */
+/* The gate: api_change() for any transport. Returns as api_change(). */
 enum fs_status api_pass(const struct api_right *right, const struct api_passing *passing,
                         struct api_reply *reply, struct err *err);
 
-/*
- * By whose connection to ask for farshore's own streams: the region's, or NULL, any that is up, when that one
- * is not. Waits for it once, for 2 s at most.
- */
+/* The region to send requests for farshore's own streams through: `region`, or NULL (any) if its
+ * connection is down and another is up. The first call waits up to 2 s for the connection. */
 const char *api_route_to(struct api *api, const char *region);
 
-/* Another region than this one whose connection is up; NULL none. What one region's gateways do not reach the
- * other's own servers may answer. */
+/*
+ * Another region whose connection is up, or NULL. Its servers may reply when the gateways are cut.
+ */
 const char *api_route_beside(struct api *api, const char *region);
 
 /* Fill outcome, code and text from an answer's body. */
 void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 
-/* Does the subject only ask? */
+/* True if the subject is a known read-only request. */
 bool api_is_reading(const char *subject);
 
 /* ---- api_step.c ---- */
@@ -115,26 +119,26 @@ void api_note_denial(struct api *api, const char *why);
 
 /* ---- for bulk.c; under the mutex ---- */
 
-/* The connection for a request of this handle: a ready one, else one that may become so; NULL none. */
+/* The connection for this handle: a ready one, else one that may become ready, else NULL. */
 struct api_link *api_find_link(const struct api *api, const char *region, bool is_system);
-/* May a request of this handle leave on it now? */
+/* True if a request of this handle can be sent on the link now. */
 bool api_is_ready(const struct api *api, const struct api_link *link);
-/* api_find_link(), after waiting at most until then for it to be ready. */
+/* As api_find_link(), but waits up to until_ns for the link to be ready. */
 struct api_link *api_await_link(const struct api *api, const char *region, bool is_system,
                                 int64_t until_ns);
-/* Why no request can leave on what api_await_link() gave. */
+/* Describe why the link from api_await_link() is not ready. */
 void api_why_unready(const struct api *api, const struct api_link *link, bool is_system, char *out,
                      size_t out_bytes);
 /* api_account.c: the client's hook for replies about a connection's account. Takes the mutex. */
 void api_on_identity_reply(void *context, const struct nats_reply *reply);
-/* Wait for news; false when the time is over. */
+/* Wait for pool->changed. Returns false at the deadline. */
 bool api_wait_until(struct api_pool *pool, int64_t until_ns);
-/* The right to send, with the lock and the permit of this moment. Not under the mutex. */
+/* Check that the permit and the lock allow a change now. Do not hold the mutex. */
 enum fs_status api_check_right(const struct api_right *right, struct err *err);
 /* The same for one NATS request, which a limited permit may allow too. subject NULL: for any change. */
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
                                  const char *body, struct err *err);
-/* Tell who listens that a change got there. */
+/* Call the right->reached test hook, if it is set. */
 void api_reach(const struct api_right *right, const char *point);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * api_judge.c - what an answer says: done, refused, and in which words.
+ * api_judge.c - parse a JetStream API reply, and explain its error code.
  *
- * Why:   "err_code 10118" helps nobody at night. Each code that a server may answer to what farshore
- *        asks has a sentence of its own: what it means here, and what to do.
+ * Why:   "err_code 10118" means nothing to an on-call engineer. Each code that farshore can receive
+ *        has a message with its meaning here and the remedy.
  * See:   server/errors.json of nats-server; tests/unit/actions/client/test_api_judge.c
  */
 #include <stdio.h>
@@ -14,8 +14,8 @@
 
 static const struct {
     int64_t code;
-    const char *sentence;
-} sentences[] = {
+    const char *message;
+} error_messages[] = {
     {10003, "the server does not understand the request"},
     {10005, "no server can host the stream; a server that just started is available after a "
             "minute: try again"},
@@ -118,9 +118,9 @@ static const struct {
 
 const char *api_error_text(int64_t code)
 {
-    for (size_t i = 0; i < ARRAY_COUNT(sentences); i++) {
-        if (sentences[i].code == code) {
-            return sentences[i].sentence;
+    for (size_t i = 0; i < ARRAY_COUNT(error_messages); i++) {
+        if (error_messages[i].code == code) {
+            return error_messages[i].message;
         }
     }
     return NULL;
@@ -149,10 +149,10 @@ static void read_error(struct json_reader *in, void *target)
     reply->outcome = OUTCOME_REFUSED;
     reply->code = error.code;
     reply->status = error.status > 0 && error.status < 1000 ? (int)error.status : 0;
-    const char *sentence = api_error_text(reply->code);
+    const char *message = api_error_text(reply->code);
     (void)snprintf(reply->text, sizeof(reply->text), "%s%s%s%s",
-                   sentence == NULL ? "the server refused: " : sentence,
-                   sentence == NULL ? "" : " (", error.description, sentence == NULL ? "" : ")");
+                   message == NULL ? "the server refused: " : message, message == NULL ? "" : " (",
+                   error.description, message == NULL ? "" : ")");
 }
 
 void api_parse_reply(struct api_reply *reply, const char *body, size_t length)
@@ -164,20 +164,20 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length)
     (void)json_decode(json_span(body, length), fields, reply);
 }
 
-/* What farshore asks, and no more. A subject that ends in '.' stands for all behind it. */
+/* Lists only the reads that farshore needs. An entry that ends in '.' is a prefix. */
 bool api_is_reading(const char *subject)
 {
-    static const char *const questions[] = {
+    static const char *const read_subjects[] = {
         "$JS.API.INFO",           "$JS.API.STREAM.NAMES",    "$JS.API.STREAM.LIST",
         "$JS.API.STREAM.INFO.",   "$JS.API.STREAM.MSG.GET.", "$JS.API.DIRECT.GET.",
         "$JS.API.CONSUMER.INFO.", "$JS.API.CONSUMER.NAMES.", "$JS.API.CONSUMER.LIST.",
         "$SYS.REQ.USER.INFO",     "$SYS.REQ.SERVER.PING",    "$SYS.REQ.SERVER.PING.",
         "$SYS.REQ.ACCOUNT.PING.",
     };
-    for (size_t i = 0; i < ARRAY_COUNT(questions); i++) {
-        size_t length = strlen(questions[i]);
-        bool is_prefix = questions[i][length - 1] == '.';
-        if (strncmp(subject, questions[i], length) == 0 &&
+    for (size_t i = 0; i < ARRAY_COUNT(read_subjects); i++) {
+        size_t length = strlen(read_subjects[i]);
+        bool is_prefix = read_subjects[i][length - 1] == '.';
+        if (strncmp(subject, read_subjects[i], length) == 0 &&
             (is_prefix ? subject[length] != '\0' : subject[length] == '\0')) {
             return true;
         }

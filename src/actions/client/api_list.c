@@ -67,7 +67,7 @@ static bool add_name(struct listing *listing, const char *name)
     return true;
 }
 
-/* The row of an offline consumer has its name only in its config, and an ephemeral one's perhaps not at all. */
+/* An offline consumer's row has its name only in its config; an ephemeral one's may have none. */
 static void put_row(struct listing *listing, struct json_span row)
 {
     char name[NAME_BYTES] = "";
@@ -92,8 +92,8 @@ static void put_missing(struct listing *listing, const char *name)
 }
 
 /* verb: "LIST" or "NAMES". */
-static enum fs_status ask_page(const struct listing *listing, const char *verb, uint64_t offset,
-                               struct api_reply *reply)
+static enum fs_status query_page(const struct listing *listing, const char *verb, uint64_t offset,
+                                 struct api_reply *reply)
 {
     char subject[NATS_SUBJECT_BYTES];
     char body[48];
@@ -112,7 +112,7 @@ static enum fs_status ask_page(const struct listing *listing, const char *verb, 
 static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *has_more)
 {
     struct api_reply reply = {0};
-    enum fs_status status = ask_page(listing, "LIST", offset, &reply);
+    enum fs_status status = query_page(listing, "LIST", offset, &reply);
     struct json_span page = json_span_buf(&reply.body);
     uint64_t count = 0;
     for (struct json_list rows = json_list(page, "consumers"); json_list_object(&rows); count++) {
@@ -129,8 +129,9 @@ static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *
     return status;
 }
 
-/* One that no page had. "Not found" is not believed: a server that lost a consumer's state says so, too. */
-static void take_one(struct listing *listing, const char *name)
+/* Query a consumer that no page listed. "Not found" is not trusted: a server that lost a consumer's
+ * state replies that, too. */
+static void query_unlisted_consumer(struct listing *listing, const char *name)
 {
     char subject[NATS_SUBJECT_BYTES + NAME_BYTES];
     struct api_reply reply = {0};
@@ -152,7 +153,7 @@ static enum fs_status take_unlisted(struct listing *listing)
     for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
         struct api_reply reply = {0};
         uint64_t before = offset;
-        status = ask_page(listing, "NAMES", offset, &reply);
+        status = query_page(listing, "NAMES", offset, &reply);
         struct json_span page = json_span_buf(&reply.body);
         total = json_u64(page, "total");
         for (struct json_list names = json_list(page, "consumers"); json_list_string(&names);
@@ -161,7 +162,7 @@ static enum fs_status take_unlisted(struct listing *listing)
             (void)json_get_text(names.item, "", name, sizeof(name));
             size_t at = 0;
             if (!find_name(listing, name, &at)) {
-                take_one(listing, name);
+                query_unlisted_consumer(listing, name);
             }
         }
         if (status == ST_OK && (total > CONSUMERS_MOST || (offset == before && offset < total))) {

@@ -24,7 +24,7 @@
 
 #define TEXTS 4 /* of a row: region, account, server id and permissions */
 
-static const char *keep(struct api_permissions *out, const char *text, size_t length)
+static const char *store_text(struct api_permissions *out, const char *text, size_t length)
 {
     return out->texts[out->text_count++] = strndup(text, length);
 }
@@ -37,15 +37,16 @@ struct query_tag {
 static bool add_row(struct api_permissions *out, const struct api_link *link)
 {
     struct login_permissions *row = &out->rows[out->count++];
-    row->region = keep(out, link->region, REGION_BYTES);
+    row->region = store_text(out, link->region, REGION_BYTES);
     if (link->use == API_USE_APP) {
-        row->account_key = keep(out, link->identity.account.key, ACCOUNT_BYTES);
+        row->account_key = store_text(out, link->identity.account.key, ACCOUNT_BYTES);
         row->is_first = link->position == 0;
     }
     return row->region != NULL && (link->use != API_USE_APP || row->account_key != NULL);
 }
 
-/* Under the mutex. An older server would leave the system login's request unanswered, too. */
+/* Call it with the mutex held. The system login is queried only if the application logins show that
+ * the servers support USER.INFO; an older server would not reply. */
 static bool send_queries(struct api_pool *pool, struct nats_queue *queue,
                          struct api_permissions *out)
 {
@@ -66,7 +67,7 @@ static bool send_queries(struct api_pool *pool, struct nats_queue *queue,
             return false;
         }
         const struct query_tag tag = {
-            row, keep(out, link->status.server_id, sizeof(link->status.server_id))};
+            row, store_text(out, link->status.server_id, sizeof(link->status.server_id))};
         if (tag.server_id == NULL) {
             return false;
         }
@@ -89,7 +90,7 @@ static void take_replies(struct nats_queue *queue, struct api_permissions *out)
         struct json_span publish = permission_read(json_span(event->bytes, event->length));
         if (publish.length > 0 &&
             !account_is_from_other_server(event->bytes, event->length, tag.server_id)) {
-            out->rows[tag.row].publish = keep(out, publish.text, publish.length);
+            out->rows[tag.row].publish = store_text(out, publish.text, publish.length);
         }
         free(event);
     }

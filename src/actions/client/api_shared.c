@@ -1,10 +1,10 @@
 /*
- * api_shared.c - one request for all threads that ask the same question at the same time.
+ * api_shared.c - merge identical concurrent reads into one request.
  *
- * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and those cost the servers as
- *        much for one stream as for all.
- * Rules: unless it says otherwise, a thread only joins a request that has not left yet, so its answer is never
- *        older than its question. The next request leaves when the one before it has ended.
+ * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and those cost
+ *        the servers as much for one stream as for all.
+ * Rules: without may_have_left, a thread joins only a request that is not sent yet, so the reply is
+ *        never older than the call. The next request is sent when the previous one has ended.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api_shared.c
  */
 #include <stdlib.h>
@@ -39,7 +39,7 @@ static struct api_flight *find_flight(const struct api *api, const struct api_re
     return NULL;
 }
 
-/* Called and left with the mutex held. */
+/* Call it with the mutex held; it is released during the request. */
 static void send_flight(struct api *api, struct api_flight *flight)
 {
     struct api_pool *pool = api->pool;

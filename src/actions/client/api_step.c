@@ -11,7 +11,7 @@
 #include "api_impl.h"
 #include "farshore/base/text.h"
 
-/* The handle like this one, which is created on first use. */
+/* The pool's handle that equals `wanted`; it is created on first use. */
 static struct api *find_handle(const struct api *wanted)
 {
     struct api_pool *pool = wanted->pool;
@@ -74,7 +74,7 @@ enum fs_status api_check_subject(struct api *api, const char *subject, struct er
                    name_of(&names_plan_kind, api->kind), subject);
 }
 
-/* Of the last request that this thread sent for a step. */
+/* Whether this thread's last request for a step was denied. */
 static _Thread_local struct {
     const struct api_pool *pool;
     enum plan_kind kind;

@@ -1,12 +1,12 @@
 /*
- * bulk.c - parts of snapshots on their way, both ways, beside the requests of api.c.
+ * bulk.c - transfer snapshot chunks and other message flows over the connections of api.c.
  *
- * Why:   a request has one answer; a snapshot has thousands of parts, each to be acknowledged, or the
- *        server gives up after 2 s.
- * How:   a stream queue (nats_queue.h), behind checks of what may be published. Snapshots and fetched
- *        messages come to one of the link's delivery inboxes, which one thread has at a time.
- * Rules: a part that could not be kept, or a connection that broke, breaks the bulk: nobody may take
- *        what is left of it for the whole.
+ * Why:   a snapshot has thousands of chunks, and the server gives up if one is not acknowledged
+ *        within 2 s.
+ * How:   a stream queue (nats_queue.h), plus checks on what may be published. Snapshots and fetched
+ *        messages arrive in one of the link's delivery inboxes, each owned by one thread at a time.
+ * Rules: a dropped chunk or a broken connection fails the whole bulk, so that a partial transfer is
+ *        never taken as complete.
  * See:   bulk.h; step_snapshot.c
  */
 #include "bulk.h"
@@ -20,8 +20,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
 
-#define PART_BYTES 1000000 /* 128 KiB take 20 times as long: the server pauses after each window */
-#define BESIDE_BYTES 8192  /* of a server's max_payload, for headers */
+#define PART_BYTES 1000000 /* 128 KiB is 20 times slower: the server pauses after each window */
+#define HEADER_RESERVE_BYTES 8192           /* of max_payload, reserved for headers */
 #define INBOXES (NATS_DELIVERY_INBOXES / 2) /* for readers, and as many for snapshots */
 
 struct bulk {
@@ -33,9 +33,9 @@ struct bulk {
 };
 
 /*
- * Under the mutex: wait for an inbox. A thread that has one keeps to it, so it never waits for a second.
- * Readers have inboxes of their own, because a status of an old pull request would abort a snapshot.
- * Returns NULL if all are retired.
+ * Wait for an inbox, with the mutex held; NULL if all are retired. A thread reuses the inbox it
+ * has, so it never waits for a second. Readers have separate inboxes, because a late status message
+ * of a pull request would abort a snapshot.
  */
 static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
 {
@@ -63,7 +63,9 @@ static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
     }
 }
 
-/* Under the mutex. It waits only for the account of a connection that is up. */
+/*
+ * Call it with the mutex held. Waits for a link's account to be identified, but not for a connect.
+ */
 static struct api_link *link_of(const struct api *api, const char *region)
 {
     struct api_link *link = api_find_link(api, region, false);
@@ -165,9 +167,9 @@ size_t bulk_payload(struct api *api, const char *region)
 size_t bulk_most(const struct bulk *bulk)
 {
     pthread_mutex_lock(&bulk->api->pool->mutex);
-    int64_t most = bulk->link->status.max_payload - BESIDE_BYTES;
+    int64_t most = bulk->link->status.max_payload - HEADER_RESERVE_BYTES;
     pthread_mutex_unlock(&bulk->api->pool->mutex);
-    return most >= PART_BYTES || most < BESIDE_BYTES ? PART_BYTES : (size_t)most;
+    return most >= PART_BYTES || most < HEADER_RESERVE_BYTES ? PART_BYTES : (size_t)most;
 }
 
 enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,

@@ -1,9 +1,9 @@
 /*
- * bulk.h - messages that answer no request: the parts of a snapshot that comes, or of one that goes;
- * those of a stream that is read, and the acknowledgements of many that are published.
+ * bulk.h - message flows beyond request and reply: snapshot chunks in both directions, the messages
+ * of a stream being read, and the acks of pipelined publishes.
  *
- * A bulk is an inbox of its own on a region's connection. What arrives waits in it until it is taken,
- * so that whoever writes it to a disk holds up neither the connection nor the lock's heartbeat.
+ * A bulk is a private inbox on a region's connection. It queues what arrives, so that a slow disk
+ * write stalls neither the connection nor the lock's heartbeat.
  *
  * Thread  one run's.
  */
@@ -22,37 +22,37 @@ struct bulk;
  *          ST_NO_MEMORY. */
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err);
 void bulk_close(struct bulk *bulk);
-/* Parts of its snapshot may still arrive, and do not name their stream: no other snapshot gets its inbox. */
+/* Never reuse this inbox: chunks of the abandoned snapshot may still arrive, and do not name their
+ * stream. */
 void bulk_retire_inbox(struct bulk *bulk);
 
-/* One that reads a stream: its parts have subjects and headers. */
+/* Open a bulk for reading a stream: its messages keep their subjects and headers. */
 enum fs_status bulk_open_reader(struct api *api, const char *region, struct bulk **out,
                                 struct err *err);
-/* One that publishes: up to `numbers` messages wait for their acknowledgement. */
+/* Open a bulk for publishing, with up to `numbers` unacknowledged messages. */
 enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
                                 struct bulk **out, struct err *err);
 
-/* The subject that a request names for a snapshot's parts. */
+/* The inbox subject, for the deliver_subject of a snapshot request. */
 const char *bulk_inbox(const struct bulk *bulk);
 
 /*
- * Ask for a snapshot. A question like others, but for its answer, which goes where the request says:
- * ST_INVALID, and nothing was sent, unless that is this bulk.
+ * Request a snapshot. ST_INVALID, with nothing sent, unless deliver_subject is this bulk's inbox.
  */
 enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
                             struct api_reply *reply, struct err *err);
 
-/* What a region's servers take as one message, in bytes; 0 while it is not connected. */
+/* The max_payload of a region's server, in bytes; 0 while it is not connected. */
 size_t bulk_payload(struct api *api, const char *region);
 
-/* Most bytes of one part, both ways: servers are slow with small ones. */
+/* The largest chunk size in bytes, for both directions. Small chunks make servers slow. */
 size_t bulk_most(const struct bulk *bulk);
 
 /*
- * The next part; free() it.
+ * Wait for the next message; the caller frees it.
  *
- * Returns  ST_OK; ST_TIMEOUT; ST_IO when the connection broke since it was opened, or had no memory
- *          for a part: then one is missing. ST_REFUSED when the server denied a message of this bulk.
+ * Returns  ST_OK; ST_TIMEOUT; ST_IO if a message may be missing, because the connection broke or
+ *          memory ran out; ST_REFUSED if the server denied a publish of this bulk.
  */
 enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                          struct err *err);
@@ -61,26 +61,26 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
 enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err);
 
 /*
- * Send a part of what api_change() began; answers come into the bulk.
+ * Send one chunk of a restore that api_change() began. Replies arrive in the bulk.
  *
- * subject  as the server told it; ST_INVALID for one that takes no restore.
- * right    asked again for each part.
- * length   not 0: an empty one ends the restore, which is a change of its own.
+ * subject  from the server's reply; ST_INVALID if it is not a restore subject.
+ * right    checked again for each chunk.
+ * length   not 0: an empty chunk ends the restore, and must go through api_change().
  */
 enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const char *subject,
                          const char *bytes, size_t length, struct err *err);
 
-/* Have a consumer of ours send messages here. */
+/* Send a pull request to one of farshore's consumers; the messages arrive in this bulk. */
 enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
                          const char *body, struct err *err);
 
 /*
- * Publish one message of many that are one change: the intent is the caller's, who asks for the right to
- * it, too. Its reply is this bulk's. On a way that stands still one may be dropped: then no later one is sent, and
- * no reply comes.
+ * Publish one of many messages that form one change. The caller journals the intent and checks the
+ * right. The ack arrives in this bulk. A stalled connection may drop a message; then no later one
+ * is sent, and no ack comes.
  *
- * number   of its acknowledgement's part.
- * Returns  ST_OK; ST_INVALID for a subject of the servers' own; ST_REFUSED, ST_FULL: nothing left.
+ * number   identifies the ack.
+ * Returns  ST_OK; ST_INVALID for a $JS or $SYS subject; ST_REFUSED or ST_FULL: nothing was sent.
  */
 enum fs_status bulk_publish(struct bulk *bulk, const struct nats_outgoing *message, uint64_t number,
                             struct err *err);

@@ -1,12 +1,12 @@
 /*
- * lock.c - take the lock, keep it by heartbeats, notice when it is gone.
+ * lock.c - take the lock, renew it with heartbeats, and detect its loss.
  *
- * Why:   two operators on two machines must not act at once, also when each sees half of the world.
- * How:   every write names the revision that it replaces: of two writers one is refused. A write
- *        without an answer may have landed; reading tells, for each taking has a random word.
- * Rules: who is not sure that the lock is ours sends nothing. Taking wants a permit; keeping and
- *        giving back do not.
- * See:   include/farshore/actions/lock.h; api_change() asks before each request
+ * Why:   two operators on two machines must never act at once, even during a network partition.
+ * How:   every write is a compare-and-set on the revision. A write without a reply may have been
+ *        stored; a read settles that, because each acquisition has a random token.
+ * Rules: no change is sent unless the lock is known to be ours. Taking it needs a permit; renewing
+ *        and releasing do not.
+ * See:   include/farshore/actions/lock.h; api_change() checks the lock before each request
  */
 #include "farshore/actions/lock.h"
 
@@ -29,11 +29,12 @@
 #include "farshore/core/json_out.h"
 #include "lock_impl.h"
 
-#define FRESH_NS NS_PER_S             /* a heartbeat so young answers for the lock */
-#define FORGOTTEN_NS (600 * NS_PER_S) /* a heartbeat as old as that is nobody's */
-#define STILL_NS (2 * LOCK_BEAT_NS) /* unless our clock is wrong: then the next one comes by then */
-#define LOOK_NS (500 * NS_PER_MS)
-#define AGAIN_NS (100 * NS_PER_MS)
+#define FRESH_NS NS_PER_S             /* a heartbeat this recent proves that the lock is ours */
+#define ABANDONED_NS (600 * NS_PER_S) /* a heartbeat this old is probably abandoned */
+#define ABANDONED_WATCH_NS                                                                         \
+    (2 * LOCK_BEAT_NS) /* then watch only this long, in case our clock is wrong */
+#define POLL_NS (500 * NS_PER_MS)
+#define RETRY_NS (100 * NS_PER_MS)
 #define TRIES 5
 
 struct lock {
@@ -44,12 +45,11 @@ struct lock {
     struct api *api;
     char region[LOCK_WORD_BYTES], operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES],
         run[LOCK_WORD_BYTES], holding[LOCK_WORD_BYTES];
-    bool is_followed; /* it is not held: only who has it is looked at */
+    bool is_followed; /* only watched, not held (lock_follow()) */
     uint64_t revision, epoch;
-    int64_t moved_ns; /* of one that is followed: when its revision was another one last */
-    int64_t
-        confirmed_ns; /* when the last write that was taken left; of one that follows: its last look */
-    char lost[ERR_TEXT_BYTES / 2]; /* to whom; "" it is ours */
+    int64_t changed_ns;            /* if followed: when the revision last changed */
+    int64_t confirmed_ns;          /* when the last successful write, or read if followed, began */
+    char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
 };
 
 static void pause_ns(int64_t ns)
@@ -76,7 +76,7 @@ static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)
     json_close(&json, '}');
 }
 
-/* One write over our revision. ST_REFUSED: another revision stands there. */
+/* One compare-and-set write. ST_REFUSED: the key has another revision. */
 static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
 {
     char number[NUMBER_TEXT_BYTES];
@@ -111,7 +111,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
     return status;
 }
 
-static void lose(struct lock *lock, const struct lock_view *to)
+static void mark_lost(struct lock *lock, const struct lock_view *to)
 {
     if (to->holding[0] == '\0') {
         text_copy(lock->lost, sizeof(lock->lost), "the lock was lost: its key is empty");
@@ -122,8 +122,9 @@ static void lose(struct lock *lock, const struct lock_view *to)
 }
 
 /*
- * Write until it is taken, or is known to be another's. What we wrote without hearing of it moves
- * our own revision on; a replica that is behind may tell an old one, so it is asked again.
+ * Write the lock, retrying conflicts until the key is known to have another holder. A conflict may
+ * come from our own unacknowledged write, whose revision we then adopt. A lagging replica may
+ * return an old revision, so that read is repeated.
  */
 static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
 {
@@ -139,19 +140,19 @@ static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
             return err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view.why);
         }
         if (view.revision > lock->revision && strcmp(view.holding, lock->holding) != 0) {
-            lose(lock, &view);
+            mark_lost(lock, &view);
             return err_set(err, ST_REFUSED, "%s", lock->lost);
         }
         if (view.revision > lock->revision) {
             lock->revision = view.revision;
         } else {
-            pause_ns(AGAIN_NS);
+            pause_ns(RETRY_NS);
         }
     }
     return err_set(err, ST_TIMEOUT, "cannot determine which run holds the lock");
 }
 
-static void *keep(void *context)
+static void *run_heartbeat(void *context)
 {
     struct lock *lock = context;
     pthread_mutex_lock(&lock->mutex);
@@ -185,13 +186,13 @@ static bool may_take(const struct lock *lock, const struct lock_view *view, uint
                      int64_t seen_ns)
 {
     bool is_ours = strcmp(view->run, lock->run) == 0 && strcmp(view->host, lock->host) == 0;
-    int64_t needed_ns = view->age_ns > FORGOTTEN_NS ? STILL_NS : LOCK_SILENCE_NS;
+    int64_t needed_ns = view->age_ns > ABANDONED_NS ? ABANDONED_WATCH_NS : LOCK_SILENCE_NS;
     bool is_still =
         seen_ns != 0 && view->revision == seen_revision && clock_boot_ns() - seen_ns >= needed_ns;
     return !view->is_held || is_ours || is_still;
 }
 
-static enum fs_status look(struct lock *lock, struct lock_view *view, struct err *err)
+static enum fs_status read_view(struct lock *lock, struct lock_view *view, struct err *err)
 {
     enum fs_status status = lock_read(lock->api, region_of(lock), lock->run, view, err);
     if (status != ST_OK) {
@@ -214,7 +215,7 @@ static enum fs_status take(struct lock *lock, const struct permit *permit, struc
     int tries = 0;
     for (;;) {
         enum fs_status status = permit_check_valid(permit, err);
-        status = status == ST_OK ? look(lock, &view, err) : status;
+        status = status == ST_OK ? read_view(lock, &view, err) : status;
         if (status != ST_OK) {
             return status;
         }
@@ -223,12 +224,12 @@ static enum fs_status take(struct lock *lock, const struct permit *permit, struc
             status = put(lock, true, tries < TRIES ? NULL : err);
             if (status == ST_OK) {
                 lock->epoch = lock->revision;
-                return put(lock, true, err); /* so that others read the epoch */
+                return put(lock, true, err); /* write again to publish the epoch */
             }
             if (tries++ == TRIES) {
                 return status;
             }
-            lock->lost[0] = '\0'; /* another one was faster, or the replica behind: look again */
+            lock->lost[0] = '\0'; /* we lost a race, or read a lagging replica: read again */
             continue;
         }
         if (seen_ns == 0) {
@@ -239,7 +240,7 @@ static enum fs_status take(struct lock *lock, const struct permit *permit, struc
             (view.age_ns >= 0 && view.age_ns < 2 * LOCK_BEAT_NS)) {
             return refuse(&view, err);
         }
-        pause_ns(LOOK_NS);
+        pause_ns(POLL_NS);
     }
 }
 
@@ -250,7 +251,7 @@ static void destroy(struct lock *lock)
     free(lock);
 }
 
-static struct lock *make(const struct lock_options *options)
+static struct lock *create_lock(const struct lock_options *options)
 {
     pthread_condattr_t clock;
     struct lock *lock = calloc(1, sizeof(*lock));
@@ -276,14 +277,14 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
         return err_set_errno(err, ST_IO, errno, "cannot read random numbers");
     }
-    struct lock *lock = make(options);
+    struct lock *lock = create_lock(options);
     if (lock == NULL) {
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
     enum fs_status status = take(lock, options->permit, err);
     if (status == ST_OK) {
-        status = thread_start(&lock->thread, keep, lock, err);
+        status = thread_start(&lock->thread, run_heartbeat, lock, err);
         lock->has_thread = status == ST_OK;
     }
     if (status != ST_OK) {
@@ -299,7 +300,7 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
 enum fs_status lock_follow(struct lock **out, const struct lock_options *options, uint64_t epoch,
                            struct err *err)
 {
-    struct lock *lock = make(options);
+    struct lock *lock = create_lock(options);
     if (lock == NULL) {
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
@@ -309,7 +310,7 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
     return ST_OK;
 }
 
-/* A run's id names its verb. These take no fence back. */
+/* True if the verb in this run id never undoes a fence. */
 static bool leaves_fences(const char *run)
 {
     static const char *const verbs[] = {"-failover-",  "-fence-",  "-reopen-", "-promote-",
@@ -322,30 +323,28 @@ static bool leaves_fences(const char *run)
     return false;
 }
 
-static enum fs_status look_on(struct lock *lock, struct lock_view *view, struct err *err)
+static enum fs_status read_followed(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    enum fs_status status = look(lock, view, err);
-    if (status == ST_OK && (lock->moved_ns == 0 || view->revision != lock->revision)) {
+    enum fs_status status = read_view(lock, view, err);
+    if (status == ST_OK && (lock->changed_ns == 0 || view->revision != lock->revision)) {
         lock->revision = view->revision;
-        lock->moved_ns = clock_boot_ns();
+        lock->changed_ns = clock_boot_ns();
     }
     return status;
 }
 
-/*
- * Others may have taken the lock one after the other while nobody looked, and only the last is seen: who
- * was away for longer than a holder may be silent goes on only with its own epoch.
- */
+/* A read shows only the latest holder. After LOCK_SILENCE_NS without a read, other runs may have
+ * come and gone unseen, so any other run's epoch is refused, whatever its verb. */
 static enum fs_status check_followed(struct lock *lock, struct err *err)
 {
     struct lock_view view;
     int64_t now = clock_boot_ns();
     bool was_away = lock->confirmed_ns == 0 || now - lock->confirmed_ns >= LOCK_SILENCE_NS;
-    enum fs_status status = look_on(lock, &view, err);
+    enum fs_status status = read_followed(lock, &view, err);
     if (status != ST_OK) {
         return status == ST_NOT_FOUND ? ST_REFUSED : status;
     }
-    bool is_own = strcmp(view.run, lock->run) == 0; /* interrupted and gone on with */
+    bool is_own = strcmp(view.run, lock->run) == 0; /* the same run, resumed */
     if (view.epoch != lock->epoch && !is_own && (was_away || !leaves_fences(view.run))) {
         return err_set(err, ST_REFUSED, "the lock was taken by %s on %s, run %s", view.operator_,
                        view.host, view.run);
@@ -359,9 +358,9 @@ enum fs_status lock_follow_on(struct lock *lock, struct err *err)
 {
     struct lock_view view;
     pthread_mutex_lock(&lock->mutex);
-    enum fs_status status = look_on(lock, &view, err);
+    enum fs_status status = read_followed(lock, &view, err);
     if (status == ST_OK && view.is_held && !leaves_fences(view.run) &&
-        clock_boot_ns() - lock->moved_ns < LOCK_SILENCE_NS) {
+        clock_boot_ns() - lock->changed_ns < LOCK_SILENCE_NS) {
         status = err_set(err, ST_TIMEOUT, "run %s holds the lock", view.run);
     }
     if (status == ST_OK) {

@@ -1,5 +1,5 @@
 /*
- * lock_impl.h - the lock's place and text, for its reader and its holder.
+ * lock_impl.h - the lock's stream, subject and value format, shared by lock.c and lock_read.c.
  */
 #ifndef FARSHORE_ACTIONS_LOCK_IMPL_H
 #define FARSHORE_ACTIONS_LOCK_IMPL_H
@@ -10,9 +10,9 @@
 
 #define LOCK_STREAM "KV_FARSHORE_LOCK"
 #define LOCK_SUBJECT "$KV.FARSHORE_LOCK.lock"
-#define LOCK_WAIT_NS (2 * INT64_C(1000000000)) /* for an answer of the bucket */
+#define LOCK_WAIT_NS (2 * INT64_C(1000000000)) /* reply timeout */
 
-/* Fill out from the key's text; revision and age_ns -1 were set. */
+/* Fill out from the key's value. The caller has set out->revision, and out->age_ns to -1. */
 void lock_decode(struct lock_view *out, const char *text, size_t length, const char *run);
 
 #endif

@@ -36,8 +36,9 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
 }
 
 /*
- * Nobody takes a direct get where there is no stream, but neither behind a server that has just started
- * and found no other yet. Servers of 2.9 say nothing at all. The meta leader knows.
+ * Query the meta leader whether the bucket exists. A direct get cannot show that: "no responders"
+ * also comes from a server that has just started and has no peers yet, and 2.9 does not reply at
+ * all.
  */
 static bool is_missing(struct api *api, const char *region)
 {
@@ -66,7 +67,7 @@ enum fs_status lock_read(struct api *api, const char *region, const char *run,
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         out->revision = reply.stored_seq;
         lock_decode(out, reply.body.text, reply.body.length, run);
-    } else if (reply.status == 404) { /* the bucket is there, the key never was */
+    } else if (reply.status == 404) { /* the bucket exists, but the key was never written */
         out->state = LOCK_FREE;
     } else {
         bool is_gone =

@@ -90,7 +90,7 @@ static bool pause_before(int64_t until_ns)
 
 /* ---- reading ---- */
 
-/* Returns whether the stream takes writes: it has a leader, or its server is in no cluster. */
+/* True if the stream accepts writes: it has a leader, or its server is not clustered. */
 static bool read_placement(const struct strbuf *info, struct own_stream_report *report)
 {
     struct json_span reply = json_span_buf(info);
@@ -101,7 +101,7 @@ static bool read_placement(const struct strbuf *info, struct own_stream_report *
     return !json_has(reply, "cluster") || json_get(reply, "cluster.leader").length > strlen("\"\"");
 }
 
-/* One STREAM.INFO. Returns whether the stream exists and takes writes. */
+/* Send one STREAM.INFO. True if the stream exists and accepts writes. */
 static bool read_once(struct api *api, const char *region, enum own_stream which,
                       struct own_stream_report *report)
 {
@@ -129,7 +129,7 @@ static bool read_once(struct api *api, const char *region, enum own_stream which
     return has_leader;
 }
 
-/* The meta group may be electing a leader: the old one was in the region that died. */
+/* Retries, because the meta group may be replacing a leader that was in the failed region. */
 static void read_until_known(struct api *api, const char *region, enum own_stream which,
                              int64_t until_ns, struct own_stream_report *report)
 {
@@ -210,7 +210,7 @@ enum fs_status own_streams_read(const struct own_streams_options *options,
 
 /* ---- creating ---- */
 
-/* The gate. */
+/* The gate for creates: it checks the permit, and sends only configs from own_stream_table. */
 static enum fs_status send_create(const struct own_streams_options *options,
                                   const struct permit *permit, enum own_stream which,
                                   int64_t max_bytes, struct api_reply *reply, struct err *err)
@@ -251,7 +251,7 @@ static bool should_retry(enum own_stream which, const struct api_reply *reply, i
            pause_before(until_ns);
 }
 
-/* Read back until the stream has a leader. After a clear refusal one look is enough. */
+/* Poll until the stream has a leader. After a definite refusal, one read is enough. */
 static void read_back(const struct own_streams_options *options, enum own_stream which,
                       const struct api_reply *reply, struct own_stream_report *report)
 {

@@ -1,5 +1,5 @@
 /*
- * permit.c - the right to send what changes servers.
+ * permit.c - permission to change servers, obtained by typing the confirmation phrase.
  *
  * See:   include/farshore/actions/permit.h
  */
@@ -14,7 +14,7 @@
 
 struct permit {
     atomic_bool is_revoked;
-    int64_t until_ns; /* asleep or awake; 0 for ever */
+    int64_t until_ns; /* boot clock, which counts suspend; 0 if it never expires */
     bool is_canary;
 };
 

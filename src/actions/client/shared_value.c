@@ -1,8 +1,8 @@
 /*
- * shared_value.c - what others read: the one way out for it, and how a key is changed over what stands there.
+ * shared_value.c - publish farshore's shared state, and update its keys by compare-and-set.
  *
- * Why:   several may have something to say by the same key, and none may take another one's words away.
- * How:   a write names the sequence of what was read; who is refused for that reads again.
+ * Why:   several processes may write the same key, and none may overwrite another's update.
+ * How:   a write names the sequence that was read; on a conflict, the writer reads again.
  * See:   include/farshore/actions/shared_value.h; tests/unit/actions/executor/test_run_copy.c
  */
 #include "farshore/actions/shared_value.h"
@@ -18,17 +18,17 @@
 #define ANSWER_NS NS_PER_S
 #define TRIES 8
 #define NOT_FOUND 404
-#define WROTE_SEQUENCE 10071 /* somebody did in between */
-#define WROTE_SUBJECT 10164
+#define CODE_WRONG_SEQUENCE 10071 /* this code and the next mean a concurrent write */
+#define CODE_WRITE_IN_PROGRESS 10164
 
 #define SUBJECT "$KV.FARSHORE_STATE."
-#define ASKED "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." SUBJECT
+#define DIRECT_GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." SUBJECT
 static const struct {
-    const char *subject, *asked;
+    const char *subject, *get_subject;
 } keys[] = {
-    [SHARED_KEY_RUN] = {SUBJECT "run", ASKED "run"},
-    [SHARED_KEY_ENDS] = {SUBJECT "ends", ASKED "ends"},
-    [SHARED_KEY_MOVES] = {SUBJECT "moves", ASKED "moves"},
+    [SHARED_KEY_RUN] = {SUBJECT "run", DIRECT_GET "run"},
+    [SHARED_KEY_ENDS] = {SUBJECT "ends", DIRECT_GET "ends"},
+    [SHARED_KEY_MOVES] = {SUBJECT "moves", DIRECT_GET "moves"},
     [SHARED_KEY_DNS] = {JOURNAL_SUBJECT_PREFIX "dns",
                         "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." JOURNAL_SUBJECT_PREFIX "dns"},
     [SHARED_KEY_APPROVAL] = {"$KV.FARSHORE_LOCK.approval",
@@ -39,9 +39,9 @@ const char *shared_subject(enum shared_key key)
     return keys[key].subject;
 }
 
-/* ---- the one way out ---- */
+/* ---- publishing ---- */
 
-static bool may_be_told(const char *subject)
+static bool is_shared_subject(const char *subject)
 {
     size_t length = strlen(JOURNAL_SUBJECT_PREFIX);
     for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
@@ -57,7 +57,7 @@ enum fs_status api_publish(struct api *api, const struct permit *permit,
                            const struct api_request *request, struct api_reply *reply,
                            struct err *err)
 {
-    if (!may_be_told(request->subject)) {
+    if (!is_shared_subject(request->subject)) {
         return err_set(err, ST_INVALID, "%s is not a subject for farshore's shared state",
                        request->subject);
     }
@@ -65,9 +65,9 @@ enum fs_status api_publish(struct api *api, const struct permit *permit,
     return status == ST_OK ? api_send(api, request, reply, err) : status;
 }
 
-/* ---- over what stands there ---- */
+/* ---- compare-and-set ---- */
 
-/* ST_AGAIN: somebody else wrote. */
+/* ST_AGAIN: another process wrote the key first. */
 static enum fs_status write_over(const struct shared_value *value, const char *text, uint64_t seq,
                                  struct err *err)
 {
@@ -83,7 +83,8 @@ static enum fs_status write_over(const struct shared_value *value, const char *t
                                         .wait_ns = ANSWER_NS};
     enum fs_status status = api_publish(value->api, value->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        bool is_overtaken = reply.code == WROTE_SEQUENCE || reply.code == WROTE_SUBJECT;
+        bool is_overtaken =
+            reply.code == CODE_WRONG_SEQUENCE || reply.code == CODE_WRITE_IN_PROGRESS;
         status = err_set(err, is_overtaken ? ST_AGAIN : ST_TIMEOUT, "%s", reply.text);
     }
     api_reply_end(&reply);
@@ -95,7 +96,7 @@ static enum fs_status change_once(const struct shared_value *value, struct err *
     struct api_reply reply = {0};
     struct strbuf text;
     const struct api_request request = {.region = api_route_to(value->api, value->region),
-                                        .subject = keys[value->key].asked,
+                                        .subject = keys[value->key].get_subject,
                                         .wait_ns = ANSWER_NS};
     strbuf_init(&text, alloc_heap());
     enum fs_status status = api_read(value->api, &request, &reply, err);
@@ -128,7 +129,7 @@ enum fs_status shared_value_change(const struct shared_value *value, struct err 
         if (status != ST_AGAIN) {
             return status;
         }
-        (void)nanosleep(&pause, NULL); /* a replica that is behind tells the old one again */
+        (void)nanosleep(&pause, NULL); /* a lagging replica would return the old value again */
         status = ST_OK;
     }
     return status == ST_OK ? ST_TIMEOUT : status;

@@ -14,32 +14,31 @@
 #include "run_graph.h"
 #include "run_kube.h"
 
-#define CHECK_TIMEOUT_NS                                                                           \
-    (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
+#define CHECK_TIMEOUT_NS (5 * INT64_C(1000000000)) /* how long a check may get no response */
 
-/* Consumer steps that failed, and that the run went on without. */
+/* Consumer steps that failed, and that the run continued without. */
 struct run_postponed {
     size_t *steps, count;
-    size_t timeouts;             /* of those */
+    size_t timeouts;             /* how many of them timed out */
     size_t untried;              /* later steps that were left out because of them */
-    char reason[ERR_TEXT_BYTES]; /* of the first */
+    char reason[ERR_TEXT_BYTES]; /* why the first one failed */
 };
 
-/* What became of a stream that stopped between its fence and its promotion. */
+/* The result of rolling back a stream that stopped between its fence and its promotion. */
 enum run_rollback {
     ROLLBACK_NONE,   /* it did not stop there, or its region is dead */
-    ROLLBACK_DONE,   /* the origin or its successor accepts writes */
-    ROLLBACK_FAILED, /* neither does */
+    ROLLBACK_DONE,   /* the origin or the promoted stream accepts writes */
+    ROLLBACK_FAILED, /* neither stream accepts writes */
 };
 
-/* It belongs to the worker that runs the lane's present batch. */
+/* The state of a lane (run_graph.h), owned by the worker that runs its current batch. */
 struct run_lane {
     struct step_value *values; /* read at earlier steps */
-    size_t stopped;            /* the step at which it was left; RUN_NONE: it goes on */
-    bool has_sent;             /* in this process */
-    bool has_failed;           /* at that step; else it was skipped, or the run stopped */
+    size_t stopped;            /* the step at which it stopped; RUN_NONE if it has not */
+    bool has_sent;             /* it sent a request in this process */
+    bool has_failed;           /* that step failed; else it was skipped, or the run stopped */
     enum run_rollback rollback;
-    char *reason, *note; /* of the failure and of the rollback; NULL none */
+    char *reason, *note; /* failure and rollback messages; NULL if none */
 };
 
 struct executor {
@@ -47,29 +46,31 @@ struct executor {
     struct run_report *report;
     struct run_graph graph;
     struct run_lane *lanes;
-    size_t rescue;            /* the plan's rescue step; RUN_NONE */
-    atomic_bool has_sent;     /* a request of this run left, also before an interruption */
-    atomic_bool asks_origins; /* a plan of minutes ago knows their configs; until one is silent */
+    size_t rescue;        /* the plan's rescue step; RUN_NONE */
+    atomic_bool has_sent; /* this run sent a request, possibly before it was resumed */
+    atomic_bool
+        rereads_origins; /* resumed run: reread origins' configs, until one does not reply */
 
     pthread_mutex_t mutex;
     struct run_postponed postponed;
-    size_t skipped;      /* steps */
+    size_t skipped;      /* number of skipped steps */
     size_t failed_lanes; /* not counting RUN_LANE */
-    size_t timeouts;     /* lanes that failed slowly since a step last succeeded */
+    size_t timeouts;     /* lanes that timed out since a step last succeeded */
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
     struct run_kube kube;
 
     pthread_mutex_t announce_mutex;
-    bool is_announced;    /* dead servers are said to be there, for the fences: to be taken back */
-    int64_t announced_ns; /* when that was said last; 0 not by this process */
+    /* dead servers are announced as online for the fences; withdraw this later */
+    bool is_announced;
+    int64_t announced_ns; /* time of the last announcement; 0 if not by this process */
 
     pthread_mutex_t moves_mutex;
-    bool has_records; /* the servers have those of this run's moves */
+    bool has_records; /* this run's move records are stored on the servers */
 
     pthread_mutex_t rescue_mutex;
     int64_t rescued_ns; /* when the meta group's quorum was rescued; 0 unknown */
-    int64_t checked_ns; /* when a worker last made sure of it; 0 never */
+    int64_t checked_ns; /* when a worker last verified the quorum; 0 never */
 };
 
 /* ---- run.c ---- */
@@ -89,7 +90,7 @@ void run_stages(struct executor *exec);
 /* ---- run_step.c ---- */
 
 enum run_step_end {
-    STEP_END_OK,          /* also a consumer that was postponed */
+    STEP_END_OK,          /* also for a postponed consumer step */
     STEP_END_INTERRUPTED, /* it was only waiting when the run was asked to stop */
     STEP_END_STREAM_REFUSED,
     STEP_END_STREAM_TIMED_OUT,
@@ -104,35 +105,39 @@ struct run_step_result {
 
 void run_step(struct executor *exec, size_t index, struct run_step_result *out);
 
-/* The step's id and why it failed. err: of the journal, which is the cause if the outcome is OK. */
+/*
+ * Write the step's id and why it failed. If the outcome is OK, the cause is the journal error err.
+ */
 void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
                           const struct err *err, char out[ERR_TEXT_BYTES]);
 
 /* Notify the hook that a step begins; with an outcome: that it has ended. */
 void run_notify_step(const struct executor *exec, size_t index,
                      const struct journal_answer *outcome);
-/* Notify the hook that a step was taken back. */
+/* Notify the hook that a step was undone. */
 void run_notify_undone(const struct executor *exec, size_t index);
 
-/* Look until it is so, or for_ns are over. With is_told any answer will do. */
+/* Poll the step's check until it is YES or for_ns has passed. With is_reported, NO also ends the
+ * wait. */
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                          bool is_reported);
 
-/* A step's body with the values that were read. */
+/* Render a step's body, filling in the values that earlier steps read. */
 enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);
 struct step_ctx executor_step_ctx(struct executor *exec, size_t index);
 void run_clean_up(struct step_ctx *ctx);
 bool run_is_stopping(const struct executor *exec);
 
-/* Take back the announcements of dead servers, if there are any. */
+/* Withdraw the announcements of dead servers, if there are any. */
 void run_withdraw(struct executor *exec);
 
 /* ---- run_choice.c ---- */
 
-/* Does the journal call it done, and is that enough? */
+/* True if the journal shows the step as done, and it need not run again. */
 bool run_is_done(const struct run_options *options, size_t index);
 
-/* Is the step of the stream that is left out? The way home of a failback bears its successor's name. */
+/* True if the options' skips exclude the step. In a failback, that includes the steps that are
+ * named after the skipped stream's promoted stream. */
 bool run_is_skipped(const struct run_options *options, size_t index);
 
 /* ---- run_moves.c ---- */
@@ -144,33 +149,35 @@ void run_close_moves(const struct executor *exec);
 
 /* ---- run_fetch.c ---- */
 
-/* The file whose existence says that this journal was fetched, and not settled yet. */
+/* The path of the marker file for a journal that was fetched but not yet settled. */
 void run_fetched_marker(const char *path, char out[FILE_PATH_BYTES]);
 
 /* ---- run_postponed.c: under exec->mutex ---- */
 
-/* The step has failed. Returns whether its lane goes on without it. */
+/* Postpone a failed step if possible. Returns true if its lane continues without it. */
 bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ctx,
                   const struct journal_answer *outcome);
-/* Must the step wait for one that was postponed? It is counted if so. */
+/* True, and counted as untried, if the step must be left out because of postponed steps. */
 bool run_is_postponed(struct executor *exec, size_t index);
 /* Write the report's text. At least one step was postponed. */
 void run_report_postponed(const struct executor *exec);
 
 /* ---- run_report.c ---- */
 
-/* Say in the report why the run is not whole. Returns false, and writes nothing, if it is. */
+/* Write to the report why the run is incomplete. Returns false, and writes nothing, if it is
+ * complete. */
 bool run_report_unfinished(const struct executor *exec);
-/* Write the text of a run that is whole. */
+/* Write the report's text for a complete run. */
 void run_report_done(const struct executor *exec);
 
 /* ---- rollback.c ---- */
 
 /*
- * A lane stops at this step. If its stream is on its way between two living regions, the origin takes writes again.
+ * Roll back a lane that stops at this step. If its stream is fenced but not promoted, and both
+ * regions are up, restore the origin's subjects so that it accepts writes again.
  *
- * was_sent  a request of that step may have left.
- * note      receives what became of the stream, beginning with "; ".
+ * was_sent  a request of that step may have been sent.
+ * note      receives the stream's resulting state, beginning with "; ".
  */
 enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_sent,
                                 char note[ERR_TEXT_BYTES]);

@@ -1,12 +1,12 @@
 /*
- * keeper.c - waits for a region to return, and fences it until all of its servers show it.
+ * keeper.c - wait for a region to return, and resend fences until all of its servers show them.
  *
- * How:   every second the region's servers are asked for a word; while they come back, for their
- *        streams' configs. A fence that one of them does not show is sent again, without waiting for
- *        an answer: the next look tells. One that is away is waited for.
- * Rules: nothing is sent without a meta quorum, nor behind a run that may have taken fences back, before
- *        the meta group said which are left. What was taken back is never fenced again. Limits that
- *        somebody raised since are not set back.
+ * How:   poll the region's servers with JSZ every second, including stream configs while they
+ *        return. A fence that a server lacks is resent without waiting for a reply; the next poll
+ *        shows the result. The watchdog keeps waiting for servers that are down.
+ * Rules: nothing is sent without a meta quorum. After a run that may have undone fences, nothing is
+ *        sent until the meta group has reported which remain. An undone fence is never reapplied,
+ *        and limits that were raised since the fence are preserved.
  * See:   include/farshore/actions/keeper.h; docs/OPERATIONS.md "The fence watchdog"
  */
 #include "farshore/actions/keeper.h"
@@ -27,45 +27,45 @@
 #include "farshore/core/listed.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
-#define AGAIN_NS (200 * NS_PER_MS) /* with the gathering half a second */
+#define RESEND_NS (200 * NS_PER_MS) /* plus GATHER_NS: resend every half second */
 #define QUIET_NS NS_PER_S
-#define NEWS_NS NS_PER_MINUTE /* behind a server's return all may still change */
+#define UNSETTLED_NS NS_PER_MINUTE /* every poll reads configs for this long after a change */
 #define RETURN_NS (20 * NS_PER_S)
-#define COUNT_NS (5 * NS_PER_MINUTE) /* for what returned streams took */
-#define QUIET_LOOKS 30 /* then configs, which are long, are read once in so many looks */
+#define COUNT_NS (5 * NS_PER_MINUTE) /* time limit for finding the split-brain writes */
+#define QUIET_POLLS 30               /* otherwise only every Nth poll reads the large configs */
 
-/* Of one fence, the servers that tell of its stream. */
-struct showing {
+/* What the region's servers report about one fenced stream. */
+struct fence_status {
     uint32_t fenced, open;
-    bool is_gone;      /* it was taken back, for good */
-    uint64_t last_seq; /* of the stream, and when that message was written */
+    bool is_gone;      /* the fence was undone, permanently */
+    uint64_t last_seq; /* the stream's last message; last_ns is its timestamp */
     int64_t last_ns;
-    bool is_end_told;     /* where it ended before that */
-    struct strbuf config; /* the newest that was told; empty: the run's own is */
+    bool is_end_reported; /* found_end() was called for it */
+    struct strbuf config; /* as last reported; if empty, the fence step's is used */
 };
 
-struct keeping {
+struct keeper {
     const struct keeper_options *options;
-    struct showing *shown; /* by fence */
-    uint32_t alive;        /* servers of the region that answer */
-    uint32_t looks;
-    int64_t news_ns; /* when that number changed last */
+    struct fence_status *shown; /* one for each fence */
+    uint32_t alive;             /* servers of the region that answer */
+    uint32_t polls;
+    int64_t changed_ns; /* when `alive` last changed */
     int64_t count_until_ns;
-    bool is_unsure; /* fences may have been taken back, or their streams be others by now */
+    bool is_unsure; /* fences may have been undone, or their streams replaced */
 };
 
-static void pause_for(const struct keeping *keeping, int64_t for_ns)
+static void pause_for(const struct keeper *keeper, int64_t for_ns)
 {
     const struct timespec time = {0, (long)(100 * NS_PER_MS)};
     for (int64_t until_ns = clock_mono_ns() + for_ns; clock_mono_ns() < until_ns;) {
-        if (keeping->options->is_over(keeping->options->context)) {
+        if (keeper->options->is_over(keeper->options->context)) {
             return;
         }
         (void)nanosleep(&time, NULL);
     }
 }
 
-/* ---- what the region's servers say ---- */
+/* ---- polling the region's servers ---- */
 
 static uint32_t replicas_of(const struct plan_step *fence)
 {
@@ -74,10 +74,11 @@ static uint32_t replicas_of(const struct plan_step *fence)
 }
 
 /*
- * A server that shows the fence has heard what came before it. One that does not may have been away
- * alone, with limits of then: its config counts only where all say the same of the subjects.
+ * A server that shows the fence also has every earlier update, so its config is used. An unfenced
+ * server may have been down alone and have old limits, so its config is used only if all replicas
+ * are unfenced.
  */
-static void note_config(struct showing *shown, uint32_t replicas, bool is_fenced,
+static void note_config(struct fence_status *shown, uint32_t replicas, bool is_fenced,
                         const char *config, size_t length)
 {
     if (is_fenced ? shown->fenced == 1 : shown->fenced == 0 && shown->open >= replicas) {
@@ -86,7 +87,7 @@ static void note_config(struct showing *shown, uint32_t replicas, bool is_fenced
     }
 }
 
-static void note_numbers(struct showing *shown, const struct listed_config *row)
+static void note_numbers(struct fence_status *shown, const struct listed_config *row)
 {
     struct json_span state = json_span(row->state, row->state_length);
     int64_t last_ns = 0;
@@ -99,48 +100,50 @@ static void note_numbers(struct showing *shown, const struct listed_config *row)
 
 static void count_stream(void *context, const struct listed_config *row)
 {
-    struct keeping *keeping = context;
+    struct keeper *keeper = context;
     bool is_fenced = config_is_fenced(row->config, row->length);
-    /* Made anew since, or before a promotion that this server has yet to hear of. */
+    /* A mirror was either recreated since the fence, or predates a promotion that this server
+     * missed. */
     bool is_mirror = json_has(json_span(row->config, row->length), "mirror");
-    for (size_t i = 0; i < keeping->options->fence_count; i++) {
-        const struct plan_step *fence = &keeping->options->fences[i];
+    for (size_t i = 0; i < keeper->options->fence_count; i++) {
+        const struct plan_step *fence = &keeper->options->fences[i];
         if (listed_is_stream(row, fence->account_key, fence->account, fence->stream)) {
-            keeping->shown[i].fenced += is_fenced ? 1 : 0;
-            keeping->shown[i].open += is_fenced ? 0 : 1;
-            note_numbers(&keeping->shown[i], row);
-            keeping->is_unsure = keeping->is_unsure || is_mirror;
+            keeper->shown[i].fenced += is_fenced ? 1 : 0;
+            keeper->shown[i].open += is_fenced ? 0 : 1;
+            note_numbers(&keeper->shown[i], row);
+            keeper->is_unsure = keeper->is_unsure || is_mirror;
             if (!is_mirror) {
-                note_config(&keeping->shown[i], replicas_of(fence), is_fenced, row->config,
+                note_config(&keeper->shown[i], replicas_of(fence), is_fenced, row->config,
                             row->length);
             }
         }
     }
 }
 
-static void read_answer(struct keeping *keeping, struct json_span answer)
+static void read_answer(struct keeper *keeper, struct json_span answer)
 {
-    if (!json_is_text(answer, "server.cluster", keeping->options->region)) {
-        return; /* servers before 2.12 take the filter for "contains" */
+    if (!json_is_text(answer, "server.cluster", keeper->options->region)) {
+        return; /* servers before 2.12 match the cluster filter as a substring */
     }
     struct json_span data = json_get(answer, "data");
-    keeping->alive++;
-    listed_configs(data.text, data.length, count_stream, keeping);
+    keeper->alive++;
+    listed_configs(data.text, data.length, count_stream, keeper);
 }
 
-/* Configs are worth their bytes when something may have changed. */
-static bool wants_configs(const struct keeping *keeping)
+/* Configs are large: read them soon after a change, and otherwise only now and then. */
+static bool wants_configs(const struct keeper *keeper)
 {
-    return keeping->alive > 0 &&
-           (clock_mono_ns() - keeping->news_ns < NEWS_NS || keeping->looks % QUIET_LOOKS == 0);
+    return keeper->alive > 0 && (clock_mono_ns() - keeper->changed_ns < UNSETTLED_NS ||
+                                 keeper->polls % QUIET_POLLS == 0);
 }
 
-/* Ask the region's servers over the other one's connection. Returns whether configs were read. */
-static bool look(struct keeping *keeping)
+/* Poll the fenced region's servers through the other region's connection. True if configs were
+ * requested. */
+static bool poll_servers(struct keeper *keeper)
 {
-    bool with_configs = wants_configs(keeping);
-    uint32_t before = keeping->alive;
-    const struct keeper_options *options = keeping->options;
+    bool with_configs = wants_configs(keeper);
+    uint32_t before = keeper->alive;
+    const struct keeper_options *options = keeper->options;
     struct api_reply reply = {0};
     struct strbuf body;
     const char *end = NULL;
@@ -160,95 +163,95 @@ static bool look(struct keeping *keeping)
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = GATHER_NS};
-    keeping->alive = 0;
-    keeping->looks++;
+    keeper->alive = 0;
+    keeper->polls++;
     for (size_t i = 0; i < options->fence_count; i++) {
-        keeping->shown[i].fenced = keeping->shown[i].open = 0;
+        keeper->shown[i].fenced = keeper->shown[i].open = 0;
     }
     if (!body.has_failed && api_read(options->api, &request, &reply, NULL) == ST_OK &&
         reply.body.length > 0) {
         for (const char *at = reply.body.text; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-            read_answer(keeping, json_span(at, (size_t)(end - at)));
+            read_answer(keeper, json_span(at, (size_t)(end - at)));
         }
     }
     strbuf_destroy(&body);
     api_reply_end(&reply);
-    keeping->news_ns = keeping->alive != before ? clock_mono_ns() : keeping->news_ns;
+    keeper->changed_ns = keeper->alive != before ? clock_mono_ns() : keeper->changed_ns;
     return with_configs;
 }
 
-/* ---- what follows ---- */
+/* ---- resending fences ---- */
 
-static struct api *api_of(const struct keeping *keeping, const struct plan_step *fence)
+static struct api *api_of(const struct keeper *keeper, const struct plan_step *fence)
 {
-    return api_in_account(keeping->options->api, plan_step_key(fence));
+    return api_in_account(keeper->options->api, plan_step_key(fence));
 }
 
-static bool has_quorum(const struct keeping *keeping)
+static bool has_quorum(const struct keeper *keeper)
 {
-    const struct plan_step step = {.region = keeping->options->fences[0].region};
-    struct step_ctx ctx = {.api = keeping->options->api, .step = &step};
+    const struct plan_step step = {.region = keeper->options->fences[0].region};
+    struct step_ctx ctx = {.api = keeper->options->api, .step = &step};
     return step_ops_rescue.check(&ctx) == STEP_CHECK_YES;
 }
 
-/* Ask the meta group which fences it still has. False: it does not say yet. */
-static bool ask_for_rest(struct keeping *keeping)
+/* Query the meta group for the fences that remain. False if it does not respond yet. */
+static bool query_remaining_fences(struct keeper *keeper)
 {
-    for (size_t i = 0; i < keeping->options->fence_count; i++) {
-        const struct plan_step *fence = &keeping->options->fences[i];
-        struct step_ctx ctx = {.api = api_of(keeping, fence), .step = fence, .body = fence->body};
+    for (size_t i = 0; i < keeper->options->fence_count; i++) {
+        const struct plan_step *fence = &keeper->options->fences[i];
+        struct step_ctx ctx = {.api = api_of(keeper, fence), .step = fence, .body = fence->body};
         enum step_check checked =
-            keeping->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
+            keeper->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
         if (checked == STEP_CHECK_NO_RESPONSE) {
             return false;
         }
-        keeping->shown[i].is_gone = checked == STEP_CHECK_NO;
+        keeper->shown[i].is_gone = checked == STEP_CHECK_NO;
     }
     return true;
 }
 
-/* ST_OK: what is not gone may be fenced again. ST_TIMEOUT: not now. */
-static enum fs_status check_lock(struct keeping *keeping, struct err *err)
+/* ST_OK: the remaining fences may be resent. ST_TIMEOUT: not yet. */
+static enum fs_status check_lock(struct keeper *keeper, struct err *err)
 {
-    struct lock *lock = keeping->options->right->lock;
+    struct lock *lock = keeper->options->right->lock;
     enum fs_status status = lock_check(lock, err);
     if (status == ST_REFUSED) {
-        keeping->is_unsure = true;
+        keeper->is_unsure = true;
         status = lock_follow_on(lock, err);
     }
-    if (status == ST_OK && keeping->is_unsure) {
-        keeping->is_unsure = !ask_for_rest(keeping);
+    if (status == ST_OK && keeper->is_unsure) {
+        keeper->is_unsure = !query_remaining_fences(keeper);
     }
-    return keeping->is_unsure && status == ST_OK ? ST_TIMEOUT : status;
+    return keeper->is_unsure && status == ST_OK ? ST_TIMEOUT : status;
 }
 
-static size_t count_left(const struct keeping *keeping)
+static size_t count_left(const struct keeper *keeper)
 {
     size_t count = 0;
-    for (size_t i = 0; i < keeping->options->fence_count; i++) {
-        count += keeping->shown[i].is_gone ? 0 : 1;
+    for (size_t i = 0; i < keeper->options->fence_count; i++) {
+        count += keeper->shown[i].is_gone ? 0 : 1;
     }
     return count;
 }
 
-static bool is_shown_by_all(const struct keeping *keeping)
+static bool is_shown_by_all(const struct keeper *keeper)
 {
-    for (size_t i = 0; i < keeping->options->fence_count; i++) {
-        if (!keeping->shown[i].is_gone &&
-            keeping->shown[i].fenced < replicas_of(&keeping->options->fences[i])) {
+    for (size_t i = 0; i < keeper->options->fence_count; i++) {
+        if (!keeper->shown[i].is_gone &&
+            keeper->shown[i].fenced < replicas_of(&keeper->options->fences[i])) {
             return false;
         }
     }
     return true;
 }
 
-/* With the limits that the stream has by now. */
-static enum fs_status send_fence(const struct keeping *keeping, size_t index)
+/* Resend a fence, preserving the stream's current limits. */
+static enum fs_status send_fence(const struct keeper *keeper, size_t index)
 {
-    const struct plan_step *fence = &keeping->options->fences[index];
-    const struct strbuf *reported = &keeping->shown[index].config;
+    const struct plan_step *fence = &keeper->options->fences[index];
+    const struct strbuf *reported = &keeper->shown[index].config;
     struct api_reply reply = {0};
-    struct api_right right = *keeping->options->right;
+    struct api_right right = *keeper->options->right;
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     right.step = fence->id;
@@ -259,45 +262,46 @@ static enum fs_status send_fence(const struct keeping *keeping, size_t index)
                                         .subject = fence->subject,
                                         .body = is_fresh ? body.text : fence->body,
                                         .is_unanswered = true};
-    enum fs_status status = api_change(api_of(keeping, fence), &right, &request, &reply, NULL);
+    enum fs_status status = api_change(api_of(keeper, fence), &right, &request, &reply, NULL);
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return status;
 }
 
 /*
- * Send what a server does not show; behind a return also what is not told yet: a fence that comes
- * right behind the snapshot of a server's start is there before its stream takes writes. Returns
- * whether it was anything; a refusal shows at the next look.
+ * Resend each fence that a server lacks. Shortly after a server returns, also resend those that not
+ * all replicas report yet: a fence that directly follows the server's startup snapshot applies
+ * before the stream accepts writes. Returns true if any fence was due. A refusal shows at the next
+ * poll.
  */
-static bool fence_again(const struct keeping *keeping)
+static bool fence_again(const struct keeper *keeper)
 {
-    const struct keeper_options *options = keeping->options;
+    const struct keeper_options *options = keeper->options;
     bool is_any = false;
-    bool is_fresh = clock_mono_ns() - keeping->news_ns < RETURN_NS;
+    bool is_fresh = clock_mono_ns() - keeper->changed_ns < RETURN_NS;
     for (size_t i = 0; i < options->fence_count; i++) {
         const struct plan_step *fence = &options->fences[i];
-        bool is_reported = keeping->shown[i].fenced >= replicas_of(fence);
-        if (keeping->shown[i].is_gone ||
-            (keeping->shown[i].open == 0 && (is_reported || !is_fresh))) {
+        bool is_reported = keeper->shown[i].fenced >= replicas_of(fence);
+        if (keeper->shown[i].is_gone ||
+            (keeper->shown[i].open == 0 && (is_reported || !is_fresh))) {
             continue;
         }
-        if (!is_any && !has_quorum(keeping)) {
+        if (!is_any && !has_quorum(keeper)) {
             return true;
         }
         is_any = true;
-        if (send_fence(keeping, i) != ST_OK) {
+        if (send_fence(keeper, i) != ST_OK) {
             break;
         }
     }
     return is_any;
 }
 
-/* ---- what it took ---- */
+/* ---- split-brain writes ---- */
 
-static int64_t away_of(const struct keeping *keeping, const struct plan_step *fence)
+static int64_t away_of(const struct keeper *keeper, const struct plan_step *fence)
 {
-    int64_t away_ns = keeping->options->away_ns;
+    int64_t away_ns = keeper->options->away_ns;
     for (size_t i = 0; i < fence->value_count; i++) {
         const struct plan_value *value = &fence->values[i];
         if (strcmp(value->name, PLAN_AWAY) == 0) {
@@ -309,34 +313,37 @@ static int64_t away_of(const struct keeping *keeping, const struct plan_step *fe
 
 static bool is_count_over(void *context)
 {
-    const struct keeping *keeping = context;
-    return clock_mono_ns() >= keeping->count_until_ns ||
-           keeping->options->is_over(keeping->options->context);
+    const struct keeper *keeper = context;
+    return clock_mono_ns() >= keeper->count_until_ns ||
+           keeper->options->is_over(keeper->options->context);
 }
 
-/* Ask of the streams that are not told yet. Returns how many are left. */
-static size_t find_ends(struct keeping *keeping)
+/*
+ * Find and report each written stream's last sequence before the outage. Returns how many failed.
+ */
+static size_t find_ends(struct keeper *keeper)
 {
-    const struct keeper_options *options = keeping->options;
+    const struct keeper_options *options = keeper->options;
     size_t left = 0;
     for (size_t i = 0; i < options->fence_count; i++) {
         const struct plan_step *fence = &options->fences[i];
-        struct showing *shown = &keeping->shown[i];
-        const struct stream_end_query ask = {.region = fence->region,
-                                             .account = fence->account,
-                                             .account_key = fence->account_key,
-                                             .stream = fence->stream,
-                                             .last_seq = shown->last_seq,
-                                             .away_ns = away_of(keeping, fence),
-                                             .is_over = is_count_over,
-                                             .context = keeping};
+        struct fence_status *shown = &keeper->shown[i];
+        const struct stream_end_query query = {.region = fence->region,
+                                               .account = fence->account,
+                                               .account_key = fence->account_key,
+                                               .stream = fence->stream,
+                                               .last_seq = shown->last_seq,
+                                               .away_ns = away_of(keeper, fence),
+                                               .is_over = is_count_over,
+                                               .context = keeper};
         struct evt_stream_end end;
-        if (shown->is_gone || shown->is_end_told || ask.away_ns == 0 ||
-            shown->last_ns < ask.away_ns) {
+        if (shown->is_gone || shown->is_end_reported || query.away_ns == 0 ||
+            shown->last_ns < query.away_ns) {
             continue;
         }
-        shown->is_end_told = stream_end_find(api_of(keeping, fence), &ask, &end, NULL) == ST_OK;
-        if (shown->is_end_told) {
+        shown->is_end_reported =
+            stream_end_find(api_of(keeper, fence), &query, &end, NULL) == ST_OK;
+        if (shown->is_end_reported) {
             options->found_end(options->context, &end);
         } else {
             left++;
@@ -345,14 +352,14 @@ static size_t find_ends(struct keeping *keeping)
     return left;
 }
 
-/* Of streams that were written to since. A leader may be elected just now, or have its log to read. */
-static void tell_ends(struct keeping *keeping, char *text)
+/* Retries, because a stream's leader may still be being elected, or be replaying its log. */
+static void report_ends(struct keeper *keeper, char *text)
 {
-    keeping->count_until_ns = clock_mono_ns() + COUNT_NS;
-    size_t left = find_ends(keeping);
-    while (left > 0 && !is_count_over(keeping)) {
-        pause_for(keeping, QUIET_NS);
-        left = find_ends(keeping);
+    keeper->count_until_ns = clock_mono_ns() + COUNT_NS;
+    size_t left = find_ends(keeper);
+    while (left > 0 && !is_count_over(keeper)) {
+        pause_for(keeper, QUIET_NS);
+        left = find_ends(keeper);
     }
     if (left > 0) {
         size_t length = strlen(text);
@@ -362,57 +369,57 @@ static void tell_ends(struct keeping *keeping, char *text)
     }
 }
 
-/* One look, and what follows from it. Returns whether it is over. */
-static bool work_once(struct keeping *keeping, enum keeper_end *end, char *text)
+/* Poll once and act on the result. Returns true when the watchdog is finished. */
+static bool work_once(struct keeper *keeper, enum keeper_end *end, char *text)
 {
     struct err err = {0};
-    bool has_read = look(keeping);
-    enum fs_status status = check_lock(keeping, &err);
+    bool has_read = poll_servers(keeper);
+    enum fs_status status = check_lock(keeper, &err);
     if (status == ST_NOT_FOUND) {
         text_copy(text, ERR_TEXT_BYTES, err.text);
         return true;
     }
-    if (count_left(keeping) == 0) {
+    if (count_left(keeper) == 0) {
         *end = KEEPER_TAKEN;
         text_copy(text, ERR_TEXT_BYTES, "no fence is left to watch");
         return true;
     }
-    if (status == ST_OK && has_read && is_shown_by_all(keeping)) {
+    if (status == ST_OK && has_read && is_shown_by_all(keeper)) {
         *end = KEEPER_DONE;
         (void)snprintf(text, ERR_TEXT_BYTES, "every server of %.64s has applied the fence",
-                       keeping->options->region);
-        tell_ends(keeping, text);
+                       keeper->options->region);
+        report_ends(keeper, text);
         return true;
     }
-    if (has_read || !wants_configs(keeping)) { /* else it has just returned */
-        bool is_sent = status == ST_OK && has_read && fence_again(keeping);
-        const char *trouble = journal_error(keeping->options->right->journal);
-        if (trouble != NULL) { /* for good: nothing can be sent any more */
-            text_copy(text, ERR_TEXT_BYTES, trouble);
+    if (has_read || !wants_configs(keeper)) { /* else a server just returned: poll again at once */
+        bool is_sent = status == ST_OK && has_read && fence_again(keeper);
+        const char *error = journal_error(keeper->options->right->journal);
+        if (error != NULL) { /* permanent: nothing can be sent without a journal */
+            text_copy(text, ERR_TEXT_BYTES, error);
             return true;
         }
-        pause_for(keeping, is_sent ? AGAIN_NS : QUIET_NS);
+        pause_for(keeper, is_sent ? RESEND_NS : QUIET_NS);
     }
     return false;
 }
 
 enum keeper_end keeper_work(const struct keeper_options *options, char *text)
 {
-    struct keeping keeping = {.options = options,
-                              .is_unsure = options->is_unsure,
-                              .shown = calloc(options->fence_count + 1, sizeof(*keeping.shown))};
+    struct keeper keeper = {.options = options,
+                            .is_unsure = options->is_unsure,
+                            .shown = calloc(options->fence_count + 1, sizeof(*keeper.shown))};
     enum keeper_end end = KEEPER_ENDED;
     text_copy(text, ERR_TEXT_BYTES,
-              keeping.shown != NULL ? "the fence watchdog was stopped" : "out of memory");
-    for (size_t i = 0; keeping.shown != NULL && i < options->fence_count; i++) {
-        strbuf_init(&keeping.shown[i].config, alloc_heap());
+              keeper.shown != NULL ? "the fence watchdog was stopped" : "out of memory");
+    for (size_t i = 0; keeper.shown != NULL && i < options->fence_count; i++) {
+        strbuf_init(&keeper.shown[i].config, alloc_heap());
     }
-    while (keeping.shown != NULL && !options->is_over(options->context) &&
-           !work_once(&keeping, &end, text)) {
+    while (keeper.shown != NULL && !options->is_over(options->context) &&
+           !work_once(&keeper, &end, text)) {
     }
-    for (size_t i = 0; keeping.shown != NULL && i < options->fence_count; i++) {
-        strbuf_destroy(&keeping.shown[i].config);
+    for (size_t i = 0; keeper.shown != NULL && i < options->fence_count; i++) {
+        strbuf_destroy(&keeper.shown[i].config);
     }
-    free(keeping.shown);
+    free(keeper.shown);
     return end;
 }

@@ -1,14 +1,15 @@
 /*
- * rollback.c - a switchover that stops in mid-stream gives the origin its subjects back.
+ * rollback.c - restore the origin's subjects when a switchover stops partway through a stream.
  *
- * Why:   between the fence and the promotion nobody takes a stream's writes. Both regions live, so that
- *        there is no reason to leave it so while somebody thinks.
- * How:   the request that undoes a fence stands in its step. Servers refuse it where the successor has
- *        taken the subjects in the meantime: no two streams ever have them. Then fence and drain count
- *        as never made, and the run may go on from there.
- *        Below 2.12 the mirror may be deleted by then, and not restored: it is made again, as a mirror.
- * Rules: a dead region's fence is never taken back here, nor one whose stream has moved all the same. A region may die in
- *        mid-switchover: where the origin has no leader its fence stays, as a failover begins with it.
+ * Why:   between the fence and the promotion, no stream accepts the writes. Both regions are up, so
+ *        that outage need not last until the operator decides what to do.
+ * How:   each fence step holds its undo request. The servers refuse it if the promoted stream has
+ *        taken the subjects meanwhile, so two streams never share them. After an undo, the fence
+ *        and the drain count as not started, and the run can be resumed. Below 2.12 the mirror may
+ *        be deleted and not yet restored; it is then recreated as a mirror.
+ * Rules: the fence stays if its region is dead or the promotion succeeded after all. It also stays
+ *        if the origin has no leader: the region may have just died, and a failover starts with
+ *        that fence.
  * See:   run_schedule.c; docs/OPERATIONS.md "Switchover"
  */
 #include <stdio.h>
@@ -22,19 +23,20 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define AGAIN_NS (250 * NS_PER_MS)
-#define BACK_NS (20 * INT64_C(1000000000))
-#define MIRROR_WAIT_NS (10 * NS_PER_S) /* a group of servers has to form first */
+#define RETRY_NS (250 * NS_PER_MS)
+#define ROLLBACK_NS (20 * INT64_C(1000000000))
+#define MIRROR_WAIT_NS (10 * NS_PER_S) /* the mirror's Raft group has to form first */
 
-static bool is_of_same(const struct plan_step *a, const struct plan_step *b)
+static bool is_same_stream(const struct plan_step *a, const struct plan_step *b)
 {
     return text_equal(a->account, b->account) &&
            strcmp(strchr(a->id, '.'), strchr(b->id, '.')) == 0;
 }
 
 /*
- * The fence of the stream that is on its way at the step where the run stopped: fenced before it or by
- * it, and promoted neither. SIZE_MAX: its lane has none.
+ * The fence step of a stream that is fenced but not promoted at step `stopped`; SIZE_MAX if the
+ * lane has none. Only a fence with a drain counts, because a drain means that the origin's region
+ * is up.
  */
 static size_t find_open_fence(const struct executor *exec, size_t stopped)
 {
@@ -48,14 +50,14 @@ static size_t find_open_fence(const struct executor *exec, size_t stopped)
             fence = i;
             is_living = false;
         } else if (step->kind == DO_DRAIN && fence != SIZE_MAX &&
-                   is_of_same(step, &options->steps[fence])) {
+                   is_same_stream(step, &options->steps[fence])) {
             is_living = true;
         } else if (step_kind_has(step->kind, STEP_OPENS_WRITES) && fence != SIZE_MAX &&
-                   is_of_same(step, &options->steps[fence])) {
+                   is_same_stream(step, &options->steps[fence])) {
             if (i >= stopped) {
                 return is_living ? fence : SIZE_MAX;
             }
-            fence = SIZE_MAX; /* that one has moved: look at the next */
+            fence = SIZE_MAX; /* this stream was promoted: search for the next fence */
         }
     }
     return SIZE_MAX;
@@ -66,26 +68,24 @@ static const struct plan_step *find_drain(const struct run_options *options, siz
 {
     for (size_t i = fence; i < stopped; i++) {
         if (options->steps[i].kind == DO_DRAIN &&
-            is_of_same(&options->steps[i], &options->steps[fence])) {
+            is_same_stream(&options->steps[i], &options->steps[fence])) {
             return &options->steps[i];
         }
     }
     return NULL;
 }
 
-/*
- * Once the subjects may be back, what was compared is no longer all: written down before they go, so that
- * who goes on after a crash compares anew.
- */
-static void doubt_drain(struct executor *exec, const struct plan_step *drain)
+/* Once the subjects are restored, new writes invalidate the drain. Journal that before sending the
+ * request, so that a run that is resumed after a crash drains again. */
+static void invalidate_drain(struct executor *exec, const struct plan_step *drain)
 {
     if (drain != NULL) {
         (void)journal_value(exec->options->journal, drain->id, JOURNAL_UNDONE, "true", NULL);
     }
 }
 
-/* The servers kept the fence: nothing was written since. */
-static void trust_drain(struct executor *exec, const struct plan_step *drain)
+/* The unfence was refused, so nothing was written and the drain is valid again. */
+static void revalidate_drain(struct executor *exec, const struct plan_step *drain)
 {
     const struct journal_answer outcome = {.outcome = OUTCOME_OK,
                                            .text = "the stream is still fenced"};
@@ -100,26 +100,26 @@ static void trust_drain(struct executor *exec, const struct plan_step *drain)
     }
 }
 
-/* The step that would have given the stream's writes to its successor, or where it stopped behind that. An earlier process
- * may have come further than this one. */
+/* The stream's promotion step, or `stopped` if that is later. An earlier process of this run may
+ * have got further than this one. */
 static size_t find_end(const struct run_options *options, size_t fence, size_t stopped)
 {
     size_t end = stopped;
     for (size_t i = fence; i < options->step_count; i++) {
         bool is_it = step_kind_has(options->steps[i].kind, STEP_OPENS_WRITES) &&
-                     is_of_same(&options->steps[i], &options->steps[fence]);
+                     is_same_stream(&options->steps[i], &options->steps[fence]);
         end = is_it && i > end ? i : end;
     }
     return end;
 }
 
-/* What was done for the stream counts as never made. */
-static void forget(struct executor *exec, size_t fence, size_t stopped)
+/* Journal the stream's steps as undone. */
+static void mark_undone(struct executor *exec, size_t fence, size_t stopped)
 {
     const struct run_options *options = exec->options;
     size_t end = find_end(options, fence, stopped);
     for (size_t i = fence; i <= end && i < options->step_count; i++) {
-        if (is_of_same(&options->steps[i], &options->steps[fence])) {
+        if (is_same_stream(&options->steps[i], &options->steps[fence])) {
             (void)journal_value(options->journal, options->steps[i].id, JOURNAL_UNDONE, "true",
                                 NULL);
             run_notify_undone(exec, i);
@@ -135,22 +135,22 @@ static const struct plan_step *find_deleted(const struct run_options *options, s
     size_t end = find_end(options, fence, stopped);
     for (size_t i = fence; i <= end && i < options->step_count; i++) {
         if (options->steps[i].kind == DO_DELETE &&
-            is_of_same(&options->steps[i], &options->steps[fence])) {
+            is_same_stream(&options->steps[i], &options->steps[fence])) {
             return &options->steps[i];
         }
     }
     return NULL;
 }
 
-enum left {
-    LEFT_UNTOLD,
-    LEFT_NOTHING, /* or a restore that has begun: servers keep the name for it, and call it no stream */
-    LEFT_RESTORED, /* what a restore made, to which nobody writes */
-    LEFT_OTHER,    /* the mirror is there, or somebody else's stream */
+enum mirror_slot {
+    SLOT_UNKNOWN,
+    SLOT_EMPTY,    /* no stream; an unfinished restore may still reserve the name */
+    SLOT_RESTORED, /* a restored stream that has no client subjects */
+    SLOT_OTHER,    /* the mirror, or an unrelated stream */
 };
 
-/* What has the mirror's name? */
-static enum left find_left(struct step_ctx *ctx)
+/* Query what currently exists under the mirror's name. */
+static enum mirror_slot query_slot(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
@@ -158,13 +158,13 @@ static enum left find_left(struct step_ctx *ctx)
     bool is_restored = checked == STEP_CHECK_YES && subjects.length > sizeof(PLAN_RESTORED) + 2 &&
                        memcmp(subjects.text + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
     api_reply_end(&reply);
-    return checked == STEP_CHECK_NO    ? LEFT_NOTHING
-           : is_restored               ? LEFT_RESTORED
-           : checked == STEP_CHECK_YES ? LEFT_OTHER
-                                       : LEFT_UNTOLD;
+    return checked == STEP_CHECK_NO    ? SLOT_EMPTY
+           : is_restored               ? SLOT_RESTORED
+           : checked == STEP_CHECK_YES ? SLOT_OTHER
+                                       : SLOT_UNKNOWN;
 }
 
-/* verb: "CREATE". Says in text why it was not made. */
+/* Send STREAM.<verb> for the mirror. On failure, text receives the reason. */
 static bool change_mirror(struct step_ctx *ctx, const char *verb, const char *body, char *text,
                           size_t text_bytes)
 {
@@ -183,25 +183,26 @@ static bool change_mirror(struct step_ctx *ctx, const char *verb, const char *bo
     return is_made;
 }
 
-/* Until it is there. A restore that broke off takes whatever has its name along when it ends, so that this is waited for.
- * Returns what was seen last; LEFT_OTHER: it is there. */
-static enum left make_mirror(struct step_ctx *ctx, const char *config, char *why, size_t why_bytes)
+/* Retry until the mirror exists. An aborted restore deletes any stream of its name when it times
+ * out, so that timeout is waited for. Returns the last state seen; SLOT_OTHER means success. */
+static enum mirror_slot create_mirror(struct step_ctx *ctx, const char *config, char *why,
+                                      size_t why_bytes)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     struct snapshot_note note;
     bool has_note = snapshot_find(ctx, &note, NULL) == ST_OK;
     int64_t free_ns = clock_mono_ns() + restore_dropped_ns(has_note ? note.bytes : 0);
-    int64_t until_ns = free_ns + BACK_NS;
+    int64_t until_ns = free_ns + ROLLBACK_NS;
     for (;;) {
-        enum left left = find_left(ctx);
-        if (left == LEFT_NOTHING && change_mirror(ctx, "CREATE", config, why, why_bytes)) {
-            return LEFT_OTHER;
+        enum mirror_slot slot = query_slot(ctx);
+        if (slot == SLOT_EMPTY && change_mirror(ctx, "CREATE", config, why, why_bytes)) {
+            return SLOT_OTHER;
         }
-        left = left == LEFT_NOTHING ? find_left(ctx) : left; /* its answer may be lost */
-        if (left == LEFT_OTHER || clock_mono_ns() >= until_ns) {
-            return left;
+        slot = slot == SLOT_EMPTY ? query_slot(ctx) : slot; /* reply lost? */
+        if (slot == SLOT_OTHER || clock_mono_ns() >= until_ns) {
+            return slot;
         }
-        if (clock_mono_ns() >= free_ns && left != LEFT_UNTOLD) {
+        if (clock_mono_ns() >= free_ns && slot != SLOT_UNKNOWN) {
             char no[ERR_TEXT_BYTES];
             (void)change_mirror(ctx, "DELETE", NULL, no, sizeof(no));
         }
@@ -209,9 +210,9 @@ static enum left make_mirror(struct step_ctx *ctx, const char *config, char *why
     }
 }
 
-/* Says in text what became of the mirror, where it was deleted. */
-static void remake_mirror(struct executor *exec, size_t fence, size_t stopped, char *text,
-                          size_t text_bytes)
+/* Recreate the mirror if it was deleted, and describe the result in text. */
+static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped, char *text,
+                            size_t text_bytes)
 {
     const struct plan_step *deleted = find_deleted(exec->options, fence, stopped);
     struct strbuf body;
@@ -220,18 +221,18 @@ static void remake_mirror(struct executor *exec, size_t fence, size_t stopped, c
         return;
     }
     struct step_ctx ctx = executor_step_ctx(exec, (size_t)(deleted - exec->options->steps));
-    const char *config = step_own_value(&ctx, STEP_CONFIG); /* none: it was never tried */
-    if (config == NULL || find_left(&ctx) == LEFT_OTHER) {  /* it is there still */
+    const char *config = step_own_value(&ctx, STEP_CONFIG); /* NULL: no delete was attempted */
+    if (config == NULL || query_slot(&ctx) == SLOT_OTHER) { /* the mirror still exists */
         return;
     }
     strbuf_init(&body, alloc_heap());
-    enum left left = plan_read_config(config, strlen(config), &body, NULL) == ST_OK
-                         ? make_mirror(&ctx, body.text, why, sizeof(why))
-                         : LEFT_NOTHING;
-    if (left == LEFT_OTHER) {
+    enum mirror_slot slot = plan_read_config(config, strlen(config), &body, NULL) == ST_OK
+                                ? create_mirror(&ctx, body.text, why, sizeof(why))
+                                : SLOT_EMPTY;
+    if (slot == SLOT_OTHER) {
         (void)snprintf(text, text_bytes, "; its mirror %.100s was recreated and is catching up",
                        deleted->stream);
-    } else if (left == LEFT_UNTOLD) {
+    } else if (slot == SLOT_UNKNOWN) {
         (void)snprintf(text, text_bytes,
                        "; CHECK THAT ITS MIRROR %.100s EXISTS: the mirror does not respond",
                        deleted->stream);
@@ -242,11 +243,12 @@ static void remake_mirror(struct executor *exec, size_t fence, size_t stopped, c
     strbuf_destroy(&body);
 }
 
-/* While there is no leader to take it, it is sent again: until then nobody takes the writes. */
-static enum step_check send_back(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
+/* Send the unfence, and retry while there is no meta leader or connection: writes fail until it
+ * applies. */
+static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
-    const struct timespec pause = {0, AGAIN_NS};
-    int64_t until_ns = clock_mono_ns() + BACK_NS;
+    const struct timespec pause = {0, RETRY_NS};
+    int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
     struct err err = {0};
     enum fs_status status = ops->execute(ctx, &reply, &err);
@@ -256,7 +258,7 @@ static enum step_check send_back(struct step_ctx *ctx, const struct step_ops *op
         status = ops->execute(ctx, &reply, &err);
     }
     *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    enum step_check checked = *is_sent ? run_find(ctx, ops, BACK_NS, false) : STEP_CHECK_NO;
+    enum step_check checked = *is_sent ? run_find(ctx, ops, ROLLBACK_NS, false) : STEP_CHECK_NO;
     if (!*is_sent) {
         text_copy(ctx->text, sizeof(ctx->text), status != ST_OK ? err.text : reply.text);
     }
@@ -264,15 +266,15 @@ static enum step_check send_back(struct step_ctx *ctx, const struct step_ops *op
     return checked;
 }
 
-/* Has the successor taken the subjects, by a request whose answer nobody heard? */
-static bool has_moved(struct executor *exec, size_t fence, size_t stopped)
+/* True if the promotion was applied although its reply was lost. */
+static bool was_promoted(struct executor *exec, size_t fence, size_t stopped)
 {
     const struct plan_step *step = &exec->options->steps[stopped];
     struct strbuf body;
     bool is_made = false;
     if (!step_kind_has(step->kind, STEP_OPENS_WRITES) ||
-        !is_of_same(step, &exec->options->steps[fence])) {
-        return false; /* it was never asked to */
+        !is_same_stream(step, &exec->options->steps[fence])) {
+        return false; /* no promotion was requested */
     }
     strbuf_init(&body, alloc_heap());
     struct step_ctx ctx = executor_step_ctx(exec, stopped);
@@ -285,7 +287,7 @@ static bool has_moved(struct executor *exec, size_t fence, size_t stopped)
     return is_made;
 }
 
-/* For a changed copy of the fence. */
+/* A step context for a modified copy of the fence step. */
 static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
                                    const struct plan_step *copy)
 {
@@ -296,15 +298,16 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
 }
 
 /*
- * Somebody who could take the writes. One is chosen anew within seconds where most servers of the stream live. Where
- * the links between the regions are cut its own one answers: from there on the fence is about that one's connection.
+ * True if the origin has a leader; waits for an election. Tries both regions' connections, because
+ * only the origin's own works if the gateways are cut. Leaves the one that responded in
+ * fence->region.
  */
-static bool is_led(struct executor *exec, size_t index, struct plan_step *fence)
+static bool origin_has_leader(struct executor *exec, size_t index, struct plan_step *fence)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     const char *const own = fence->region;
     const char *beside = api_route_beside(exec->options->api, own);
-    int64_t until_ns = clock_mono_ns() + BACK_NS;
+    int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
     for (bool is_other = false; checked == STEP_CHECK_NO_RESPONSE && clock_mono_ns() < until_ns;
@@ -328,14 +331,14 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     if (fence == SIZE_MAX || !exec->has_sent || (fence == stopped && !was_sent)) {
         return ROLLBACK_NONE;
     }
-    if (has_moved(exec, fence, stopped)) {
+    if (was_promoted(exec, fence, stopped)) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; %.100s already accepts writes for %.100s: continue with --resume",
                        options->steps[stopped].stream, options->steps[fence].stream);
         return ROLLBACK_DONE;
     }
     struct plan_step back = options->steps[fence];
-    if (!is_led(exec, fence, &back)) {
+    if (!origin_has_leader(exec, fence, &back)) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; WRITES TO %.100s ARE FAILING: the stream does not respond. It %s",
                        options->steps[fence].stream,
@@ -351,13 +354,14 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     ctx.body = back.body;
     const struct plan_step *drain = find_drain(options, fence, stopped);
     enum step_check checked = run_find(&ctx, ops, NS_PER_S, true);
-    /* A fence whose answer never came may still be on its way: what is sent behind it counts. */
+    /* A fence without a reply may still be in flight, so send the unfence anyway: the later update
+     * wins. */
     if (checked != STEP_CHECK_YES || fence == stopped) {
         bool is_sent = false;
-        doubt_drain(exec, drain);
-        checked = send_back(&ctx, ops, &is_sent);
+        invalidate_drain(exec, drain);
+        checked = send_unfence(&ctx, ops, &is_sent);
         if (!is_sent) {
-            trust_drain(exec, drain);
+            revalidate_drain(exec, drain);
         }
     }
     if (checked != STEP_CHECK_YES) {
@@ -367,8 +371,8 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
         return ROLLBACK_FAILED;
     }
     char mirror[288] = "";
-    remake_mirror(exec, fence, stopped, mirror, sizeof(mirror));
-    forget(exec, fence, stopped);
+    recreate_mirror(exec, fence, stopped, mirror, sizeof(mirror));
+    mark_undone(exec, fence, stopped);
     (void)snprintf(note, ERR_TEXT_BYTES,
                    "; %.100s accepts writes again: its subjects are restored%s", back.stream,
                    mirror);

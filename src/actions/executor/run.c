@@ -1,8 +1,8 @@
 /*
  * run.c - the executor: a run from its first check to the end of its journal.
  *
- * Rules: a run that has sent something and is not whole stays open in its journal. Whatever stops it, no
- *        announcement of a dead server is left behind.
+ * Rules: an incomplete run that has sent a request stays open in its journal. However the run
+ *        stops, its announcements of dead servers are withdrawn.
  * See:   run_schedule.c orders the steps, and run_step.c runs one; docs/FORMATS.md "Journal"
  */
 #include "farshore/actions/run.h"
@@ -25,25 +25,25 @@ struct step_value **executor_values_of(struct executor *exec, size_t index)
                                   : &exec->kube.tasks[node->kube].values;
 }
 
-/* What an interrupted run had read and sent. */
-static void run_take_story(struct executor *exec, const struct journal_state *logged)
+/* Restore what an interrupted run had read and sent, from its journal. */
+static void load_journal_state(struct executor *exec, const struct journal_state *logged)
 {
-    size_t said = 0, taken_back = 0;
+    size_t announced = 0, withdrawn = 0;
     for (size_t i = 0; i < logged->step_count; i++) {
         const struct journal_step *step = &logged->steps[i];
         if (step->sent > step->refused ||
             (step->state == STEP_DONE && step_kind_has(step->plan.kind, STEP_IRREVERSIBLE))) {
             exec->has_sent = true;
         }
-        said += step->plan.kind == DO_ANNOUNCE ? step->sent - step->refused : 0;
-        taken_back += step->plan.kind == DO_WITHDRAW ? step->sent - step->refused : 0;
+        announced += step->plan.kind == DO_ANNOUNCE ? step->sent - step->refused : 0;
+        withdrawn += step->plan.kind == DO_WITHDRAW ? step->sent - step->refused : 0;
         for (size_t k = 0; k < step->value_count; k++) {
             (void)step_values_add(executor_values_of(exec, i), &step->plan, step->values[k].name,
                                   step->values[k].json);
         }
     }
-    exec->is_announced = said > taken_back;
-    exec->asks_origins = true;
+    exec->is_announced = announced > withdrawn;
+    exec->rereads_origins = true;
 }
 
 bool executor_begin(struct executor *exec, const struct run_options *options,
@@ -70,7 +70,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
     }
     if (options->logged != NULL) {
         FS_ASSERT(options->logged->step_count == options->step_count);
-        run_take_story(exec, options->logged);
+        load_journal_state(exec, options->logged);
     }
     return true;
 }
@@ -138,10 +138,10 @@ void run_steps(const struct run_options *options, struct run_report *report)
         return;
     }
     if (executor_begin(&exec, options, report)) {
-        run_withdraw(&exec); /* what an interrupted process left */
+        run_withdraw(&exec); /* announcements of an interrupted process */
         approval_journal_operators(options);
         check_permissions(&exec);
-        (void)run_store_moves(&exec, NULL); /* the steps that need them try again */
+        (void)run_store_moves(&exec, NULL); /* on failure, the steps that need the records retry */
         run_stages(&exec);
         end(&exec);
     } else if (options->logged != NULL) {

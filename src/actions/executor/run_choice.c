@@ -1,5 +1,6 @@
 /*
- * run_choice.c - which steps a run has to make: those that it can, that are not done, and not left out.
+ * run_choice.c - decide which steps a run executes: those that are supported, not done and not
+ * skipped.
  *
  * See:   run.c; include/farshore/actions/run.h
  */
@@ -141,7 +142,8 @@ bool run_is_skipped(const struct run_options *options, size_t index)
     if (options->skip_count == 0) {
         return false;
     }
-    /* Users are led to a region once all of its streams take the writes. */
+    /* Any skip also skips the cutover: DNS moves only when all streams accept writes in the new
+     * region. */
     bool is_it = run_is_cutover(step) || is_named_by_skip(options, step);
     for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
@@ -166,7 +168,7 @@ static bool is_reclaim_begun(const struct run_options *options, size_t index)
     return false;
 }
 
-/* Are users led anywhere behind it still? */
+/* True if a DNS flip after this step is still to be done. */
 static bool is_flip_left(const struct run_options *options, size_t index)
 {
     size_t at = index;
@@ -183,7 +185,8 @@ static bool is_flip_left(const struct run_options *options, size_t index)
 
 bool run_is_done(const struct run_options *options, size_t index)
 {
-    /* Who took the writes when the run was interrupted need not take them now. */
+    /* Repeat a VERIFY before a pending flip: a stream that accepted writes before the interruption
+     * may not now. */
     return options->logged != NULL && options->logged->steps[index].state == STEP_DONE &&
            !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index) &&
              !is_reclaim_begun(options, index));

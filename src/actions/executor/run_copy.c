@@ -1,11 +1,11 @@
 /*
- * run_copy.c - copy a run's journal and its state to where others read them.
+ * run_copy.c - copy a run's journal and state to the servers, for other consoles.
  *
- * Why:   who looks from another machine, or after this one was lost, must see what was done.
- * How:   a thread reads the journal's own file behind its writer. All pieces together are the file,
- *        byte for byte; each ends with a line where it can, and has the number of its first line in
- *        its message id, so that one that is sent twice is kept once.
- * Rules: a piece is sent again, unchanged, until it is taken: nothing is left out in between.
+ * Why:   another machine must be able to see what was done, even if this one is lost.
+ * How:   a thread tails the journal file. The pieces concatenate to the file, byte for byte, and
+ *        end at a line boundary where possible. A piece's message id holds its first line number,
+ *        so the server drops duplicates.
+ * Rules: a piece is resent unchanged until it is acknowledged, so the copy has no gaps.
  * See:   include/farshore/actions/run_copy.h; docs/FORMATS.md "The copy"
  */
 #include "farshore/actions/run_copy.h"
@@ -31,9 +31,9 @@
 
 #define PIECE_BYTES ((size_t)128 << 10)
 #define ANSWER_NS NS_PER_S
-#define LOOK_NS (200 * NS_PER_MS) /* for lines that no state came with */
-#define AGAIN_NS (3 * NS_PER_S)   /* after what was not taken */
-#define LAST_NS (5 * NS_PER_S)    /* for the last state: a leader may be elected just now */
+#define POLL_NS (200 * NS_PER_MS) /* between checks of the file for new lines */
+#define RETRY_NS (3 * NS_PER_S)   /* after a failed publish */
+#define LAST_NS (5 * NS_PER_S)    /* extra time for the final state, in case of an election */
 #define REQUIRED_NS (20 * NS_PER_S)
 #define SUBJECT_BYTES (sizeof(JOURNAL_SUBJECT_PREFIX) + JOURNAL_RUN_BYTES)
 
@@ -42,28 +42,28 @@ struct run_copy {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    int64_t end_ns;               /* give up then; 0: nobody waits for the end */
-    char *state;                  /* that did not leave yet; NULL none */
-    char trouble[ERR_TEXT_BYTES]; /* "" all is well */
-    off_t copied, wanted; /* bytes of the file that the servers have; that a step waits for */
+    int64_t end_ns;             /* deadline set by run_copy_end(); 0 before that */
+    char *state;                /* queued for the thread; NULL if none */
+    char error[ERR_TEXT_BYTES]; /* "" while copying works */
+    off_t copied, wanted;       /* file bytes that the servers have, and that a step waits for */
 
-    /* the thread's */
-    bool was_ending, was_taken;
-    char *unsent; /* state that was not taken; NULL none */
+    /* Only the thread uses the members below. */
+    bool was_ending, has_stored_state;
+    char *unsent; /* a state that is not acknowledged yet; NULL if none */
     int64_t state_again_ns;
     int fd;
     char subject[SUBJECT_BYTES];
     char piece[PIECE_BYTES + 1];
-    size_t piece_bytes; /* read, and not taken yet */
-    off_t at;           /* of the piece in the file */
+    size_t piece_bytes; /* read, but not acknowledged yet */
+    off_t at;           /* file offset of the piece */
     uint64_t line;      /* the number of the first line in the piece */
-    size_t cut;         /* how much of that line left before */
+    size_t cut;         /* bytes of that line that earlier pieces held */
     int64_t begun_ns;   /* UTC */
-    int64_t again_ns;   /* no piece is sent before */
+    int64_t again_ns;   /* no piece is sent before this time */
 };
 
-static bool on_status(struct run_copy *copy, const char *subject, const char *body,
-                      const struct nats_header *header, struct err *err)
+static bool publish(struct run_copy *copy, const char *subject, const char *body,
+                    const struct nats_header *header, struct err *err)
 {
     struct api_reply reply = {0};
     const char *region = api_route_to(copy->options.api, copy->options.region);
@@ -84,7 +84,7 @@ static bool on_status(struct run_copy *copy, const char *subject, const char *bo
 
 /* ---- the journal ---- */
 
-/* Up to the last line that ends within it; what is longer than a piece is cut. */
+/* Read up to the last complete line that fits. A line that is longer than a piece is split. */
 static void read_piece(struct run_copy *copy)
 {
     ssize_t had = pread(copy->fd, copy->piece, PIECE_BYTES, copy->at);
@@ -96,7 +96,7 @@ static void read_piece(struct run_copy *copy)
     copy->piece[copy->piece_bytes] = '\0';
 }
 
-static void go_on(struct run_copy *copy)
+static void advance(struct run_copy *copy)
 {
     const char *end = copy->piece + copy->piece_bytes;
     copy->at += (off_t)copy->piece_bytes;
@@ -108,16 +108,16 @@ static void go_on(struct run_copy *copy)
     copy->piece_bytes = 0;
 }
 
-static void set_trouble(struct run_copy *copy, const char *text)
+static void set_error(struct run_copy *copy, const char *text)
 {
     pthread_mutex_lock(&copy->mutex);
-    text_copy(copy->trouble, sizeof(copy->trouble), text);
+    text_copy(copy->error, sizeof(copy->error), text);
     copy->copied = copy->at;
     pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->mutex);
 }
 
-/* False: there is nothing to copy now, or it is not taken. */
+/* False if there is nothing to copy now, or the publish failed. */
 static bool copy_piece(struct run_copy *copy)
 {
     char id[JOURNAL_RUN_BYTES + 96];
@@ -135,18 +135,17 @@ static bool copy_piece(struct run_copy *copy)
     if (copy->cut > 0) {
         length += snprintf(id + length, sizeof(id) - (size_t)length, "+%zu", copy->cut);
     }
-    if (copy->options
-            .is_resumed) { /* the process before may still send other lines of these numbers */
+    if (copy->options.is_resumed) { /* the previous process may still send the same line numbers */
         (void)snprintf(id + length, sizeof(id) - (size_t)length, "@%" PRId64, copy->begun_ns);
     }
-    if (!on_status(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id},
-                   &err)) {
-        copy->again_ns = clock_mono_ns() + AGAIN_NS;
-        set_trouble(copy, err.text);
+    if (!publish(copy, copy->subject, copy->piece, &(struct nats_header){"Nats-Msg-Id", id},
+                 &err)) {
+        copy->again_ns = clock_mono_ns() + RETRY_NS;
+        set_error(copy, err.text);
         return false;
     }
-    go_on(copy);
-    set_trouble(copy, "");
+    advance(copy);
+    set_error(copy, "");
     return true;
 }
 
@@ -162,7 +161,7 @@ static uint64_t last_line_of(const char *text, size_t length, struct json_span *
     return json_u64(*line, "n");
 }
 
-/* Does the file have this line right before the place that was reached? */
+/* True if the file has this line directly before offset copy->at. */
 static bool follows_line(struct run_copy *copy, struct json_span line)
 {
     return line.length <= PIECE_BYTES && (off_t)line.length <= copy->at &&
@@ -171,8 +170,8 @@ static bool follows_line(struct run_copy *copy, struct json_span line)
            memcmp(copy->piece, line.text, line.length) == 0;
 }
 
-/* Behind what was copied before the interruption. Where nothing tells, all of it is sent again. */
-static void find_place(struct run_copy *copy)
+/* Skip what was copied before the interruption. If that is unknown, everything is sent again. */
+static void skip_copied(struct run_copy *copy)
 {
     char subject[SUBJECT_BYTES + 64];
     struct api_reply reply = {0};
@@ -191,11 +190,11 @@ static void find_place(struct run_copy *copy)
         const char *feed = memchr(copy->piece, '\n', copy->piece_bytes);
         copy->piece_bytes = feed != NULL ? (size_t)(feed - copy->piece) + 1 : copy->piece_bytes;
         if (copy->piece_bytes == 0) {
-            break; /* the file has less than was copied of it: its torn end was cut off */
+            break; /* the file is shorter than the copy: its torn end was cut off */
         }
-        go_on(copy);
+        advance(copy);
     }
-    if (copied > 0 && !follows_line(copy, last)) { /* a process that had lost the lock sent it */
+    if (copied > 0 && !follows_line(copy, last)) { /* sent by a process that lost the lock */
         copy->at = 0;
         copy->line = 1;
         copy->cut = 0;
@@ -205,21 +204,21 @@ static void find_place(struct run_copy *copy)
 
 /* ---- the thread ---- */
 
-/* Wait for news; false when it is time to end. */
-static bool wait_for_news(struct run_copy *copy, bool is_idle)
+/* Wait for work. Returns false when the thread should end. */
+static bool wait_for_work(struct run_copy *copy, bool is_idle)
 {
-    const struct timespec until = clock_after_ns(LOOK_NS);
+    const struct timespec until = clock_after_ns(POLL_NS);
     pthread_mutex_lock(&copy->mutex);
     int done = 0;
     while (is_idle && copy->state == NULL && copy->end_ns == 0 && done != ETIMEDOUT &&
-           (copy->wanted <= copy->copied || copy->trouble[0] != '\0')) {
+           (copy->wanted <= copy->copied || copy->error[0] != '\0')) {
         done = pthread_cond_timedwait(&copy->changed, &copy->mutex, &until);
     }
     bool is_ending = copy->end_ns != 0;
-    /* Where no state was ever taken there is no bucket to wait for. */
-    bool is_reported = copy->state == NULL && (copy->unsent == NULL || !copy->was_taken);
+    /* If no state was ever stored, the bucket is probably missing, so do not wait for it. */
+    bool is_reported = copy->state == NULL && (copy->unsent == NULL || !copy->has_stored_state);
     int64_t late_ns = is_ending ? clock_mono_ns() - copy->end_ns : 0;
-    /* One more look after the end was asked for: the last lines came right before. */
+    /* Read the file again after the end is requested: the last lines were written just before. */
     bool is_over = is_ending && (late_ns >= (is_reported ? 0 : LAST_NS) ||
                                  (is_idle && copy->was_ending && is_reported));
     copy->was_ending = is_ending;
@@ -227,7 +226,7 @@ static bool wait_for_news(struct run_copy *copy, bool is_idle)
     return !is_over;
 }
 
-static void tell_state(struct run_copy *copy)
+static void publish_state(struct run_copy *copy)
 {
     pthread_mutex_lock(&copy->mutex);
     if (copy->state != NULL) {
@@ -240,30 +239,30 @@ static void tell_state(struct run_copy *copy)
     if (copy->unsent == NULL || clock_mono_ns() < copy->state_again_ns) {
         return;
     }
-    if (on_status(copy, shared_subject(SHARED_KEY_RUN), copy->unsent, NULL, NULL)) {
+    if (publish(copy, shared_subject(SHARED_KEY_RUN), copy->unsent, NULL, NULL)) {
         free(copy->unsent);
         copy->unsent = NULL;
-        copy->was_taken = true;
+        copy->has_stored_state = true;
     } else {
-        copy->state_again_ns = clock_mono_ns() + (copy->was_ending ? LOOK_NS : AGAIN_NS);
+        copy->state_again_ns = clock_mono_ns() + (copy->was_ending ? POLL_NS : RETRY_NS);
     }
 }
 
 static void *work(void *context)
 {
-    const struct timespec pause = {0, LOOK_NS};
+    const struct timespec pause = {0, POLL_NS};
     struct run_copy *copy = context;
     bool is_idle = true;
     if (copy->options.is_resumed) {
-        find_place(copy);
-        set_trouble(copy, "");
+        skip_copied(copy);
+        set_error(copy, "");
     }
-    /* Whoever sees the run's state must be able to resume it, so its first line goes first. */
+    /* Copy the first line before any state, so that a console that sees the run can resume it. */
     while (copy->line == 1 && copy_piece(copy)) {
     }
-    while (wait_for_news(copy, is_idle)) {
+    while (wait_for_work(copy, is_idle)) {
         is_idle = !copy_piece(copy);
-        tell_state(copy);
+        publish_state(copy);
         if (copy->was_ending && copy->unsent != NULL) {
             (void)nanosleep(&pause, NULL);
         }
@@ -337,7 +336,7 @@ enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct er
     /* No other machine can resume a run whose first line is not on the servers. */
     bool is_late = false;
     while (!is_late && copy->copied < file.st_size &&
-           (copy->trouble[0] == '\0' || (is_required && copy->copied > 0))) {
+           (copy->error[0] == '\0' || (is_required && copy->copied > 0))) {
         is_late = pthread_cond_timedwait(&copy->changed, &copy->mutex, &until) == ETIMEDOUT;
     }
     enum fs_status status =
@@ -345,7 +344,7 @@ enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct er
             ? err_set(err, ST_TIMEOUT,
                       "the step was not started, because another machine could not know that it "
                       "has run: cannot copy the journal to FARSHORE_JOURNAL: %.200s",
-                      copy->trouble[0] != '\0' ? copy->trouble : "timed out")
+                      copy->error[0] != '\0' ? copy->error : "timed out")
             : ST_OK;
     pthread_mutex_unlock(&copy->mutex);
     return status;
@@ -356,7 +355,7 @@ bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes)
     out[0] = '\0';
     if (copy != NULL) {
         pthread_mutex_lock(&copy->mutex);
-        text_copy(out, out_bytes, copy->trouble);
+        text_copy(out, out_bytes, copy->error);
         pthread_mutex_unlock(&copy->mutex);
     }
     return out[0] != '\0';
@@ -373,40 +372,39 @@ enum fs_status run_copy_end(struct run_copy *copy, struct err *err)
     pthread_mutex_unlock(&copy->mutex);
     pthread_join(copy->thread, NULL);
     bool is_whole = lseek(copy->fd, 0, SEEK_END) <= copy->at;
-    enum fs_status status = is_whole
-                                ? ST_OK
-                                : err_set(err, ST_TIMEOUT, "%s",
-                                          copy->trouble[0] != '\0' ? copy->trouble : "timed out");
+    enum fs_status status = is_whole ? ST_OK
+                                     : err_set(err, ST_TIMEOUT, "%s",
+                                               copy->error[0] != '\0' ? copy->error : "timed out");
     destroy(copy);
     return status;
 }
 
-/* ---- a run that nobody makes any more ---- */
+/* ---- the final state of a run that is no longer running ---- */
 
-struct last_word {
+struct final_state {
     const char *run, *text;
 };
 
-/* Another run may speak there by now. */
-static bool put_last_word(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+/* Write only if the key still holds this run's state. */
+static bool put_final_state(void *context, const char *old, size_t old_bytes, struct strbuf *out)
 {
-    const struct last_word *word = context;
-    if (memmem(old, old_bytes, word->run, strlen(word->run)) == NULL) {
+    const struct final_state *state = context;
+    if (memmem(old, old_bytes, state->run, strlen(state->run)) == NULL) {
         return false;
     }
-    strbuf_put(out, word->text);
+    strbuf_put(out, state->text);
     return true;
 }
 
 enum fs_status run_copy_last_state(const struct run_copy_options *options, const char *text,
                                    struct err *err)
 {
-    struct last_word word = {options->run, text};
+    struct final_state state = {options->run, text};
     const struct shared_value value = {.api = options->api,
                                        .permit = options->permit,
                                        .region = options->region,
                                        .key = SHARED_KEY_RUN,
-                                       .make = put_last_word,
-                                       .context = &word};
+                                       .make = put_final_state,
+                                       .context = &state};
     return shared_value_change(&value, err);
 }

@@ -22,7 +22,7 @@
 
 #define SUBJECT_BYTES (sizeof(JOURNAL_SUBJECT_PREFIX) + JOURNAL_RUN_BYTES)
 
-/* False: no run has such a name. */
+/* False if the run id is not a valid subject token. */
 static bool name_subject(const struct run_source *source, char out[SUBJECT_BYTES])
 {
     (void)snprintf(out, SUBJECT_BYTES, JOURNAL_SUBJECT_PREFIX "%s", source->run);

@@ -48,7 +48,7 @@ static size_t list_mentions(const struct plan_step *steps, size_t count, struct 
         const char *name = slash != NULL ? slash + 1 : label;
         out[listed++] = (struct mention){account, name, length - (size_t)(name - label), i};
         if (step->stream != NULL &&
-            step->kind != DO_PROVE) { /* every proof is of the lock bucket */
+            step->kind != DO_PROVE) { /* a proof always names the lock bucket */
             out[listed++] = (struct mention){account, step->stream, strlen(step->stream), i};
         }
     }
@@ -132,7 +132,7 @@ static bool is_before_streams(const struct plan_step *step)
     return run_is_precondition(step) || step_kind_has(step->kind, STEP_BEFORE_STREAMS);
 }
 
-/* last: room for each lane's newest batch. */
+/* last is scratch space for each lane's newest batch. */
 static void make_batches(struct run_graph *graph, const struct plan_step *steps, size_t count,
                          size_t *last)
 {

@@ -32,12 +32,12 @@ struct run_node {
 struct run_kube_node {
     size_t step, phase;
     size_t position;    /* it may start once all stages before this step have ended */
-    bool needs_streams; /* it is left for --resume if a stream or the DNS flip was */
+    bool needs_streams; /* it waits for --resume if a stream or the DNS flip is unfinished */
     bool is_optional;   /* DNS does not wait for it */
 };
 
 struct run_batch {
-    size_t first, end; /* steps */
+    size_t first, end; /* step indexes; end is exclusive */
     size_t previous;   /* the lane's batch before this one */
     bool begins_stage;
 };

@@ -92,7 +92,7 @@ static bool is_ending(const struct executor *exec)
     return exec->halted != RUN_NONE || run_is_stopping(exec);
 }
 
-/* The first phase that has such a step; RUN_NONE. */
+/* The first phase with an open step, an open optional step, and a failed step; RUN_NONE if none. */
 struct phases {
     size_t open, open_optional, failed;
 };
@@ -108,7 +108,8 @@ static void note_phase(struct phases *phases, const struct run_task *task)
     }
 }
 
-/* The active step that is due first, else one that may start. Holds the steps that never will. */
+/* The active step that is due first, else one that may start. Marks steps that can never start as
+ * HELD. */
 static struct run_task *find_task(struct executor *exec, int64_t now_ns, bool *has_open)
 {
     struct phases phases = {RUN_NONE, RUN_NONE, RUN_NONE};
@@ -135,8 +136,9 @@ static struct run_task *find_task(struct executor *exec, int64_t now_ns, bool *h
     return active != NULL && (fresh == NULL || active->attempt->trouble_ns != 0) ? active : fresh;
 }
 
-/* Each further step of a dead API server's phase would only time out, too. */
-static void hold_like(struct executor *exec, const struct run_task *failed)
+/* Hold the other steps of this phase and cluster: with the API server down, they would only time
+ * out. */
+static void hold_same_phase(struct executor *exec, const struct run_task *failed)
 {
     for (size_t i = 0; i < exec->kube.released; i++) {
         struct run_task *task = &exec->kube.tasks[i];
@@ -147,7 +149,7 @@ static void hold_like(struct executor *exec, const struct run_task *failed)
     }
 }
 
-static void make_turn(struct executor *exec, struct run_task *task)
+static void run_one_turn(struct executor *exec, struct run_task *task)
 {
     bool is_end = is_ending(exec);
     task->state = TASK_ACTIVE;
@@ -160,7 +162,7 @@ static void make_turn(struct executor *exec, struct run_task *task)
     task->due_ns = turn.due_ns;
     task->may_have_changed = task->may_have_changed || turn.has_sent;
     if (turn.is_unavailable) {
-        hold_like(exec, task);
+        hold_same_phase(exec, task);
     }
     if (turn.state != TASK_ACTIVE) {
         pthread_cond_broadcast(&exec->kube.changed);
@@ -173,13 +175,13 @@ static void idle(struct executor *exec)
     (void)pthread_cond_timedwait(&exec->kube.changed, &exec->mutex, &until);
 }
 
-/* Make one turn, or wait a moment for one. Returns false once there is nothing left to do. */
+/* Run one turn, or wait briefly for one. Returns false once there is nothing left to do. */
 static bool work_once(struct executor *exec)
 {
     bool has_open = false;
     struct run_task *task = find_task(exec, clock_mono_ns(), &has_open);
     if (task != NULL) {
-        make_turn(exec, task);
+        run_one_turn(exec, task);
     } else if (has_open || !exec->kube.is_closed) {
         idle(exec);
     }

@@ -1,8 +1,8 @@
 /*
- * run_kube.h - the Kubernetes steps of a run, which have workers of their own beside the streams'.
+ * run_kube.h - the Kubernetes steps of a run, which have their own pool of workers.
  *
- * A worker makes one turn of a step, which is a read and at most one request, and then takes the next step that is
- * due. So any number of steps wait side by side.
+ * A worker runs one turn of a step (a read and at most one request), then takes the next step that
+ * is due. Any number of steps can therefore wait at the same time.
  */
 #ifndef FARSHORE_ACTIONS_RUN_KUBE_H
 #define FARSHORE_ACTIONS_RUN_KUBE_H
@@ -34,7 +34,7 @@ struct run_kube_attempt {
     int64_t pause_ns;
     unsigned conflicts;
     bool is_judged;
-    char reported[ERR_TEXT_BYTES]; /* the last progress */
+    char reported[ERR_TEXT_BYTES]; /* the last progress message */
 };
 
 /* One Kubernetes step. Its worker owns `values`, `attempt` and `reason`. */
@@ -43,7 +43,7 @@ struct run_task {
     enum run_task_state state;
     bool is_taken; /* by a worker */
     bool may_have_changed;
-    bool is_repeated; /* a refresh that was done, and runs once more before DNS */
+    bool is_repeated; /* a finished refresh that runs again before DNS */
     int64_t due_ns;
     struct step_value *values;
     struct run_kube_attempt *attempt; /* while it is active */
@@ -53,7 +53,7 @@ struct run_task {
 /* Guarded by the executor's mutex. */
 struct run_kube {
     struct run_task *tasks; /* one for each of graph.kube */
-    size_t released;        /* so many may start, as far as the streams are concerned */
+    size_t released;        /* the streams have got far enough for this many tasks to start */
     bool is_closed;         /* no more are released */
     pthread_cond_t changed;
     pthread_t threads[RUN_KUBE_WORKERS];
@@ -69,12 +69,10 @@ void run_kube_end(struct executor *exec);
 /* The streams are about to run the stage that begins at this step: start what may run beside it. */
 void run_kube_release(struct executor *exec, size_t position);
 
-/* Is a step that DNS waits for still to end? */
+/* True while a step that DNS waits for is unfinished. */
 bool run_kube_is_busy(struct executor *exec);
-/*
- * Wait until none is. If the DNS step at this position will then run, refresh the secrets once more:
- * one may have been rotated while the run waited, or was interrupted.
- */
+/* Wait for the steps that DNS needs. If the DNS step at this position will then run, refresh the
+ * secrets again: one may have been rotated while the run waited or was interrupted. */
 void run_kube_prepare_dns(struct executor *exec, size_t position);
 /* Wait for all steps and for the workers. */
 void run_kube_join(struct executor *exec);
@@ -88,7 +86,7 @@ struct run_turn {
     enum run_task_state state; /* ACTIVE, DONE, FAILED or INTERRUPTED */
     int64_t due_ns;            /* of the next turn */
     bool has_sent;
-    bool is_unavailable; /* it failed because its API server is */
+    bool is_unavailable; /* it failed because its API server is unavailable */
 };
 
 /* is_ending: the run stops, so the step is only closed. */
@@ -99,7 +97,8 @@ struct run_turn run_kube_turn(struct executor *exec, struct run_task *task, bool
 /* The first step that failed, else the first that did not end. NULL: the run can end without the others. */
 const struct run_task *run_kube_find_unfinished(const struct executor *exec);
 
-/* Append what the run leaves in the clusters, each part beginning with "; ". named: a failure that is reported. */
+/* Append what the run leaves in the clusters, each part beginning with "; ". named is the failure
+ * that the report already mentions, or NULL. */
 void run_kube_put_notes(const struct executor *exec, const struct run_task *named,
                         struct strbuf *out);
 

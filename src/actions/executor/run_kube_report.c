@@ -1,8 +1,9 @@
 /*
- * run_kube_report.c - say what a run leaves in the clusters.
+ * run_kube_report.c - report what a run leaves in the clusters.
  *
- * Rules: no Kubernetes step is rolled back. More pods, fresh secrets and restored objects do no harm in a standby,
- *        and restored automation would scale the workloads down before the run is resumed.
+ * Rules: no Kubernetes step is rolled back. More pods, fresh secrets and restored objects do no
+ *        harm in a standby, and restored automation would scale the workloads down before the run
+ *        is resumed.
  * See:   tests/unit/actions/executor/test_run_kube.c
  */
 #include "executor.h"

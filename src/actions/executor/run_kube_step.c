@@ -36,7 +36,6 @@ static int64_t next_pause(struct run_kube_attempt *attempt)
     return attempt->pause_ns;
 }
 
-/* Put a few words before the step's text. */
 static void prefix_text(struct step_ctx *ctx, const char *prefix)
 {
     char seen[ERR_TEXT_BYTES];
@@ -45,7 +44,8 @@ static void prefix_text(struct step_ctx *ctx, const char *prefix)
     (void)text_drop_partial(ctx->text);
 }
 
-/* Try again for as long as the run's patience lasts. An optional step waits less for its API server. */
+/* Retry for up to max_wait_ns. After an API server error, an optional step retries only for
+ * kubernetes.timeout_ns. */
 static struct run_turn retry(const struct executor *exec, struct run_task *task, int64_t least_ns)
 {
     struct run_kube_attempt *attempt = task->attempt;
@@ -160,7 +160,7 @@ static struct run_turn advance(struct executor *exec, struct run_task *task)
         prefix_text(ctx, "the change was accepted, and then undone by a controller or a user");
         return end_with(TASK_FAILED);
     }
-    if (!is_judged_now) { /* the guards are evaluated anew before a request */
+    if (!is_judged_now) { /* evaluate the guards again before a request */
         attempt->is_judged = false;
         return continue_after(0);
     }
@@ -173,7 +173,7 @@ static void report_progress(const struct executor *exec, const struct run_task *
     const struct run_hooks *hooks = &exec->options->hooks;
     const struct run_news news = {
         .step = task->node->step, .plan = attempt->ctx.step, .text = attempt->ctx.text};
-    /* Only a step that has had to pause a few times is worth a line. */
+    /* Report progress only for a step that has already paused a few times. */
     if (hooks->on_progress != NULL && attempt->pause_ns > 2 * PAUSE_FIRST_NS &&
         strcmp(attempt->reported, attempt->ctx.text) != 0) {
         text_copy(attempt->reported, sizeof(attempt->reported), attempt->ctx.text);

@@ -17,8 +17,7 @@
 #include "farshore/core/json_out.h"
 
 #define AGAIN_NS (250 * NS_PER_MS)
-#define LAST_NS                                                                                    \
-    (15 * NS_PER_S) /* the last steps of a switchover move the stream that stores them */
+#define LAST_NS (15 * NS_PER_S) /* a switchover's last steps move the records' stream */
 
 /* One stream that the run is about. */
 struct entry {
@@ -80,7 +79,7 @@ static bool list_entries(const struct executor *exec, struct entries *out)
     return true;
 }
 
-/* ---- what stays ---- */
+/* ---- which records to keep ---- */
 
 static bool is_lane_finished(const struct executor *exec, size_t lane)
 {
@@ -92,7 +91,7 @@ static bool is_lane_finished(const struct executor *exec, size_t lane)
     return exec->lanes[lane].stopped == RUN_NONE;
 }
 
-/* Is the stream as the run found it? */
+/* True if the run has not changed the lane's stream. */
 static bool is_lane_untouched(const struct executor *exec, size_t lane)
 {
     const struct journal_state *logged = exec->options->logged;
@@ -114,7 +113,7 @@ static bool is_over(const struct executor *exec, const struct entry *entry, stru
     if (entry->lane == RUN_NONE) {
         return entry->move != NULL && exec->halted == RUN_NONE;
     }
-    /* Ids begin with their time: an older run that is resumed does not end a newer one's move. */
+    /* Run ids sort by time. A resumed older run must not drop a newer run's record. */
     return (is_lane_finished(exec, entry->lane) && strcmp(run, own) <= 0) ||
            (strcmp(first, own) == 0 && is_lane_untouched(exec, entry->lane));
 }
@@ -133,7 +132,9 @@ static void put_row(struct json_out *out, const char *run, struct json_span begu
     json_close(out, '}');
 }
 
-/* The stored moves with this run's at its start; without the finished ones at its end. */
+/*
+ * Write the stored moves, adding this run's at its start, or dropping the finished ones at its end.
+ */
 static void merge(const struct executor *exec, struct entries *entries, struct json_span stored,
                   bool is_end, struct strbuf *text)
 {
@@ -170,7 +171,7 @@ static enum fs_status update(const struct executor *exec, bool is_end, struct er
     enum fs_status status = list_entries(exec, &entries)
                                 ? move_store_read(options->api, options->moves.region, &stored, err)
                                 : err_set(err, ST_NO_MEMORY, "out of memory");
-    if (status == ST_CORRUPT) { /* nothing can be planned from it any more */
+    if (status == ST_CORRUPT) { /* corrupt records are unusable, so overwrite them */
         strbuf_reset(&stored);
         status = ST_OK;
     }

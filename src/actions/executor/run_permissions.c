@@ -19,7 +19,7 @@ struct search {
     bool is_after_deletion;
     bool is_api_silent;     /* there is no meta leader yet: each try would only time out */
     struct api_reply reply; /* to the last try */
-    struct strbuf denied;   /* the first one, in words */
+    struct strbuf denied;   /* describes the first denied subject */
 };
 
 static bool is_denied_when_tried(struct search *search, const struct step_need *need)
@@ -50,7 +50,9 @@ static bool is_to_run(const struct run_options *options, size_t index)
     return !run_is_done(options, index) && !run_is_skipped(options, index);
 }
 
-/* The end of the steps from begin on that are all to be run, and of which only the last may delete. */
+/*
+ * The end of the range of steps to run that starts at begin. A step that deletes a stream ends it.
+ */
 static size_t find_end(const struct run_options *options, size_t begin)
 {
     size_t end = begin + 1;

@@ -1,10 +1,10 @@
 /*
- * run_postponed.c - consumers that could not be created, and that the run goes on without.
+ * run_postponed.c - consumers that could not be created, and that the run continues without.
  *
- * One consumer must not keep the other consumers, the other streams or the DNS flip waiting. The run still
- * ends as STOPPED and stays open, so that --resume tries these steps again.
+ * One consumer must not keep the other consumers, the other streams or the DNS flip waiting. The
+ * run still ends as STOPPED and stays open, so that --resume tries these steps again.
  *
- * See: run_step.c; tests/unit/actions/executor/test_run_postponed.c
+ * See:   run_step.c; tests/unit/actions/executor/test_run_postponed.c
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,8 @@
 
 #define TIMEOUTS_MOST 3 /* then the other consumers are not tried: each would cost as long */
 
-/* A switchover's consumer is deleted from its living origin, which the later steps rely on. */
+/* A switchover's consumer step is never postponed: later steps rely on its deleting the consumer
+ * from the origin. */
 static bool may_wait(const struct plan_step *step)
 {
     return step_kind_has(step->kind, STEP_CREATES_CONSUMER) &&
@@ -25,7 +26,7 @@ bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ct
                   const struct journal_answer *outcome)
 {
     struct run_postponed *postponed = &exec->postponed;
-    bool is_general = ctx->is_late && (outcome->code == 0 || outcome->code == API_LEADERLESS);
+    bool is_general = ctx->is_retryable && (outcome->code == 0 || outcome->code == API_LEADERLESS);
     if (!may_wait(ctx->step) || is_general) {
         return false;
     }
@@ -38,7 +39,7 @@ bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ct
     }
     postponed->steps = steps;
     steps[postponed->count++] = index;
-    postponed->timeouts += outcome->outcome == OUTCOME_UNKNOWN || ctx->is_late ? 1 : 0;
+    postponed->timeouts += outcome->outcome == OUTCOME_UNKNOWN || ctx->is_retryable ? 1 : 0;
     return true;
 }
 

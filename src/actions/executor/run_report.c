@@ -1,10 +1,10 @@
 /*
- * run_report.c - say why a run is not whole, in one line of limited length.
+ * run_report.c - report why a run is incomplete, in one line of limited length.
  *
- * The line has the first cause, the most urgent rollback, and the names of the other streams that failed. The hook
- * `unfinished` gets the whole story of each stream.
+ * The line has the first cause, the most urgent rollback, and the names of the other streams that
+ * failed. The hook `unfinished` gets the full details of each stream.
  *
- * See: tests/unit/actions/executor/test_run_parallel.c
+ * See:   tests/unit/actions/executor/test_run_parallel.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,13 +12,13 @@
 #include "executor.h"
 #include "farshore/base/text.h"
 
-#define NAMES_BYTES 90  /* of other streams; the rest is counted */
-#define CAUSE_BYTES 150 /* the least that is left for the cause */
+#define NAMES_BYTES 90  /* for the names of other streams; the rest are only counted */
+#define CAUSE_BYTES 150 /* the minimum space for the cause */
 
 /* The lanes that the line is about. */
 struct summary {
     const struct run_lane *failed;  /* whose failure halted the run, or else the first */
-    const struct run_lane *stopped; /* the first that was left on request, and not skipped */
+    const struct run_lane *stopped; /* the first that was stopped on request, and not skipped */
     const struct run_lane *noted;   /* with the most urgent rollback */
     const struct run_task *kube;    /* the Kubernetes step that is the cause, if no lane is */
 };

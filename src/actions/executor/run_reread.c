@@ -1,7 +1,7 @@
 /*
- * run_reread.c - read back without sending: a step is DONE if it is so, and else stays UNSURE.
+ * run_reread.c - recheck UNSURE steps without sending changes; the satisfied ones become DONE.
  *
- * See: include/farshore/actions/run.h
+ * See:   include/farshore/actions/run.h
  */
 #include <stdio.h>
 
@@ -10,7 +10,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 
-/* What somebody can be asked about: an announcement leaves no trace, and proves nothing later. */
+/* True for an UNSURE step that a read can verify. An announcement leaves nothing to read. */
 static bool can_reread(const struct journal_step *step)
 {
     return step->state == STEP_UNSURE && step_ops_of(step->plan.kind)->check != NULL &&
@@ -31,7 +31,7 @@ static bool reread_step(struct executor *exec, size_t index)
         text_copy(ctx.text, sizeof(ctx.text), err.text);
     } else {
         ctx.body = body.text;
-        /* Each read of an API server is a new connection, so there is only one. */
+        /* Read a Kubernetes object only once: each read opens a new connection. */
         int64_t for_ns = step_kind_has(ctx.step->kind, STEP_IN_KUBERNETES) ? 0 : CHECK_TIMEOUT_NS;
         bool is_so = run_find(&ctx, step_ops_of(ctx.step->kind), for_ns, false) == STEP_CHECK_YES;
         outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;

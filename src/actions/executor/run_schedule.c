@@ -1,14 +1,15 @@
 /*
  * run_schedule.c - run the batches of a plan on several threads.
  *
- * How:   a free worker takes the first batch of the stage whose lane is idle, and whose data fits beside the
- *        copies in progress. With one worker that is the plan's own order.
- * Rules: a stream that fails ends its own lane only. A cause that is not in one stream halts the run: batches in
- *        progress go on while their guards hold, and no other one starts. Either way each lane that is left
- *        between a fence and a promotion gets its subjects back.
- *        DNS also waits for the Kubernetes steps (run_kube.c). Stream steps that follow it in the plan go first
- *        then, because pods that name their streams only become Ready after the reclaim.
- * See:   run_graph.h; docs/OPERATIONS.md "Parallel steps"; tests/unit/actions/executor/test_run_parallel.c
+ * How:   a free worker takes the first batch of the stage whose lane is idle, and whose data fits
+ *        alongside the copies in progress. With one worker, that is the plan's own order.
+ * Rules: a failing stream stops only its own lane. Any other failure halts the run: batches in
+ *        progress continue while their guards hold, and no new one starts. Either way, each lane
+ *        that stops between a fence and a promotion is rolled back. DNS also waits for the
+ *        Kubernetes steps (run_kube.c). Stream steps that follow DNS in the plan then run first,
+ *        because pods that name their streams become Ready only after the reclaim.
+ * See:   run_graph.h; docs/OPERATIONS.md "Parallel steps";
+ *        tests/unit/actions/executor/test_run_parallel.c
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,11 +19,13 @@
 
 #define MIB (INT64_C(1) << 20)
 #define IN_FLIGHT_BYTES (256 * MIB)
-/* What a larger stream counts as: two of them leave room for small ones, which would else wait for hours. */
+/* The weight of any larger stream. Two of them leave space for small ones, which could otherwise
+ * wait for hours. */
 #define LARGE_BYTES (96 * MIB)
-/* What a move counts as: a stream that moves has no quorum if either region fails, so by default only one may move. */
+/* The default weight of a move allows one at a time: a moving stream loses its quorum if either
+ * region fails. */
 #define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
-#define TIMEOUTS_LEAST 3 /* before the run halts; as many as it has workers, if those are more */
+#define TIMEOUTS_LEAST 3 /* halt after this many, or one per worker if that is more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
 #define QUICK_RECLAIM_BYTES (1024 * MIB)
 
@@ -85,7 +88,9 @@ static void fail_lane(struct executor *exec, size_t index, const struct run_step
     leave_lane(exec, index, result->was_sent);
 }
 
-/* Under the mutex. Does a step of the whole run lack the streams that it is for? */
+/*
+ * Call it with the mutex held. True if this run-wide step must be left out because streams failed.
+ */
 static bool lacks_streams(struct executor *exec, size_t index)
 {
     enum plan_kind kind = exec->options->steps[index].kind;
@@ -109,7 +114,7 @@ static bool lacks_kubernetes(struct executor *exec, size_t index)
     return is_held;
 }
 
-/* Is the step passed over, while its lane goes on? */
+/* True if the step is left out without stopping its lane. */
 static bool is_passed_over(struct executor *exec, size_t index)
 {
     pthread_mutex_lock(&exec->mutex);
@@ -189,7 +194,8 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
 static size_t find_ready(struct stage *stage)
 {
     const struct run_batch *batches = stage->exec->graph.batches;
-    /* A run that ends copies nothing more, and its rollbacks must not wait for a copy. */
+    /* An ending run copies nothing more, so ignore the byte budget: rollbacks must not wait for a
+     * copy. */
     bool is_ending = stage->exec->halted != RUN_NONE || run_is_stopping(stage->exec);
     while (stage->next < stage->end && stage->states[stage->next].is_begun) {
         stage->next++;
@@ -231,7 +237,8 @@ static void *work(void *context)
     return NULL;
 }
 
-/* The calling thread is one of the workers, so the stage also ends if the system gives no thread. */
+/* The calling thread is one of the workers, so the stage completes even if no thread can be
+ * started. */
 static void run_stage(struct stage *stage)
 {
     const struct executor *exec = stage->exec;
@@ -257,7 +264,7 @@ static bool is_cutover(const struct executor *exec, size_t batch)
     return run_is_cutover(&exec->options->steps[index]);
 }
 
-/* Is a reclaim left after this step, and will it be over soon? */
+/* True if reclaims follow this step, and total at most QUICK_RECLAIM_BYTES. */
 static bool has_quick_reclaim(const struct executor *exec, size_t index)
 {
     const struct run_options *options = exec->options;

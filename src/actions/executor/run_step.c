@@ -1,11 +1,11 @@
 /*
- * run_step.c - one step of a run, from what is so to what is to be so.
+ * run_step.c - run one step, from its guards to its journaled outcome.
  *
- * Why:   a request may be lost, refused, made without an answer, or made by the process that died.
- *        What the servers show afterwards is the only thing that counts.
- * How:   judge, look, send, look until it is so, write down. A step that the journal calls DONE is
- *        left alone; an UNSURE one is looked at for a while before anything is sent again, for its
- *        request may still be on its way.
+ * Why:   a request may be lost, refused, applied without a reply, or sent by a process that died.
+ *        Only what the servers show afterwards counts.
+ * How:   evaluate the guards, check the goal, send, poll until the goal is reached, journal. A DONE
+ *        step is skipped. An UNSURE step is polled for a while before it is resent, because its
+ *        request may still be in flight.
  * Thread: any worker of run_schedule.c.
  * See:   step.h; journal.c; docs/FORMATS.md "Journal"
  */
@@ -19,17 +19,16 @@
 #include "farshore/core/step_subjects.h"
 
 #define RECLAIM_NS (20 * NS_PER_S)
-#define LOOK_NS (50 * NS_PER_MS)   /* between two looks; the first ones come sooner */
-#define ASK_NS (500 * NS_PER_MS)   /* the first look's questions; servers of 2.11 do not answer */
-#define ASK_MOST_NS (2 * NS_PER_S) /* for a stream that was just deleted */
-#define CLOSED 10118               /* the servers' code: all peers of the stream are offline */
-#define AGAIN_NS (100 * NS_PER_MS) /* an announcement spreads within that */
-#define AGAIN_MOST 10
-#define RENEW_NS (10 * NS_PER_S) /* who has not heard of it by then has forgotten it, or is new */
-#define CHECKED_NS (100 * NS_PER_MS) /* how long one look at a rescued quorum serves all workers */
-#define JUDGE_NS (250 * NS_PER_MS)   /* between two judgements while a guard needs time */
+#define POLL_NS (50 * NS_PER_MS)          /* longest pause between two checks */
+#define QUERY_FIRST_NS (500 * NS_PER_MS)  /* first query timeout; it is short, because 2.11 */
+#define QUERY_MOST_NS (2 * NS_PER_S)      /* does not reply for a stream that was just deleted */
+#define CODE_PEERS_OFFLINE 10118          /* err_code: all peers of the stream are offline */
+#define REOPEN_PAUSE_NS (100 * NS_PER_MS) /* time for an announcement to propagate */
+#define REOPEN_TRIES 10
+#define RENEW_NS (10 * NS_PER_S)     /* an older announcement is sent again */
+#define CHECKED_NS (100 * NS_PER_MS) /* all workers share a quorum check this recent */
+#define RETRY_NS (250 * NS_PER_MS)   /* before guards or a step are tried again */
 
-/* One step while it is run. */
 struct attempt {
     struct executor *exec;
     size_t index;
@@ -37,7 +36,7 @@ struct attempt {
     struct journal_answer outcome;
     int64_t begin_ns;
     bool is_guarded;   /* a guard refused it */
-    bool is_of_stream; /* for a reason in its own stream */
+    bool is_of_stream; /* the guard's reason concerns only this stream */
 };
 
 static void reach(const struct executor *exec, const char *point)
@@ -75,8 +74,8 @@ void run_notify_undone(const struct executor *exec, size_t index)
     }
 }
 
-/* The same for a step's progress. context: its attempt. */
-static void run_tell_progress(void *context, const char *text)
+/* The on_status callback of a step. context is its struct attempt. */
+static void notify_progress(void *context, const char *text)
 {
     const struct attempt *attempt = context;
     const struct run_hooks *hooks = &attempt->exec->options->hooks;
@@ -91,20 +90,20 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
     int64_t wait_ns = NS_PER_MS;
-    int64_t ask_ns = ASK_NS;
+    int64_t query_wait_ns = QUERY_FIRST_NS;
     for (;;) {
         uint64_t before = ctx->progress;
-        ctx->ask_ns = ask_ns;
+        ctx->query_wait_ns = query_wait_ns;
         enum step_check checked = ops->check(ctx);
-        ctx->ask_ns = 0;
-        if (checked == STEP_CHECK_NO_RESPONSE && ask_ns < ASK_MOST_NS) {
-            ask_ns *= 2; /* nobody answered, or the way is long */
+        ctx->query_wait_ns = 0;
+        if (checked == STEP_CHECK_NO_RESPONSE && query_wait_ns < QUERY_MOST_NS) {
+            query_wait_ns *= 2; /* the round trip may be long */
         }
         if (ctx->progress > before) {
             until_ns = clock_mono_ns() + for_ns;
         }
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
-                       atomic_load(ctx->is_stopping); /* nothing is on its way */
+                       atomic_load(ctx->is_stopping); /* safe to stop: no change is in flight */
         bool is_denied = checked == STEP_CHECK_NO_RESPONSE && api_was_denied(ctx->api, ctx->text);
         if (checked == STEP_CHECK_YES || (is_reported && checked == STEP_CHECK_NO) || is_left ||
             is_denied || ops->is_checked_once || clock_mono_ns() >= until_ns) {
@@ -112,19 +111,21 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
         }
         const struct timespec time = {0, (long)wait_ns};
         (void)nanosleep(&time, NULL);
-        wait_ns = wait_ns * 2 < LOOK_NS ? wait_ns * 2 : LOOK_NS;
+        wait_ns = wait_ns * 2 < POLL_NS ? wait_ns * 2 : POLL_NS;
     }
 }
 
-/* A switchover that stops has changed nothing. A reclaim that stops leaves its stream without consumers. */
+/* Reclaim steps wait longer: a stopped switchover is rolled back, but a stopped reclaim leaves its
+ * stream without consumers. */
 static int64_t timeout_of(const struct step_ctx *ctx, const struct step_ops *ops)
 {
     bool is_reclaim = plan_step_value(ctx->step, PLAN_INTERIM) != NULL;
     return is_reclaim && ops->timeout_ns < RECLAIM_NS ? RECLAIM_NS : ops->timeout_ns;
 }
 
-/* Send, and read back. */
-static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journal_answer *outcome)
+/* Send the step's request, and verify its effect. */
+static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
+                         struct journal_answer *outcome)
 {
     struct api_reply reply = {0};
     struct err err = {0};
@@ -136,16 +137,16 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
     outcome->outcome = reply.outcome;
     if (status != ST_OK) {
         outcome->outcome = OUTCOME_REFUSED;
-        ctx->is_late = status == ST_TIMEOUT; /* the lock's bucket, or a snapshot's parts */
+        ctx->is_retryable = status == ST_TIMEOUT; /* the lock bucket or a snapshot */
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else if (reply.code == API_LEADERLESS && ops->check != NULL &&
                ops->check(ctx) == STEP_CHECK_YES) {
-        outcome->outcome = OUTCOME_OK; /* by a leader that the server did not know */
+        outcome->outcome = OUTCOME_OK; /* applied by a leader that this server did not know */
         outcome->code = 0;
     } else if (reply.is_confirmed && ops->is_one_request) {
         outcome->outcome = OUTCOME_OK;
     } else if (reply.outcome == OUTCOME_REFUSED || ops->check == NULL) {
-        ctx->is_late = reply.is_unsent || reply.code == API_LEADERLESS;
+        ctx->is_retryable = reply.is_unsent || reply.code == API_LEADERLESS;
         text_copy(ctx->text, sizeof(ctx->text),
                   reply.text[0] != '\0' ? reply.text : "the servers accepted the request");
     } else {
@@ -158,14 +159,14 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
     api_reply_end(&reply);
 }
 
-/* From what is so to what is to be so. */
+/* Check the step's goal, and execute the step if the goal is not reached. */
 static void settle(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
     enum step_check checked = STEP_CHECK_NO;
     bool is_seen_only = ctx->step->is_read && ops->execute == NULL;
     if (ops->check != NULL) {
-        /* What is on its way gets the time to arrive before it is sent again. */
+        /* Give a request that may still be in flight time to apply before resending it. */
         bool is_waited_for = ctx->was_sent || is_seen_only;
         checked =
             run_find(ctx, ops, is_seen_only ? ops->timeout_ns : CHECK_TIMEOUT_NS, !is_waited_for);
@@ -175,11 +176,11 @@ static void settle(struct executor *exec, struct step_ctx *ctx, const struct ste
         outcome->outcome = OUTCOME_OK;
     } else if (checked == STEP_CHECK_NO_RESPONSE) {
         outcome->outcome = ctx->was_sent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
-        ctx->is_late = true;
+        ctx->is_retryable = true;
     } else if (is_seen_only) {
         outcome->outcome = OUTCOME_REFUSED;
     } else {
-        make(ctx, ops, outcome);
+        execute_step(ctx, ops, outcome);
         reach(exec, "read back");
     }
 }
@@ -227,11 +228,11 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                              .values = executor_values_of(exec, index),
                              .is_stopping = options->is_stopping,
                              .options = options,
-                             .asks_origins = &exec->asks_origins};
+                             .rereads_origins = &exec->rereads_origins};
 }
 
-/* One of the plan's steps that only this file sends. False: it did not leave. */
-static bool say(struct executor *exec, size_t index)
+/* Send one ANNOUNCE or WITHDRAW step. False if it was not sent. */
+static bool send_announcement(struct executor *exec, size_t index)
 {
     struct step_ctx ctx = executor_step_ctx(exec, index);
     struct api_reply reply = {0};
@@ -245,14 +246,15 @@ static bool say(struct executor *exec, size_t index)
     return is_sent;
 }
 
-/* Under announce_mutex: send the plan's announcements, or take them back. False when there is none, or one did not leave. */
+/* Send all of the plan's steps of this kind (DO_ANNOUNCE or DO_WITHDRAW), with announce_mutex held.
+ * False if there is none, or one was not sent. */
 static bool announce(struct executor *exec, enum plan_kind kind)
 {
     bool is_any = false, is_all = true;
     for (size_t i = exec->graph.lane_first[RUN_LANE]; i != RUN_NONE;
          i = exec->graph.nodes[i].next) {
         if (exec->options->steps[i].kind == kind) {
-            bool is_sent = say(exec, i);
+            bool is_sent = send_announcement(exec, i);
             is_any = is_any || is_sent;
             is_all = is_all && is_sent;
         }
@@ -278,7 +280,8 @@ void run_withdraw(struct executor *exec)
     pthread_mutex_unlock(&exec->announce_mutex);
 }
 
-/* Servers forget an announcement after 150 to 240 s, and a new meta leader may never have heard it. */
+/* Servers forget an announcement after 150 to 240 s, and a new meta leader may never have received
+ * it. */
 static bool renew_announcement(struct executor *exec)
 {
     pthread_mutex_lock(&exec->announce_mutex);
@@ -288,17 +291,18 @@ static bool renew_announcement(struct executor *exec)
     return is_fresh;
 }
 
-/* Servers refuse a fence once they know all peers as offline: the plan's step `announce` helps. */
+/* Servers refuse a fence once all of the stream's peers are marked offline. Announce the peers as
+ * online, and retry. */
 static void reopen(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
-    const struct timespec pause = {0, AGAIN_NS};
-    for (int i = 0;
-         i < AGAIN_MOST && step_kind_has(ctx->step->kind, STEP_UPDATES_DEAD) &&
-         outcome->outcome == OUTCOME_REFUSED && outcome->code == CLOSED && renew_announcement(exec);
+    const struct timespec pause = {0, REOPEN_PAUSE_NS};
+    for (int i = 0; i < REOPEN_TRIES && step_kind_has(ctx->step->kind, STEP_UPDATES_DEAD) &&
+                    outcome->outcome == OUTCOME_REFUSED && outcome->code == CODE_PEERS_OFFLINE &&
+                    renew_announcement(exec);
          i++) {
         (void)nanosleep(&pause, NULL);
-        make(ctx, ops, outcome);
+        execute_step(ctx, ops, outcome);
     }
 }
 
@@ -307,13 +311,13 @@ bool run_is_stopping(const struct executor *exec)
     return exec->options->is_stopping != NULL && atomic_load(exec->options->is_stopping);
 }
 
-static void pause_a_little(void)
+static void pause_before_retry(void)
 {
-    const struct timespec pause = {0, JUDGE_NS};
+    const struct timespec pause = {0, RETRY_NS};
     (void)nanosleep(&pause, NULL);
 }
 
-/* A quorum that a step before this one rescued lasts five minutes: it is asked for again. */
+/* A rescued meta quorum lasts only five minutes. Renew it if it has lapsed. */
 static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
 {
     const struct run_hooks *hooks = &exec->options->hooks;
@@ -324,7 +328,8 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
     struct step_ctx ctx = executor_step_ctx(exec, exec->rescue);
     pthread_mutex_lock(&exec->rescue_mutex);
     if (exec->checked_ns == 0 || clock_mono_ns() - exec->checked_ns >= CHECKED_NS) {
-        /* Never beside a region that is back: the rescue's own guards must hold still. */
+        /* Evaluate the rescue's own guards first: it must never be renewed once the failed region
+         * is back. */
         if (step_has_lapsed(&ctx, exec->rescued_ns, is_unsure) &&
             (hooks->judge == NULL ||
              hooks->judge(hooks->context, exec->rescue, &is_of_stream, NULL) == ST_OK)) {
@@ -336,36 +341,37 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
 }
 
 /*
- * Half a failover is worse than a slow one: a run that has changed something tries a step again while
- * there is no leader to ask, or the lock's bucket is silent, for the run's patience. Nothing was
- * changed by such a try. Before the first change the run is refused at once.
+ * True while a step may be retried. Half a failover is worse than a slow one, so a run that has
+ * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
+ * respond; such an attempt changes nothing. Before its first change, a run fails at once.
  */
-static bool has_patience(const struct attempt *attempt)
+static bool may_wait(const struct attempt *attempt)
 {
     const struct executor *exec = attempt->exec;
     return exec->has_sent && clock_mono_ns() - attempt->begin_ns < exec->options->max_wait_ns &&
            !run_is_stopping(exec);
 }
 
-/* Do the step's guards hold? What a moment's blindness took away is waited for. */
-static enum fs_status judge(struct attempt *attempt, struct err *err)
+/* Evaluate the step's guards. Retries while they return ST_TIMEOUT and the run may wait. */
+static enum fs_status check_guards(struct attempt *attempt, struct err *err)
 {
     const struct run_hooks *hooks = &attempt->exec->options->hooks;
     for (bool is_again = false;; is_again = true) {
-        hold_quorum(attempt->exec, attempt->index, is_again); /* it may have ended early */
+        hold_quorum(attempt->exec, attempt->index, is_again); /* the rescue may have lapsed early */
         attempt->is_of_stream = false;
         enum fs_status status = hooks->judge != NULL ? hooks->judge(hooks->context, attempt->index,
                                                                     &attempt->is_of_stream, err)
                                                      : ST_OK;
-        if (status != ST_TIMEOUT || !has_patience(attempt)) {
+        if (status != ST_TIMEOUT || !may_wait(attempt)) {
             return status;
         }
-        pause_a_little();
+        pause_before_retry();
     }
 }
 
-/* A step of the whole run: no other worker runs. */
-static void take_back(struct executor *exec, struct step_ctx *ctx, struct journal_answer *outcome)
+/* Finish a WITHDRAW step. It runs alone, so is_announced can be read without its mutex. */
+static void finish_withdrawal(struct executor *exec, struct step_ctx *ctx,
+                              struct journal_answer *outcome)
 {
     run_withdraw(exec);
     outcome->outcome = exec->is_announced ? OUTCOME_UNKNOWN : OUTCOME_OK;
@@ -375,7 +381,7 @@ static void take_back(struct executor *exec, struct step_ctx *ctx, struct journa
                   : "the server was announced for the fence, and is marked offline again");
 }
 
-/* Judge, look, send, look. */
+/* One attempt: evaluate the guards, check, send, verify. */
 static void try_step(struct attempt *attempt)
 {
     struct executor *exec = attempt->exec;
@@ -385,9 +391,9 @@ static void try_step(struct attempt *attempt)
     struct err err = {0};
     struct strbuf body;
     *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
-    ctx->is_late = false;
+    ctx->is_retryable = false;
     strbuf_init(&body, alloc_heap());
-    attempt->is_guarded = judge(attempt, &err) != ST_OK;
+    attempt->is_guarded = check_guards(attempt, &err) != ST_OK;
     if (attempt->is_guarded || run_fill(ctx, &body, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else {
@@ -401,28 +407,28 @@ static void try_step(struct attempt *attempt)
         }
         reopen(exec, ctx, ops, outcome);
         if (ctx->step->kind == DO_WITHDRAW && exec->is_announced) {
-            take_back(exec, ctx, outcome);
+            finish_withdrawal(exec, ctx, outcome);
         }
     }
     ctx->body = NULL;
     strbuf_destroy(&body);
 }
 
-static void make_step(struct attempt *attempt)
+static void try_with_retries(struct attempt *attempt)
 {
     struct step_ctx *ctx = &attempt->ctx;
     for (;;) {
         try_step(attempt);
-        bool may_retry = attempt->outcome.outcome != OUTCOME_OK && ctx->is_late &&
+        bool may_retry = attempt->outcome.outcome != OUTCOME_OK && ctx->is_retryable &&
                          !api_was_denied(ctx->api, ctx->text) &&
-                         !step_ops_of(ctx->step->kind)->is_never_retried && has_patience(attempt);
+                         !step_ops_of(ctx->step->kind)->is_never_retried && may_wait(attempt);
         if (ctx->was_sent) {
             attempt->exec->has_sent = true;
         }
         if (!may_retry) {
             return;
         }
-        pause_a_little();
+        pause_before_retry();
     }
 }
 
@@ -456,7 +462,7 @@ static enum run_step_end classify(struct attempt *attempt)
     } else if (!run_is_stopping(exec) &&
                run_postpone(exec, attempt->index, &attempt->ctx, &attempt->outcome)) {
         end = STEP_END_OK;
-    } else if (attempt->outcome.outcome == OUTCOME_UNKNOWN || attempt->ctx.is_late) {
+    } else if (attempt->outcome.outcome == OUTCOME_UNKNOWN || attempt->ctx.is_retryable) {
         end = STEP_END_STREAM_TIMED_OUT;
     }
     pthread_mutex_unlock(&exec->mutex);
@@ -485,14 +491,14 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     struct step_ctx *ctx = &attempt.ctx;
     struct journal_answer *outcome = &attempt.outcome;
     struct err err = {0};
-    ctx->on_status = run_tell_progress;
+    ctx->on_status = notify_progress;
     ctx->listener = &attempt;
     ctx->was_sent = options->logged != NULL && options->logged->steps[index].state == STEP_UNSURE;
     run_notify_step(exec, index, NULL);
     if (step_kind_has(step->kind, STEP_DELETES_ORIGIN)) {
-        run_withdraw(exec); /* the holds before it needed that */
+        run_withdraw(exec); /* only the steps before this one needed the announcements */
     }
-    make_step(&attempt);
+    try_with_retries(&attempt);
     run_clean_up(ctx);
     if (was_interrupted(&attempt)) {
         char seen[ERR_TEXT_BYTES];

@@ -1,8 +1,9 @@
 /*
- * flip_changes.c - read a flip's records back from the body of their step.
+ * flip_changes.c - parse a flip's records from the body of its step.
  *
- * Why:   who goes on with an interrupted run has the journal alone.
- * Rules: an empty set is no change but damage: nobody is ever led nowhere.
+ * Why:   a resumed run has only the journal.
+ * Rules: an empty record set is rejected as corrupt, so that a flip never leaves a name without a
+ *        target.
  * See:   flip_changes.h; core/plan_flip.c writes it; tests/unit/actions/steps/test_flip_changes.c
  */
 #include "flip_changes.h"
@@ -20,7 +21,7 @@ struct parts {
     bool has_after_ttl;
 };
 
-/* Two lists under one name are damage: neither may be chosen. */
+/* A duplicate key fails the parse: neither value can be trusted. */
 static void read_once(struct json_reader *in, void *target)
 {
     struct json_span *value = target;
@@ -67,7 +68,7 @@ static size_t count_items(struct json_span array, bool (*next)(struct json_list 
     return count;
 }
 
-/* Texts of an array; they are sorted as they were written. False: none, or no memory. */
+/* Read an array of strings, in their stored order. False if it is empty or memory runs out. */
 static bool read_set(struct json_span array, struct record_set *out, void **blocks)
 {
     size_t count = count_items(array, json_list_string);
@@ -102,7 +103,7 @@ static bool read_records(const struct parts *body, struct flip_changes *out)
     out->rows = count > 0 ? calloc(count, sizeof(*out->rows)) : NULL;
     out->wanted = count > 0 ? calloc(count, sizeof(*out->wanted)) : NULL;
     bool is_good = out->rows != NULL && out->wanted != NULL;
-    /* What the driver remembers of each record, in their order. */
+    /* Provider-specific data for each record, in the records' order. */
     struct json_list details = json_list(body->details, "");
     struct json_list restores = json_list(body->restores, "");
     for (struct json_list list = json_list(body->records, "");

@@ -73,7 +73,7 @@ static size_t find_same(const struct flip_history *history, const struct flip_en
     return at;
 }
 
-/* The history takes the entry, or frees it. */
+/* Insert the entry, or free it if that fails. */
 static void insert(struct flip_history *history, size_t at, struct flip_entry *entry)
 {
     struct flip_entry *rows = history->count < ENTRIES_MOST
@@ -101,7 +101,8 @@ static void add_newest(struct flip_history *history, struct flip_entry *entry)
     insert(history, history->count, entry);
 }
 
-/* The order of the shared history does not depend on clocks, so it is kept. */
+/* Insert by time without reordering the existing entries: the shared history's order does not
+ * depend on clocks. */
 static void add_by_time(struct flip_history *history, struct flip_entry *entry)
 {
     size_t at = find_same(history, entry);

@@ -1,13 +1,14 @@
 /*
- * journal.c - write a run's journal: a line a fact, on the disk before anything follows from it.
+ * journal.c - write a run's journal, one line for each event.
  *
- * Why:   a process may end at any instruction, a machine too. What was sent must be known after.
- * How:   a line is made in memory, sealed with the hash of the chain, and written as one. Threads that
- *        wait for the disk at the same time share one sync. Answers and outcomes wait for none: if they
- *        are lost with the machine, their steps are UNSURE and are read back. Room
- *        for the lines to come is asked for ahead, so that a disk that fills up during a run stops
- *        the next request and not the note of what the last one did.
- * Rules: the first failure is for good: after it no intent is taken.
+ * Why:   the process or the machine may die at any point, and what was sent must be known
+ *        afterwards.
+ * How:   a line is built in memory, sealed with the chain's hash, and written at once. Threads that
+ *        wait for the disk at the same time share one sync. Answers and outcomes are not synced: if
+ *        a crash loses them, their steps are UNSURE and are rechecked. Disk space is reserved
+ *        ahead, so that a full disk blocks the next request, not the record of the last one's
+ *        result.
+ * Rules: the first failure is permanent: no intent is accepted after it.
  * See:   docs/FORMATS.md "Journal"; journal_read.c reads it back.
  */
 #include "farshore/actions/journal.h"
@@ -34,25 +35,25 @@
 #include "farshore/core/json_out.h"
 #include "journal_line.h"
 
-#define ROOM_BYTES (256 << 10) /* kept free behind the last line */
+#define RESERVE_BYTES (256 << 10) /* reserved after the last line */
 
 struct journal {
     int fd;
     char path[PATH_MAX];
     pthread_mutex_t mutex; /* guards the rest */
     pthread_cond_t synced;
-    bool is_syncing;      /* one thread does, without the mutex */
-    int64_t synced_bytes; /* on the disk */
-    int64_t bytes;        /* whole lines */
-    uint64_t lines;       /* written */
-    uint64_t number;      /* of the last request */
+    bool is_syncing; /* a thread is in fdatasync(), without the mutex */
+    int64_t synced_bytes;
+    int64_t bytes; /* size of the complete lines */
+    uint64_t lines;
+    uint64_t number; /* of the last request */
     char chain[JOURNAL_HASH_BYTES];
     struct strbuf line;
     struct json_out json;         /* writes the line */
-    struct journal_state *logged; /* that it goes on with; NULL: a new run's */
-    struct err trouble;           /* ST_OK: none */
+    struct journal_state *logged; /* content when it was resumed; NULL for a new run */
+    struct err error;             /* the first failure; ST_OK if none */
     bool has_ended;
-    bool is_ours; /* the file is locked, and bytes is what stands in it */
+    bool is_ours; /* we hold the file lock, and `bytes` is valid */
 };
 
 void journal_make_run(char out[JOURNAL_RUN_BYTES], int64_t at_ns, const char *verb, unsigned random)
@@ -99,14 +100,14 @@ static void line_begin(struct journal *journal, const char *kind)
 
 static enum fs_status fail(struct journal *journal, int number, const char *what, struct err *err)
 {
-    if (journal->trouble.status == ST_OK) {
-        err_set_errno(&journal->trouble, ST_IO, number, "journal %s: %s", journal->path, what);
+    if (journal->error.status == ST_OK) {
+        err_set_errno(&journal->error, ST_IO, number, "journal %s: %s", journal->path, what);
     }
-    /* What is half there would be read as torn; better it is gone. */
+    /* Cut off a partly written line, which would be read as torn. */
     if (ftruncate(journal->fd, journal->bytes) != 0) {
         journal->has_ended = true;
     }
-    return err_set(err, ST_IO, "%s", journal->trouble.text);
+    return err_set(err, ST_IO, "%s", journal->error.text);
 }
 
 /* Seal the line and write it. */
@@ -114,22 +115,22 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
 {
     struct strbuf *line = &journal->line;
     char chain[JOURNAL_HASH_BYTES];
-    if (journal->trouble.status != ST_OK) {
-        return err_set(err, journal->trouble.status, "%s", journal->trouble.text);
+    if (journal->error.status != ST_OK) {
+        return err_set(err, journal->error.status, "%s", journal->error.text);
     }
     if (journal->has_ended) {
         return err_set(err, ST_INVALID, "the run has ended: journal %s", journal->path);
     }
     if (line->has_failed || !journal_hash(journal->chain, line->text, line->length, chain)) {
-        err_set(&journal->trouble, ST_NO_MEMORY, "journal: out of memory");
-        return err_set(err, ST_NO_MEMORY, "%s", journal->trouble.text);
+        err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
+        return err_set(err, ST_NO_MEMORY, "%s", journal->error.text);
     }
     strbuf_put(line, JOURNAL_SEAL);
     strbuf_put(line, chain);
     strbuf_put(line, "\"}\n");
     if (line->has_failed) {
-        err_set(&journal->trouble, ST_NO_MEMORY, "journal: out of memory");
-        return err_set(err, ST_NO_MEMORY, "%s", journal->trouble.text);
+        err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
+        return err_set(err, ST_NO_MEMORY, "%s", journal->error.text);
     }
     if (!file_write_all(journal->fd, line->text, line->length)) {
         return fail(journal, errno, "write", err);
@@ -140,11 +141,12 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
     return ST_OK;
 }
 
-/* Reserve room for the line and for what follows. A file system that promises none is taken as it is. */
-static enum fs_status reserve_room(struct journal *journal, struct err *err)
+/* Reserve disk space for this line and those that follow. A file system without fallocate() is not
+ * an error. */
+static enum fs_status reserve_space(struct journal *journal, struct err *err)
 {
-    off_t room = (off_t)(journal->line.length + ROOM_BYTES);
-    if (journal->trouble.status == ST_OK &&
+    off_t room = (off_t)(journal->line.length + RESERVE_BYTES);
+    if (journal->error.status == ST_OK &&
         fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
         (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
         return fail(journal, errno, "cannot reserve disk space", err);
@@ -156,7 +158,7 @@ static enum fs_status reserve_room(struct journal *journal, struct err *err)
 static enum fs_status await_disk(struct journal *journal, struct err *err)
 {
     int64_t wanted = journal->bytes;
-    while (journal->synced_bytes < wanted && journal->trouble.status == ST_OK) {
+    while (journal->synced_bytes < wanted && journal->error.status == ST_OK) {
         if (journal->is_syncing) {
             pthread_cond_wait(&journal->synced, &journal->mutex);
             continue;
@@ -176,20 +178,20 @@ static enum fs_status await_disk(struct journal *journal, struct err *err)
     }
     return journal->synced_bytes >= wanted
                ? ST_OK
-               : err_set(err, journal->trouble.status, "%s", journal->trouble.text);
+               : err_set(err, journal->error.status, "%s", journal->error.text);
 }
 
 enum line_care {
     LINE_WRITTEN,
     LINE_SYNCED,
-    LINE_SYNCED_WITH_ROOM,
-    LINE_LAST, /* synced, too */
+    LINE_SYNCED_AND_RESERVED,
+    LINE_LAST, /* synced, and ends the journal */
 };
 
 /* Releases the mutex. */
 static enum fs_status line_end(struct journal *journal, enum line_care care, struct err *err)
 {
-    enum fs_status status = care == LINE_SYNCED_WITH_ROOM ? reserve_room(journal, err) : ST_OK;
+    enum fs_status status = care == LINE_SYNCED_AND_RESERVED ? reserve_space(journal, err) : ST_OK;
     status = status == ST_OK ? write_line(journal, err) : status;
     journal->has_ended = journal->has_ended || (status == ST_OK && care == LINE_LAST);
     status = status == ST_OK && care != LINE_WRITTEN ? await_disk(journal, err) : status;
@@ -219,8 +221,8 @@ void journal_close(struct journal *journal)
         return;
     }
     if (journal->fd >= 0) {
-        /* Gives back the room that was kept. */
-        if (journal->is_ours && journal->trouble.status == ST_OK) {
+        /* Release the reserved space. */
+        if (journal->is_ours && journal->error.status == ST_OK) {
             (void)!ftruncate(journal->fd, journal->bytes);
             pthread_mutex_lock(&journal->mutex);
             (void)await_disk(journal, NULL);
@@ -294,7 +296,7 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
     json_int(&journal->json, "format", JOURNAL_FORMAT);
     put_members(&journal->json, head, journal_head_members, journal_head_member_count);
     put_steps(&journal->json, steps, step_count);
-    status = line_end(journal, LINE_SYNCED_WITH_ROOM, err);
+    status = line_end(journal, LINE_SYNCED_AND_RESERVED, err);
     if (status == ST_OK && !dir_sync(folder)) {
         status = fail(journal, errno, "sync of its directory", err);
     }
@@ -310,9 +312,9 @@ out:
     return ST_OK;
 }
 
-/* What the story says of where to go on. */
-static enum fs_status take_up(struct journal *journal, const struct journal_state *logged,
-                              struct err *err)
+/* Position the journal after its last complete line, if its run can be resumed. */
+static enum fs_status prepare_resume(struct journal *journal, const struct journal_state *logged,
+                                     struct err *err)
 {
     if (logged->broken_line > 0) {
         return err_set(err, ST_CORRUPT,
@@ -336,7 +338,8 @@ static enum fs_status take_up(struct journal *journal, const struct journal_stat
     return ST_OK;
 }
 
-/* Who has the lock of that file, by the kernel's own list: "3: FLOCK  ADVISORY  WRITE 10647 fe:00:10404140 0 EOF"; 0 untold. */
+/* The pid that holds the file's flock, or 0 if unknown. A line of /proc/locks reads "3: FLOCK
+ * ADVISORY WRITE 10647 fe:00:10404140 0 EOF". */
 static int find_holder(int fd)
 {
     struct stat file;
@@ -347,7 +350,7 @@ static int find_holder(int fd)
         const char *inode = strrchr(line, ':');
         const char *pid = line;
         uint64_t number = 0;
-        for (int i = 0; i < 4; i++) { /* behind the fourth word */
+        for (int i = 0; i < 4; i++) { /* skip four fields */
             pid += strcspn(pid, " ");
             pid += strspn(pid, " ");
         }
@@ -364,7 +367,7 @@ static int find_holder(int fd)
     return holder <= INT_MAX ? (int)holder : 0;
 }
 
-static enum fs_status say_held(int fd, const char *path, struct err *err)
+static enum fs_status report_locked(int fd, const char *path, struct err *err)
 {
     int holder = find_holder(fd);
     return holder > 0 ? err_set(err, ST_REFUSED,
@@ -390,12 +393,12 @@ enum fs_status journal_resume(struct journal **out, const char *path,
         goto out;
     }
     if (flock(journal->fd, LOCK_EX | LOCK_NB) != 0) {
-        status = say_held(journal->fd, path, err);
+        status = report_locked(journal->fd, path, err);
         goto out;
     }
     status = journal_read(path, &journal->logged, err);
     if (status == ST_OK) {
-        status = take_up(journal, journal->logged, err);
+        status = prepare_resume(journal, journal->logged, err);
     }
     if (status == ST_OK) {
         line_begin(journal, "resume");
@@ -403,7 +406,7 @@ enum fs_status journal_resume(struct journal **out, const char *path,
         put_text(&journal->json, "host", who->host);
         put_text(&journal->json, "reason", who->reason);
         json_int(&journal->json, "torn_bytes", (int64_t)journal->logged->torn_bytes);
-        status = line_end(journal, LINE_SYNCED_WITH_ROOM, err);
+        status = line_end(journal, LINE_SYNCED_AND_RESERVED, err);
     }
 out:
     if (status != ST_OK) {
@@ -425,7 +428,7 @@ enum fs_status journal_intent(struct journal *journal, const struct journal_requ
     put_text(&journal->json, "region", request->region);
     put_text(&journal->json, "subject", request->subject);
     put_text(&journal->json, "body", request->body);
-    return line_end(journal, LINE_SYNCED_WITH_ROOM, err);
+    return line_end(journal, LINE_SYNCED_AND_RESERVED, err);
 }
 
 static void put_answer(struct json_out *json, const struct journal_answer *answer)
@@ -492,7 +495,7 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
 const char *journal_error(struct journal *journal)
 {
     pthread_mutex_lock(&journal->mutex);
-    const char *text = journal->trouble.status == ST_OK ? NULL : journal->trouble.text;
+    const char *text = journal->error.status == ST_OK ? NULL : journal->error.text;
     pthread_mutex_unlock(&journal->mutex);
     return text;
 }

@@ -1,5 +1,6 @@
 /*
- * journal_line.h - what writer and reader of journals share: lines, their chain, the texts of steps.
+ * journal_line.h - the line format, hash chain and member tables that journal writer and reader
+ * share.
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_LINE_H
 #define FARSHORE_ACTIONS_JOURNAL_LINE_H
@@ -12,7 +13,7 @@
 #define JOURNAL_FORMAT 1
 #define JOURNAL_CHAIN_START "0000000000000000000000000000000000000000000000000000000000000000"
 
-/* Of `,"chain":"HASH"}`, which ends each line. */
+/* Each line ends with the seal `,"chain":"HASH"}`. */
 #define JOURNAL_SEAL ",\"chain\":\""
 #define JOURNAL_SEAL_BYTES (sizeof(JOURNAL_SEAL) - 1 + JOURNAL_HASH_BYTES - 1 + 2)
 
@@ -23,11 +24,11 @@ bool journal_hash(const char *before, const char *line, size_t length,
 /* Does the line end in the chain's next hash? Then chain becomes that hash. */
 bool journal_check_seal(char chain[JOURNAL_HASH_BYTES], const char *line, size_t length);
 
-/* A text member of a struct: its name in the file and where it lies. */
+/* A string member of a struct: its JSON key and its offset. */
 struct journal_member {
     const char *name;
     size_t offset;
-    bool is_raw; /* a request: kept byte for byte; else for people, and clean */
+    bool is_raw; /* read back byte for byte; otherwise cleaned for display */
 };
 extern const struct journal_member journal_head_members[];
 extern const size_t journal_head_member_count;

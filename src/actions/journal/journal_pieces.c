@@ -29,7 +29,7 @@ void journal_pieces_end(struct journal_pieces *pieces)
     free(pieces->ends);
 }
 
-/* Is it sealed as the line after the first `before` ones? */
+/* True if the line's hash continues the chain after the first `before` lines. */
 static bool follows(const struct journal_pieces *pieces, size_t before, const char *line,
                     size_t length)
 {
@@ -87,7 +87,7 @@ void journal_pieces_add(struct journal_pieces *pieces, const char *piece, size_t
 {
     struct strbuf *rest = &pieces->rest;
     if (length >= strlen(LINE_START) && memcmp(piece, LINE_START, strlen(LINE_START)) == 0) {
-        strbuf_reset(rest); /* its sender died in the middle of that line */
+        strbuf_reset(rest); /* a new line starts, so drop a partial one whose sender died */
     }
     for (const char *feed = NULL; length > 0 && (feed = memchr(piece, '\n', length)) != NULL;) {
         size_t count = (size_t)(feed - piece);

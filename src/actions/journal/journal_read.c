@@ -1,11 +1,12 @@
 /*
- * journal_read.c - a run's journal read back, also one that ends in the middle of a line.
+ * journal_read.c - parse a run's journal, even one that ends in the middle of a line.
  *
- * Why:   after a crash the file alone says what was done.
- * How:   line by line while the chain holds. What stands behind the last newline is torn: its line
- *        was never synced, so nothing was sent for it. A whole line whose hash is wrong is damage:
- *        reading ends there, and no step is called NOT STARTED any more.
- * Rules: a step is DONE only by an outcome behind all of its requests, but for those that change nothing.
+ * Why:   after a crash, only the file shows what was done.
+ * How:   read line by line while the hash chain holds. Bytes after the last newline are a torn
+ *        line; it was never synced, so no request was sent for it. A complete line with a wrong
+ *        hash is corruption: reading stops there, and NOT STARTED steps become UNSURE.
+ * Rules: a step is DONE only if an OK outcome follows all of its requests, apart from those that
+ *        change nothing.
  * See:   docs/FORMATS.md "Journal"
  */
 #include <errno.h>
@@ -20,8 +21,7 @@
 
 #define BYTES_MOST ((size_t)256 << 20)
 #define STEPS_MOST 100000
-#define OPEN_MOST                                                                                  \
-    1024 /* an answer that comes after so many later requests is ignored: its step is UNSURE */
+#define OPEN_MOST 1024 /* an answer this many requests late is ignored */
 
 /* ---- the first line ---- */
 
@@ -43,7 +43,7 @@ struct begin {
     uint64_t format;
     int64_t at_ns;
     bool has_steps;
-    size_t capacity;       /* of story->steps */
+    size_t capacity;       /* of logged->steps */
     struct plan_step step; /* being read */
     char kind[16];         /* of that step */
 };
@@ -137,7 +137,7 @@ static bool read_begin(struct journal_state *logged, struct json_span line)
 
 /* ---- the other lines ---- */
 
-/* A text that is copied into the story's memory. */
+/* A string that is copied into the journal state's blocks. */
 struct line_text {
     const char *text;
     bool is_raw;
@@ -180,21 +180,21 @@ struct open_request {
     struct journal_step *step;
 };
 
-/* What the lines before this one leave for it. */
-struct reading {
-    struct open_request open[OPEN_MOST]; /* at their number, modulo that */
-    size_t last_step;                    /* that a line named */
+/* Parser state that carries over from line to line. */
+struct parser {
+    struct open_request open[OPEN_MOST]; /* indexed by number % OPEN_MOST */
+    size_t last_step;                    /* the step that the previous line named */
 };
 
 /* Lines follow the plan's order roughly, so the search goes outwards from the last one. */
-static struct journal_step *find_step(struct journal_state *logged, struct reading *reading,
+static struct journal_step *find_step(struct journal_state *logged, struct parser *parser,
                                       const char *id)
 {
     size_t count = logged->step_count;
     for (size_t i = 0; id != NULL && i < count; i++) {
-        size_t at = (reading->last_step + (i % 2 == 1 ? (i + 1) / 2 : count - i / 2)) % count;
+        size_t at = (parser->last_step + (i % 2 == 1 ? (i + 1) / 2 : count - i / 2)) % count;
         if (strcmp(logged->steps[at].plan.id, id) == 0) {
-            reading->last_step = at;
+            parser->last_step = at;
             return &logged->steps[at];
         }
     }
@@ -222,7 +222,7 @@ static void take_outcome(struct journal_step *step, const struct line *line)
     step->text = line->text.text;
 }
 
-/* Read again, it counts as it was read last. */
+/* A later value of the same name replaces the earlier one. */
 static void take_value(struct journal_step *step, const struct line *line)
 {
     size_t at = 0;
@@ -239,17 +239,17 @@ static void take_value(struct journal_step *step, const struct line *line)
     }
 }
 
-/* A proof changes nothing. Right before a delete it is sent once more: what came of the step stands. */
+/* A proof changes nothing and is resent right before a delete, so a new request does not make it
+ * UNSURE. */
 static bool is_settled(const struct journal_step *step)
 {
     return step->plan.kind == DO_PROVE && step->state == STEP_DONE;
 }
 
-static void take_line(struct journal_state *logged, struct reading *reading,
-                      const struct line *line)
+static void take_line(struct journal_state *logged, struct parser *parser, const struct line *line)
 {
-    struct journal_step *step = find_step(logged, reading, line->step.text);
-    struct open_request *asked = &reading->open[line->request % OPEN_MOST];
+    struct journal_step *step = find_step(logged, parser, line->step.text);
+    struct open_request *asked = &parser->open[line->request % OPEN_MOST];
     logged->last_at_ns = line->at_ns != 0 ? line->at_ns : logged->last_at_ns;
     if (strcmp(line->kind, "intent") == 0) {
         logged->epoch = line->epoch;
@@ -274,7 +274,7 @@ static void take_line(struct journal_state *logged, struct reading *reading,
     }
 }
 
-static bool read_line(struct journal_state *logged, struct reading *reading, const char *text,
+static bool read_line(struct journal_state *logged, struct parser *parser, const char *text,
                       size_t length)
 {
     if (!journal_check_seal(logged->chain, text, length)) {
@@ -291,11 +291,11 @@ static bool read_line(struct journal_state *logged, struct reading *reading, con
     if (!json_decode(json_span(text, length), line_fields, &line)) {
         return false;
     }
-    take_line(logged, reading, &line);
+    take_line(logged, parser, &line);
     return true;
 }
 
-static void distrust(struct journal_state *logged)
+static void mark_broken(struct journal_state *logged)
 {
     logged->broken_line = logged->lines + 1;
     for (size_t i = 0; i < logged->step_count; i++) {
@@ -307,7 +307,7 @@ static void distrust(struct journal_state *logged)
 enum fs_status journal_parse(const char *text, size_t length, struct journal_state **out,
                              struct err *err)
 {
-    struct reading reading = {0};
+    struct parser parser = {0};
     if (memchr(text, '\n', length) == NULL) {
         return err_set(err, ST_NOT_FOUND, "the journal ends in its first line: nothing was sent");
     }
@@ -323,8 +323,8 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sta
             break;
         }
         size_t count = (size_t)(end - text) - at;
-        if (!read_line(logged, &reading, text + at, count)) {
-            distrust(logged);
+        if (!read_line(logged, &parser, text + at, count)) {
+            mark_broken(logged);
             break;
         }
         at += count + 1;

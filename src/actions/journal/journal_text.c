@@ -1,8 +1,8 @@
 /*
- * journal_text.c - texts of a journal: requests exactly as they left, all others clean.
+ * journal_text.c - strings of a journal: requests exactly as sent, all others cleaned.
  *
- * Why:   json_token_text() cleans what it reads, for it is made for people; a request that is read
- *        back to be compared or sent again must be the same bytes.
+ * Why:   json_token_text() cleans what it reads for display, but a request that is compared or
+ *        resent must keep its bytes.
  */
 #include "journal_text.h"
 
@@ -57,7 +57,7 @@ const char *journal_token(struct json_reader *in, bool is_raw, void **blocks)
     if (is_raw || text_is_clean(text, length)) {
         return text;
     }
-    size_t room = 4 * length + 1; /* \xNN a byte */
+    size_t room = 4 * length + 1; /* a byte may become \xNN */
     char *clean = block_new(room, blocks);
     if (clean == NULL) {
         in->has_failed = true;

@@ -1,5 +1,5 @@
 /*
- * journal_text.h - texts of a journal, taken out of their JSON and kept until all are freed.
+ * journal_text.h - copy strings out of a journal's JSON, into blocks that are freed together.
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_TEXT_H
 #define FARSHORE_ACTIONS_JOURNAL_TEXT_H
@@ -9,18 +9,18 @@
 #include "farshore/core/json.h"
 
 /*
- * The text that follows a key; NULL when it is none (it is passed over), or without memory: then the
- * reader has failed.
+ * Copy the next JSON value if it is a string. Any other value is skipped and gives NULL. Without
+ * memory, the result is NULL and the reader has failed.
  *
- * is_raw  a request: byte for byte as it was written. Else what text_clean() makes of it.
- * blocks  begins as NULL; takes the memory.
+ * is_raw  copy byte for byte, as for a request; otherwise apply text_clean().
+ * blocks  the list that owns the memory; initially NULL.
  */
 const char *journal_text(struct json_reader *in, bool is_raw, void **blocks);
 
-/* The same of the key or string that was just read. */
+/* As journal_text(), for the key or string that was just read. */
 const char *journal_token(struct json_reader *in, bool is_raw, void **blocks);
 
-/* So many bytes as they are; NULL without memory. */
+/* Copy length bytes verbatim. NULL without memory. */
 const char *journal_keep(const char *text, size_t length, void **blocks);
 
 void journal_texts_free(void *blocks);

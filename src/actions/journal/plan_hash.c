@@ -1,7 +1,7 @@
 /*
- * plan_hash.c - the hash by which a plan that was shown is known again.
+ * plan_hash.c - the hash that identifies a plan.
  *
- * Why:   core says what a plan is, and may not know a library.
+ * Why:   core defines a plan's canonical text, but may not depend on OpenSSL.
  */
 #include "farshore/actions/plan_hash.h"
 

@@ -1,5 +1,5 @@
 /*
- * kube_goal.h - what an object of the API server means for a Kubernetes step.
+ * kube_goal.h - evaluate a Kubernetes object against the goal of a step.
  *
  * These decoders accept any bytes, send nothing, and clean the text that they return.
  */
@@ -52,7 +52,7 @@ void kube_goal_of_missing(const struct kube_step *step, struct kube_goal *out);
 bool kube_pods_put_path(const struct kube_step *step, struct json_span workload,
                         struct strbuf *out);
 
-/* Say why the first pod of a list that is not Ready is not; "" if there is no such pod. */
+/* Explain why the list's first unready pod is not Ready; "" if there is no such pod. */
 void kube_pods_explain(struct json_span list, char out[KUBE_CAUSE_BYTES]);
 
 /* The entry of status.conditions with this type; missing if there is none. */

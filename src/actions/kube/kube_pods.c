@@ -39,7 +39,7 @@ bool kube_pods_put_path(const struct kube_step *step, struct json_span workload,
            selector.count > 0 && !out->has_failed;
 }
 
-/* Of a container's state, or of a condition. */
+/* from is a container state or a pod condition. */
 static void put_reason(struct json_span from, struct strbuf *out)
 {
     char reason[64] = "no reason given", message[KUBE_CAUSE_BYTES] = "";

@@ -60,7 +60,8 @@ bool step_kube_begin(struct step_ctx *ctx)
     return true;
 }
 
-/* External Secrets ignores an annotation that it has seen, so a resumed run needs a new one too. */
+/* External Secrets ignores an annotation value that it has seen, so each repeated refresh needs a
+ * new token. */
 void step_kube_renew_token(struct step_ctx *ctx)
 {
     (void)snprintf(ctx->kube->token, sizeof(ctx->kube->token), "%.64s.%" PRId64,
@@ -92,7 +93,8 @@ static enum kube_setback setback_of(const struct kube_response *response)
                                      : KUBE_SETBACK_FINAL;
 }
 
-/* Take a response that is not KUBE_OK. The remedy comes first, because the server's message may be cut. */
+/* Record a failed response. The remedy comes first in text, because the server's message may be
+ * truncated. */
 static void take_setback(struct step_kube *kube, const struct kube_response *response,
                          char text[ERR_TEXT_BYTES])
 {

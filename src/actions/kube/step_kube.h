@@ -31,7 +31,9 @@ struct step_kube {
     char cause[KUBE_CAUSE_BYTES]; /* why they are not Ready */
 };
 
-/* Create ctx->kube unless it exists; cleanup() frees it. False: ctx->text says why the step cannot run. */
+/*
+ * Initialize the step's state unless that is done. False: ctx->text says why the step cannot run.
+ */
 bool step_kube_begin(struct step_ctx *ctx);
 
 /* After step_kube_begin(): let a refresh that is done send a new request, with a token of its own. */

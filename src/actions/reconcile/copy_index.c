@@ -1,11 +1,13 @@
 /*
- * copy_index.c - a fenced stream's messages as 32 bytes each, and what its successor has of them.
+ * copy_index.c - index a fenced stream's messages, 32 bytes each, and mark those that its successor
+ * has.
  *
- * How:   a table of chains by the hash of an id, or of subject and payload. The successor is gone
- *        through without payloads first; only where it has messages without an id as old as some of the
- *        stream's it is read again with them.
- * Rules: one message of the successor without an id stands for one of the stream's. Both are in the
- *        order of their times, so that what is 2 s behind is never looked at again.
+ * How:   a chained hash table, keyed by id, or by subject and payload. The successor is first read
+ *        without payloads. Only its messages that have no id and are about as old as indexed ones
+ *        without an id are reread with payloads.
+ * Rules: a successor's message without an id matches at most one entry. Both streams are in time
+ *        order, so an entry that is more than 2 s older than the current message is dropped from
+ *        its chain.
  * See:   copy_index.h; tests/unit/actions/reconcile/test_copy_index.c
  */
 #include "copy_index.h"
@@ -20,10 +22,10 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 
-#define NEAR_MS 2000 /* between the times at which two regions store the same message */
+#define NEAR_MS 2000 /* tolerance between two regions' timestamps of one message */
 #define SPAN_MS 60000
 #define SPANS_MOST 8
-#define NOBODY UINT32_MAX
+#define NO_ENTRY UINT32_MAX
 #define AT_MASK ((UINT64_C(1) << 48) - 1)
 #define OTHER_SEED (HASH_SEED ^ UINT64_C(0x9e3779b97f4a7c15))
 
@@ -32,21 +34,21 @@ struct entry {
     uint64_t at_ms : 48;
     uint64_t has_id : 1;
     uint64_t is_there : 1;
-    uint64_t is_large : 1;   /* its copy has no room for an id */
-    uint64_t is_renamed : 1; /* another message has its id: its copy gets one of ours */
-    uint32_t offset;         /* of its sequence, from the first */
+    uint64_t is_large : 1;   /* adding an id would exceed the size limit */
+    uint64_t is_renamed : 1; /* its id collides, so its copy gets a "recon:" id */
+    uint32_t offset;         /* sequence minus first_seq */
     uint32_t next;
 };
 
-/* Of a successor that keeps few messages a subject. */
+/* One subject of a successor that is a bucket. */
 struct subject {
-    uint64_t hash; /* 0 free */
+    uint64_t hash; /* 0 if the slot is free */
     uint64_t newest_seq;
-    uint64_t newest_ms; /* of those that are no copies; 0 none */
-    uint32_t copied;    /* behind the newest entry that is there */
+    uint64_t newest_ms; /* of messages that are not copies; 0 if none */
+    uint32_t copied;    /* 1 + index of the newest entry that the successor has */
 };
 
-/* When messages without an id were stored. */
+/* A time range in which messages without an id were stored. */
 struct span {
     uint64_t first_ms, last_ms;
 };
@@ -59,13 +61,13 @@ struct copy_index {
     size_t count, capacity;
     uint64_t first_seq;
     uint32_t *heads;
-    size_t head_count; /* a power of two; 0: to be made */
+    size_t head_count; /* a power of two; 0 if the chains must be rebuilt */
     struct subject *subjects;
     size_t subject_count, subject_room;
     struct span spans[SPANS_MOST];
     size_t span_count;
     bool has_large;
-    uint64_t again_first, again_last; /* 0 none */
+    uint64_t again_first, again_last; /* range to reread with payloads; 0 if none */
 };
 
 /* ---- memory ---- */
@@ -161,7 +163,7 @@ static bool grow_subjects(struct copy_index *index)
     return true;
 }
 
-/* The row of an entry that is about to be added. */
+/* Set the subject row of the entry that is about to be added. */
 static bool take_subject(struct copy_index *index, const char *text)
 {
     if (index->subject_count * 2 >= index->subject_room && !grow_subjects(index)) {
@@ -178,7 +180,7 @@ static bool take_subject(struct copy_index *index, const char *text)
 
 /* ---- the stream's messages ---- */
 
-/* An id alone is no name: a client that begins anew may count from 1 again. */
+/* The key includes subject and size, because a restarted client may reuse its ids. */
 static void make_key(const struct stream_message *message, const char *id, uint64_t key[2])
 {
     static const uint64_t seeds[2] = {HASH_SEED, OTHER_SEED};
@@ -207,7 +209,7 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
     const char *id = stream_message_header(message, COPY_ID);
     index->first_seq = index->count == 0 ? message->seq : index->first_seq;
     uint64_t offset = message->seq - index->first_seq;
-    if (offset >= NOBODY) {
+    if (offset >= NO_ENTRY) {
         return err_set(err, ST_FULL, "%s has too many messages to compare", index->stream);
     }
     if ((index->count == index->capacity && !grow(index, index->capacity * 2)) ||
@@ -229,7 +231,7 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
     return ST_OK;
 }
 
-/* The first entry from a sequence on. */
+/* The index of the first entry at or after seq. */
 static size_t find_entry(const struct copy_index *index, uint64_t seq)
 {
     size_t low = 0, high = index->count;
@@ -251,8 +253,8 @@ static struct entry *entry_of(const struct copy_index *index, uint64_t seq)
     return is_it ? &index->entries[at] : NULL;
 }
 
-/* Chains in the order of the entries. Without memory nothing is found: then nothing is copied twice, for
- * servers drop what has the id of another one; so it is tried again each time. */
+/* Build the hash chains, in entry order. Without memory nothing matches, and the next call tries
+ * again. That copies nothing twice, because the servers drop a message with a duplicate id. */
 static bool link_entries(struct copy_index *index)
 {
     size_t count = 16;
@@ -275,18 +277,19 @@ static bool link_entries(struct copy_index *index)
     return true;
 }
 
-/* ---- the successor's ---- */
+/* ---- the successor's messages ---- */
 
 static bool is_same(const struct entry *entry, const uint64_t key[2], bool has_id)
 {
     return entry->key[0] == key[0] && entry->key[1] == key[1] && entry->has_id == has_id;
 }
 
-/* All with this id: a stream may have it twice. Returns the last one's number + 1; 0 none. */
+/* Mark every entry with this id: a stream may have it twice. Returns 1 + the last one's index, or
+ * 0. */
 static size_t match_id(struct copy_index *index, const uint64_t key[2])
 {
     size_t found = 0;
-    for (uint32_t at = index->heads[key[0] & (index->head_count - 1)]; at != NOBODY;
+    for (uint32_t at = index->heads[key[0] & (index->head_count - 1)]; at != NO_ENTRY;
          at = index->entries[at].next) {
         if (is_same(&index->entries[at], key, true)) {
             index->entries[at].is_there = 1;
@@ -296,11 +299,12 @@ static size_t match_id(struct copy_index *index, const uint64_t key[2])
     return found;
 }
 
-/* One that is as old, and no other message stands for. It leaves its chain, as those do that are too old. */
+/* Mark one unmatched entry with this content and about this time; returns 1 + its index, or 0. That
+ * entry and older ones with the same key are unlinked. */
 static size_t match_content(struct copy_index *index, const uint64_t key[2], uint64_t at_ms)
 {
     uint32_t *link = &index->heads[key[0] & (index->head_count - 1)];
-    while (*link != NOBODY) {
+    while (*link != NO_ENTRY) {
         uint32_t at = *link;
         struct entry *entry = &index->entries[at];
         if (!is_same(entry, key, false)) {
@@ -320,7 +324,7 @@ static size_t match_content(struct copy_index *index, const uint64_t key[2], uin
     return 0;
 }
 
-/* "recon:STREAM:SEQ" of this stream; 0: no such. */
+/* The SEQ of an id "recon:STREAM:SEQ" that names this stream; 0 for any other id. */
 static uint64_t copied_seq(const struct copy_index *index, const char *id)
 {
     size_t length = strlen(index->stream);
@@ -345,7 +349,7 @@ static size_t match(struct copy_index *index, const struct stream_message *messa
                       : match_content(index, key, (uint64_t)(message->at_ns / NS_PER_MS));
 }
 
-/* Was anything without an id stored then? */
+/* True if an entry without an id could match a message that was stored at this time. */
 static bool is_in_span(const struct copy_index *index, uint64_t at_ms)
 {
     for (size_t i = 0; i < index->span_count; i++) {
@@ -363,13 +367,14 @@ static void note_subject(struct copy_index *index, const struct stream_message *
     struct subject *subject = find_subject(index, message->subject);
     uint64_t at_ms = (uint64_t)(message->at_ns / NS_PER_MS);
     if (subject->hash == 0) {
-        return; /* none of the stream's */
+        return; /* the fenced stream has no such subject */
     }
     subject->newest_seq = message->seq > subject->newest_seq ? message->seq : subject->newest_seq;
     if (found > 0) {
         subject->copied = found > subject->copied ? (uint32_t)found : subject->copied;
     } else if (message->seq > index->options.successor_seq && at_ms > subject->newest_ms &&
-               stream_message_header(message, COPY_MARKER) == NULL) { /* that ended an older one */
+               /* a marker only expires an older value */
+               stream_message_header(message, COPY_MARKER) == NULL) {
         subject->newest_ms = at_ms;
     }
 }
@@ -401,7 +406,7 @@ bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last)
     return *first != 0;
 }
 
-/* ---- what came of it ---- */
+/* ---- results ---- */
 
 static enum copy_fate fate_of(const struct copy_index *index, size_t at)
 {
@@ -449,7 +454,7 @@ enum copy_fate copy_index_fate(const struct copy_index *index, uint64_t seq)
     return entry != NULL ? fate_of(index, (size_t)(entry - index->entries)) : COPY_THERE;
 }
 
-/* Of a stream's message; NULL unless the successor keeps the newest alone. */
+/* The subject row of message seq; NULL without keeps_newest. */
 static struct subject *subject_of(const struct copy_index *index, uint64_t seq)
 {
     const struct entry *entry = index->options.keeps_newest ? entry_of(index, seq) : NULL;
@@ -464,9 +469,9 @@ void copy_index_settle(struct copy_index *index, uint64_t seq, uint64_t stored_s
         entry->is_there = 1;
     }
     if (entry != NULL && subject != NULL) {
-        uint32_t behind = (uint32_t)(entry - index->entries) + 1;
+        uint32_t end = (uint32_t)(entry - index->entries) + 1;
         subject->newest_seq = stored_seq > subject->newest_seq ? stored_seq : subject->newest_seq;
-        subject->copied = behind > subject->copied ? behind : subject->copied;
+        subject->copied = end > subject->copied ? end : subject->copied;
     }
 }
 

@@ -1,9 +1,9 @@
 /*
- * copy_message.c - the headers that a copy takes along, and the line of JSON that an export has.
+ * copy_message.c - the headers of a copied message, and the JSON line of an exported one.
  *
- * Rules: what asked something of the first store is asked again of none: a roll-up would delete newer
- *        messages, an expected sequence is another one by now, a batch is none any more. From 2.15 on
- *        servers refuse a client's message that says where it was sourced from.
+ * Rules: storage directives are dropped from a copy: a rollup would delete newer messages, an
+ *        expected sequence no longer holds, and a batch no longer exists. From 2.15 on, servers
+ *        also refuse a client's message with Nats-Stream-Source.
  * See:   docs/OPERATIONS.md "Reconcile"; tests/unit/actions/reconcile/test_copy_message.c
  */
 #include "copy_message.h"
@@ -118,7 +118,7 @@ static void put_base64(struct strbuf *out, const char *bytes, size_t count)
     strbuf_put_char(out, '"');
 }
 
-/* As it stands where it is ordinary text; else its bytes, so that nothing is lost. */
+/* Write clean text as a JSON string and anything else as base64, so that no byte is lost. */
 static void put_text(struct strbuf *out, const char *text)
 {
     size_t length = strlen(text);
@@ -131,7 +131,7 @@ static void put_text(struct strbuf *out, const char *text)
     }
 }
 
-/* To the nanosecond, as streams have it. */
+/* With nanoseconds, as streams store it. */
 static void put_time(struct strbuf *out, int64_t at_ns)
 {
     char text[DURATION_TEXT_BYTES];

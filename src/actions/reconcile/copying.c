@@ -1,15 +1,16 @@
 /*
- * copying.c - go through a fenced stream and its successor: what has only the first?
+ * copying.c - find the messages that a fenced stream has and its successor lacks.
  *
- * How:   the stream's messages behind the last that the successor had of it go into an index; then the
- *        successor's from there on are held against it. A second look reads only what is new.
- * Rules: a successor that is a bucket (bucket.h) is read from its begin: an old value must not
- *        land on a newer one. Where reading takes messages away (retention "workqueue", "interest")
- *        nobody can say what a stream has had, and nothing is read.
- *        A region that lost its power may have lost messages that its mirrors had, and have given their numbers to
- *        others since. Those are younger than the last that the successor had.
- *        What a server wrote by itself (copy_is_by_server) is none of the stream's: a returned region goes on
- *        ending keys and sending what was scheduled, and its successor does so, too.
+ * How:   index the fenced stream's messages after the last replicated one, then compare the
+ *        successor's messages from that point with the index. A later comparison reads only new
+ *        messages.
+ * Rules: a successor that is a bucket (bucket.h) is read from its start, so that an old value never
+ *        overwrites a newer one. With "workqueue" or "interest" retention a stream's history is
+ *        unknown, so it is refused unless the options allow it. After a power loss, a region may
+ *        have lost replicated messages and reused their sequences; the new messages are recognised
+ *        by being younger than the last replicated one. Server-generated messages
+ *        (copy_is_by_server()) are skipped: a returned region keeps expiring keys and firing
+ *        schedules, and so does the successor.
  * See:   copy_index.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "copying.h"
@@ -34,7 +35,7 @@
 #include "replayed.h"
 
 #define NO_STREAM 10059
-#define SKEW_NS (10 * NS_PER_S) /* between two regions' clocks at most; a failover takes longer */
+#define SKEW_NS (10 * NS_PER_S) /* largest assumed clock skew; a failover takes longer */
 
 struct copying *copying_new(const struct copying_options *options)
 {
@@ -92,22 +93,22 @@ bool copying_is_stopping(const struct copying *copying)
     return copying->options.is_stopping != NULL && atomic_load(copying->options.is_stopping);
 }
 
-/* ---- what the servers say of the two ---- */
+/* ---- STREAM.INFO of both streams ---- */
 
-struct reported {
+struct stream_info {
     struct stream_state state;
-    bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest, is_full, has_sources;
+    bool has_leader, is_fenced, is_mirror, keeps_all, keeps_newest, is_full, has_sources;
     int64_t created_ns;
 };
 
-static bool read_told(const struct strbuf *body, struct reported *out)
+static bool read_info(const struct strbuf *body, struct stream_info *out)
 {
     struct json_span info = json_span_buf(body);
     struct json_span config = json_get(info, "config");
     if (config.length == 0 || !stream_state_read(json_get(info, "state"), &out->state)) {
         return false;
     }
-    out->is_led = !json_has(info, "cluster") || json_has(info, "cluster.leader");
+    out->has_leader = !json_has(info, "cluster") || json_has(info, "cluster.leader");
     out->is_fenced =
         config_is_fenced(config.text, config.length) || tail_mirror_is_held(config, NULL);
     out->is_full = out->state.first_seq > 1 && json_u64(config, "max_bytes") > 0 &&
@@ -120,8 +121,8 @@ static bool read_told(const struct strbuf *body, struct reported *out)
     return true;
 }
 
-static enum fs_status ask(struct copying *copying, const char *region, const char *stream,
-                          bool may_be_queue, struct reported *out, struct err *err)
+static enum fs_status query_info(struct copying *copying, const char *region, const char *stream,
+                                 bool may_be_queue, struct stream_info *out, struct err *err)
 {
     struct strbuf subject;
     struct api_reply reply = {0};
@@ -132,9 +133,9 @@ static enum fs_status ask(struct copying *copying, const char *region, const cha
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = reply.code == NO_STREAM ? ST_NOT_FOUND : ST_TIMEOUT;
         (void)err_set(err, status, "%s: %.300s", stream, reply.text);
-    } else if (status == ST_OK && !read_told(&reply.body, out)) {
+    } else if (status == ST_OK && !read_info(&reply.body, out)) {
         status = err_set(err, ST_TIMEOUT, "STREAM.INFO returned no state for %s", stream);
-    } else if (status == ST_OK && !out->is_led) {
+    } else if (status == ST_OK && !out->has_leader) {
         status = err_set(err, ST_TIMEOUT, "%s has no leader, so its contents are unknown", stream);
     } else if (status == ST_OK && !out->keeps_all && !may_be_queue) {
         status = err_set(
@@ -149,19 +150,19 @@ static enum fs_status ask(struct copying *copying, const char *region, const cha
 
 /* ---- reading ---- */
 
-struct passing {
+struct scan {
     struct stream_range range;
     const char *what;
     enum fs_status (*take)(struct copying *copying, const struct stream_message *message,
                            bool is_bare, struct err *err);
-    uint64_t *read; /* how far it got */
+    uint64_t *read; /* receives the last sequence that was read */
 };
 
-static enum fs_status pass(struct copying *copying, const struct passing *passing, struct err *err)
+static enum fs_status scan_range(struct copying *copying, const struct scan *scan, struct err *err)
 {
     struct stream_reader *reader = NULL;
     struct stream_message message = {0};
-    const struct stream_range *range = &passing->range;
+    const struct stream_range *range = &scan->range;
     if (range->first > range->last) {
         return ST_OK;
     }
@@ -173,14 +174,14 @@ static enum fs_status pass(struct copying *copying, const struct passing *passin
         if (status != ST_OK) {
             break;
         }
-        status = passing->take(copying, &message, range->is_bare, err);
-        *passing->read = status == ST_OK ? message.seq : *passing->read;
+        status = scan->take(copying, &message, range->is_bare, err);
+        *scan->read = status == ST_OK ? message.seq : *scan->read;
         copying->read++;
-        copying_report_progress(copying, passing->what, message.seq - range->first + 1,
+        copying_report_progress(copying, scan->what, message.seq - range->first + 1,
                                 range->last - range->first + 1);
     }
     stream_reader_close(reader);
-    *passing->read = status == ST_END ? range->last : *passing->read;
+    *scan->read = status == ST_END ? range->last : *scan->read;
     return status == ST_END ? ST_OK : status;
 }
 
@@ -206,7 +207,7 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     return copy_index_add(copying->index, &dated, err);
 }
 
-/* Of what the successor had, for who comes once more. */
+/* Remember a replicated message, so that a replay of it is recognised. */
 static enum fs_status take_before(struct copying *copying, const struct stream_message *message,
                                   bool is_bare, struct err *err)
 {
@@ -216,8 +217,8 @@ static enum fs_status take_before(struct copying *copying, const struct stream_m
     return ST_OK;
 }
 
-static enum fs_status take_heirs(struct copying *copying, const struct stream_message *message,
-                                 bool is_bare, struct err *err)
+static enum fs_status take_successors(struct copying *copying, const struct stream_message *message,
+                                      bool is_bare, struct err *err)
 {
     (void)err;
     copy_index_compare(copying->index, message, is_bare);
@@ -228,24 +229,26 @@ static enum fs_status take_heirs(struct copying *copying, const struct stream_me
 static enum fs_status compare_again(struct copying *copying, struct err *err)
 {
     uint64_t read = 0;
-    struct passing passing = {.range = {.region = copying->options.successor_region,
-                                        .stream = copying->options.successor},
-                              .what = "messages without an id compared",
-                              .take = take_heirs,
-                              .read = &read};
-    if (!copy_index_again(copying->index, &passing.range.first, &passing.range.last)) {
+    struct scan scan = {.range = {.region = copying->options.successor_region,
+                                  .stream = copying->options.successor},
+                        .what = "messages without an id compared",
+                        .take = take_successors,
+                        .read = &read};
+    if (!copy_index_again(copying->index, &scan.range.first, &scan.range.last)) {
         return ST_OK;
     }
-    enum fs_status status = pass(copying, &passing, err);
-    if (status != ST_OK) { /* half of them are matched: begin anew */
+    enum fs_status status = scan_range(copying, &scan, err);
+    if (status != ST_OK) { /* the index is half matched, so start over */
         copying_forget(copying);
     }
     return status;
 }
 
 /*
- * Has the fenced stream something else under a number that its successor had? Since when; 0: no. Where the
- * successor has dropped that message its next one is younger, but by another region's clock.
+ * Detect whether the fenced stream reused a replicated sequence for another message. If so,
+ * *after_ns is the time of the last replicated message; otherwise 0. If the successor has dropped
+ * that message, its next one is used, with SKEW_NS of tolerance because another region's clock
+ * dated it.
  */
 static enum fs_status find_overwritten(struct copying *copying, const struct stream_state *own,
                                        int64_t *after_ns, struct err *err)
@@ -258,8 +261,8 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     if (last == 0 || own->messages == 0 || options->is_tail_mirror) {
         return ST_OK;
     }
-    enum fs_status status =
-        stored_message_query(options->api, copying->way, options->stream, last, &reply, &ours, err);
+    enum fs_status status = stored_message_query(options->api, copying->read_region,
+                                                 options->stream, last, &reply, &ours, err);
     if (status == ST_OK && ours.seq <= options->successor_seq) {
         status = stored_message_query(options->api, options->successor_region, options->successor,
                                       options->successor_seq, &reply, &theirs, err);
@@ -273,20 +276,21 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     return status == ST_END ? ST_OK : status;
 }
 
-static enum fs_status begin(struct copying *copying, const struct reported *own,
-                            const struct reported *successors, struct err *err)
+static enum fs_status begin(struct copying *copying, const struct stream_info *own,
+                            const struct stream_info *successors, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    uint64_t behind = own->state.last_seq > options->successor_seq
-                          ? own->state.last_seq - options->successor_seq
-                          : 0;
+    uint64_t tail_length = own->state.last_seq > options->successor_seq
+                               ? own->state.last_seq - options->successor_seq
+                               : 0;
     enum fs_status status = find_overwritten(copying, &own->state, &copying->after_ns, err);
     if (status != ST_OK) {
         return status;
     }
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
     copying->by_server = 0;
-    copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
+    copying->replicated_seq =
+        copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
     copying->has_sources = own->has_sources && !options->is_tail_mirror;
     copying->is_queue = !own->keeps_all;
     copying->is_successor_queue = !successors->keeps_all;
@@ -298,11 +302,11 @@ static enum fs_status begin(struct copying *copying, const struct reported *own,
                                            .last_seq = successors->state.last_seq,
                                            .keeps_newest = successors->keeps_newest,
                                            .after_seq = options->successor_seq};
-    copying->stream_read = copying->had;
+    copying->stream_read = copying->replicated_seq;
     copying->successor_read = successors->keeps_newest ? 0 : options->successor_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
-        .expected = behind < own->state.messages ? behind : own->state.messages,
+        .expected = tail_length < own->state.messages ? tail_length : own->state.messages,
         .successor_seq = options->successor_seq,
         .keeps_newest = successors->keeps_newest,
         .most_bytes = copying->most_bytes});
@@ -311,17 +315,17 @@ static enum fs_status begin(struct copying *copying, const struct reported *own,
         copying_forget(copying);
         return err_set(err, ST_NO_MEMORY, "out of memory for the comparison");
     }
-    uint64_t read = 0, had = copying->had;
-    const struct passing before = {
-        .range = {.region = copying->way,
+    uint64_t read = 0, replicated_seq = copying->replicated_seq;
+    const struct scan before = {
+        .range = {.region = copying->read_region,
                   .stream = options->stream,
-                  .first = had > REPLAYED_MOST ? had - REPLAYED_MOST + 1 : 1,
-                  .last = behind > 0 && !copying->is_queue ? had : 0,
+                  .first = replicated_seq > REPLAYED_MOST ? replicated_seq - REPLAYED_MOST + 1 : 1,
+                  .last = tail_length > 0 && !copying->is_queue ? replicated_seq : 0,
                   .is_bare = true},
         .what = "replicated messages read",
         .take = take_before,
         .read = &read};
-    status = pass(copying, &before, err);
+    status = scan_range(copying, &before, err);
     if (status != ST_OK) {
         copying_forget(copying);
     }
@@ -331,13 +335,14 @@ static enum fs_status begin(struct copying *copying, const struct reported *own,
 enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct reported own = {0}, successors = {0};
-    copying->way = bulk_payload(options->api, options->region) > 0 ? options->region
-                                                                   : options->successor_region;
-    enum fs_status status =
-        ask(copying, copying->way, options->stream, options->reads_queues, &own, err);
-    status = status == ST_OK ? ask(copying, options->successor_region, options->successor,
-                                   options->is_tail_mirror, &successors, err)
+    struct stream_info own = {0}, successors = {0};
+    copying->read_region = bulk_payload(options->api, options->region) > 0
+                               ? options->region
+                               : options->successor_region;
+    enum fs_status status = query_info(copying, copying->read_region, options->stream,
+                                       options->reads_queues, &own, err);
+    status = status == ST_OK ? query_info(copying, options->successor_region, options->successor,
+                                          options->is_tail_mirror, &successors, err)
                              : status;
     if (status == ST_OK && successors.is_mirror) {
         status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
@@ -345,7 +350,8 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     }
     if (own.state.messages > 0 && own.state.last_seq > copying->stream_read &&
         !(copying->is_fenced && own.is_fenced)) {
-        copying_forget(copying); /* clients write to it: what was passed over may be the same */
+        /* not fenced: new messages may match skipped ones of the successor */
+        copying_forget(copying);
     }
     if (status == ST_OK && copying->index == NULL) {
         status = begin(copying, &own, &successors, err);
@@ -355,29 +361,28 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     }
     copying->state = own.state;
     copying->is_fenced = own.is_fenced;
-    const struct passing stream = {
-        .range = {.region = copying->way,
-                  .stream = options->stream,
-                  .first = copying->stream_read + 1,
-                  .last = own.state.messages > 0 ? own.state.last_seq : 0,
-                  .is_queue = copying->is_queue,
-                  .after_ns = copying->after_ns},
-        .what = "messages read",
-        .take = take_own,
-        .read = &copying->stream_read};
-    const struct passing successor = {.range = {.region = options->successor_region,
-                                                .stream = options->successor,
-                                                .first = copying->successor_read + 1,
-                                                .last = successors.state.last_seq,
-                                                .is_bare = true},
-                                      .what = "messages compared",
-                                      .take = take_heirs,
-                                      .read = &copying->successor_read};
+    const struct scan stream = {.range = {.region = copying->read_region,
+                                          .stream = options->stream,
+                                          .first = copying->stream_read + 1,
+                                          .last = own.state.messages > 0 ? own.state.last_seq : 0,
+                                          .is_queue = copying->is_queue,
+                                          .after_ns = copying->after_ns},
+                                .what = "messages read",
+                                .take = take_own,
+                                .read = &copying->stream_read};
+    const struct scan successor = {.range = {.region = options->successor_region,
+                                             .stream = options->successor,
+                                             .first = copying->successor_read + 1,
+                                             .last = successors.state.last_seq,
+                                             .is_bare = true},
+                                   .what = "messages compared",
+                                   .take = take_successors,
+                                   .read = &copying->successor_read};
     struct copy_counts counts;
-    status = pass(copying, &stream, err);
+    status = scan_range(copying, &stream, err);
     copy_index_count(copying->index, &counts);
     status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
-                 ? pass(copying, &successor, err)
+                 ? scan_range(copying, &successor, err)
                  : status;
     return status == ST_OK ? compare_again(copying, err) : status;
 }
@@ -398,9 +403,9 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
 {
     struct stream_reader *reader = NULL;
     struct stream_message message;
-    const struct stream_range range = {.region = copying->way,
+    const struct stream_range range = {.region = copying->read_region,
                                        .stream = copying->options.stream,
-                                       .first = copying->had + 1,
+                                       .first = copying->replicated_seq + 1,
                                        .last = copying->stream_read,
                                        .after_ns = copying->after_ns,
                                        .is_queue = copying->is_queue,

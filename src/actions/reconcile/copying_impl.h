@@ -1,5 +1,5 @@
 /*
- * copying_impl.h - what comparing and copying share.
+ * copying_impl.h - the state that copying.c and copying_send.c share.
  */
 #ifndef FARSHORE_ACTIONS_COPYING_IMPL_H
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
@@ -10,26 +10,26 @@
 struct copying {
     struct copying_options options;
     char region[COPYING_REGION_BYTES];
-    const char *way;           /* the region by whose connection the fenced stream is read */
-    struct copy_index *index;  /* NULL before the first look */
-    struct replayed *replayed; /* as long as the index */
+    const char *read_region;   /* whose connection reads the fenced stream */
+    struct copy_index *index;  /* NULL before the first comparison */
+    struct replayed *replayed; /* has the same lifetime as the index */
     struct stream_state state;
-    uint64_t had;                         /* up to this one the successor had it */
-    int64_t after_ns;                     /* not 0: up to this time, whatever the number */
-    uint64_t stream_read, successor_read; /* up to these messages */
+    uint64_t replicated_seq; /* messages up to this sequence were replicated */
+    int64_t after_ns;        /* if not 0, this time marks the replicated ones instead */
+    uint64_t stream_read, successor_read; /* the last sequences that were read */
     uint64_t read, copied, renamed, by_server;
     int64_t reported_ns;
-    size_t most_bytes; /* of one message, by the successor's servers */
+    size_t most_bytes; /* the max_payload of the successor's servers */
     bool is_fenced;
     bool is_refused_by_config;
-    bool is_queue;             /* the fenced stream: no consumer can read it */
-    bool is_successor_queue;   /* the successor: it does not show what it has had */
+    bool is_queue; /* the fenced stream deletes consumed messages, so no consumer may read it */
+    bool is_successor_queue;   /* the successor does, so its history is unknown */
     bool is_full;              /* a tail mirror that has dropped its oldest messages */
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
 };
 
-/* Say how far it is, once a second. */
+/* Report progress, at most once a second. */
 void copying_report_progress(struct copying *copying, const char *what, uint64_t done,
                              uint64_t all);
 bool copying_is_stopping(const struct copying *copying);

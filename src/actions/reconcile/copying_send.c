@@ -1,13 +1,15 @@
 /*
- * copying_send.c - publish what a successor lacks: in order, many at a time, each acknowledged.
+ * copying_send.c - publish the messages that a successor lacks: in order, pipelined, each
+ * acknowledged.
  *
- * Why:   a message that was acknowledged once must be acknowledged again, by the stream that is meant.
- * How:   an intent in the journal stands for some thousand messages; permit and lock are asked for at
- *        each. Acknowledgements come by number. The first message goes alone: who takes it is seen
- *        before others follow.
- * Rules: any other answer ends it. A message that a newer one overtook meanwhile is left to the next
- *        comparison. Where the successor keeps few messages a subject, each says which one it follows,
- *        and waits for an earlier one of its subject.
+ * Why:   a message that the old origin acknowledged is safe only once the successor has
+ *        acknowledged it.
+ * How:   one journal intent covers up to BATCH_MOST messages, and permit and lock are checked for
+ *        each intent. Acks are matched by number. The first message is sent alone, to verify which
+ *        stream stores it.
+ * Rules: an error reply ends the copy, except that a message overtaken by a newer one is left to
+ *        the next comparison. In a bucket, each message names its subject's expected last sequence,
+ *        and waits for the ack of an earlier message on that subject.
  * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include <inttypes.h>
@@ -25,16 +27,16 @@
 #include "farshore/base/number.h"
 #include "farshore/core/json_out.h"
 
-#define FLYING_MOST 1024
-#define FLYING_BYTES ((size_t)1 << 20) /* of them together; one message may be more */
-#define BATCH_MOST 10000               /* messages of one intent */
+#define IN_FLIGHT_MOST 1024
+#define IN_FLIGHT_BYTES ((size_t)1 << 20) /* in total; a single message may be larger */
+#define BATCH_MOST 10000                  /* messages of one intent */
 #define ANSWER_NS (5 * NS_PER_S)
-#define OVERTAKEN 10071 /* and the other one: not the last sequence that was expected */
+#define OVERTAKEN 10071 /* this code and the next: wrong expected last sequence */
 #define OVERTAKEN_TOO 10164
 #define TOO_LARGE 10054
 #define STORE_FAILED 10077
 #define SEALED 10109
-#define IN_PROCESS 10158 /* a message of that id is being stored this moment */
+#define IN_PROCESS 10158 /* a message with that id is being stored right now */
 
 struct flight {
     uint64_t number, seq;
@@ -42,21 +44,22 @@ struct flight {
     bool is_out;
 };
 
-struct sending {
+struct sender {
     struct copying *copying;
     const struct api_right *right;
     struct bulk *writer;
     struct stream_reader *reader;
     struct strbuf headers;
-    struct flight flights[FLYING_MOST];
-    uint64_t number, oldest; /* of the next one; of the first that may be out */
+    struct flight flights[IN_FLIGHT_MOST];
+    uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
     size_t out, bytes;
     uint64_t copied, all;
 };
 
 /* ---- acknowledgements ---- */
 
-/* A queue makes room as its consumers work. STORE_FAILED is also the code of a disk error. */
+/* A full work queue frees space as its consumers run, so that is temporary. STORE_FAILED also
+ * covers disk errors, hence the text match. */
 static bool is_refused_by_config(const struct copying *copying, const struct api_reply *reply)
 {
     bool is_full = reply->code == STORE_FAILED && strstr(reply->text, "maximum") != NULL;
@@ -64,10 +67,10 @@ static bool is_refused_by_config(const struct copying *copying, const struct api
            (is_full && !copying->is_successor_queue);
 }
 
-static enum fs_status judge(struct sending *sending, const struct nats_event *part, uint64_t seq,
-                            struct err *err)
+static enum fs_status handle_ack(struct sender *sender, const struct nats_event *part, uint64_t seq,
+                                 struct err *err)
 {
-    struct copying *copying = sending->copying;
+    struct copying *copying = sender->copying;
     const char *successor = copying->options.successor;
     struct api_reply reply = {0};
     if (part->status != 0) {
@@ -90,9 +93,10 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
                        "message %" PRIu64 " was stored by a stream other than %s: %.200s", seq,
                        successor, part->bytes);
     }
-    /* Of itself, as the next comparison shows, or of another message with that id. */
+    /* A duplicate is either this very message, as the next comparison will show, or another with
+     * the same id. */
     if (json_is_true(ack, "duplicate") &&
-        copying->is_successor_queue) { /* which no comparison can show */
+        copying->is_successor_queue) { /* a queue cannot be compared */
         copy_index_settle(copying->index, seq, 0);
         return ST_OK;
     }
@@ -102,69 +106,69 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
     }
     copy_index_settle(copying->index, seq, json_u64(ack, "seq"));
     copying->copied++;
-    sending->copied++;
+    sender->copied++;
     return ST_OK;
 }
 
-/* Wait for one. */
-static enum fs_status take_answer(struct sending *sending, struct err *err)
+/* Wait for one ack. */
+static enum fs_status take_answer(struct sender *sender, struct err *err)
 {
     struct nats_event *part = NULL;
-    enum fs_status status = bulk_take(sending->writer, ANSWER_NS, &part, err);
+    enum fs_status status = bulk_take(sender->writer, ANSWER_NS, &part, err);
     if (status != ST_OK) {
         return status;
     }
-    struct flight *flight = &sending->flights[part->number % FLYING_MOST];
-    if (flight->is_out && flight->number == part->number) { /* else a second answer */
+    struct flight *flight = &sender->flights[part->number % IN_FLIGHT_MOST];
+    if (flight->is_out && flight->number == part->number) { /* otherwise it is a repeated ack */
         flight->is_out = false;
-        sending->out--;
-        sending->bytes -= flight->bytes;
-        status = judge(sending, part, flight->seq, err);
+        sender->out--;
+        sender->bytes -= flight->bytes;
+        status = handle_ack(sender, part, flight->seq, err);
     }
     free(part);
-    while (sending->oldest < sending->number &&
-           !sending->flights[sending->oldest % FLYING_MOST].is_out) {
-        sending->oldest++;
+    while (sender->oldest < sender->number &&
+           !sender->flights[sender->oldest % IN_FLIGHT_MOST].is_out) {
+        sender->oldest++;
     }
-    copying_report_progress(sending->copying, "copied", sending->copied, sending->all);
+    copying_report_progress(sender->copying, "copied", sender->copied, sender->all);
     return status;
 }
 
 /* ---- messages ---- */
 
-static bool has_kin_out(const struct sending *sending, uint64_t seq)
+static bool has_subject_in_flight(const struct sender *sender, uint64_t seq)
 {
-    for (uint64_t i = sending->oldest; i < sending->number; i++) {
-        const struct flight *flight = &sending->flights[i % FLYING_MOST];
-        if (flight->is_out && copy_index_is_kin(sending->copying->index, flight->seq, seq)) {
+    for (uint64_t i = sender->oldest; i < sender->number; i++) {
+        const struct flight *flight = &sender->flights[i % IN_FLIGHT_MOST];
+        if (flight->is_out && copy_index_is_kin(sender->copying->index, flight->seq, seq)) {
             return true;
         }
     }
     return false;
 }
 
-/* May it leave now, beside those that are out? */
-static bool has_room(const struct sending *sending, uint64_t seq, size_t bytes)
+/* True if the message may be sent now, given those in flight. */
+static bool has_room(const struct sender *sender, uint64_t seq, size_t bytes)
 {
-    size_t most = sending->copied == 0 ? 1 : FLYING_MOST;
-    return sending->out == 0 ||
-           (sending->out < most && sending->number - sending->oldest < FLYING_MOST &&
-            sending->bytes + bytes <= FLYING_BYTES && !has_kin_out(sending, seq));
+    size_t most = sender->copied == 0 ? 1 : IN_FLIGHT_MOST;
+    return sender->out == 0 ||
+           (sender->out < most && sender->number - sender->oldest < IN_FLIGHT_MOST &&
+            sender->bytes + bytes <= IN_FLIGHT_BYTES && !has_subject_in_flight(sender, seq));
 }
 
-static enum fs_status publish(struct sending *sending, const struct stream_message *message,
+static enum fs_status publish(struct sender *sender, const struct stream_message *message,
                               struct err *err)
 {
-    const struct copying *copying = sending->copying;
+    const struct copying *copying = sender->copying;
     char newest[NUMBER_TEXT_BYTES];
     enum fs_status status = ST_OK;
-    while (status == ST_OK && !has_room(sending, message->seq, message->length)) {
-        status = take_answer(sending, err);
+    while (status == ST_OK && !has_room(sender, message->seq, message->length)) {
+        status = take_answer(sender, err);
     }
-    strbuf_reset(&sending->headers);
+    strbuf_reset(&sender->headers);
     copy_put_headers(message, copying->options.stream, copying->most_bytes,
-                     copy_index_is_renamed(copying->index, message->seq), &sending->headers);
-    if (status != ST_OK || sending->headers.has_failed) {
+                     copy_index_is_renamed(copying->index, message->seq), &sender->headers);
+    if (status != ST_OK || sender->headers.has_failed) {
         return status != ST_OK ? status : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     number_print_u64(newest, copy_index_newest(copying->index, message->seq));
@@ -175,54 +179,54 @@ static enum fs_status publish(struct sending *sending, const struct stream_messa
         .body_bytes = message->length,
         .headers = &follows,
         .header_count = copy_index_is_kin(copying->index, message->seq, message->seq) ? 1 : 0,
-        .packed = sending->headers.text,
-        .packed_bytes = sending->headers.length};
-    status = bulk_publish(sending->writer, &outgoing, sending->number, err);
+        .packed = sender->headers.text,
+        .packed_bytes = sender->headers.length};
+    status = bulk_publish(sender->writer, &outgoing, sender->number, err);
     if (status == ST_OK) {
-        sending->flights[sending->number % FLYING_MOST] =
-            (struct flight){sending->number, message->seq, message->length, true};
-        sending->number++;
-        sending->out++;
-        sending->bytes += message->length;
+        sender->flights[sender->number % IN_FLIGHT_MOST] =
+            (struct flight){sender->number, message->seq, message->length, true};
+        sender->number++;
+        sender->out++;
+        sender->bytes += message->length;
     }
     return status;
 }
 
-/* One intent's messages. ST_END: there are no more. */
-static enum fs_status send_batch(struct sending *sending, struct err *err)
+/* Send the messages of one intent. ST_END: there are no more. */
+static enum fs_status send_batch(struct sender *sender, struct err *err)
 {
     struct stream_message message;
     enum fs_status status = ST_OK;
     bool is_stopped = false;
     for (uint64_t count = 0; status == ST_OK && !is_stopped && count < BATCH_MOST;) {
-        is_stopped = copying_is_stopping(sending->copying);
-        status = stream_reader_next(sending->reader, &message, err);
+        is_stopped = copying_is_stopping(sender->copying);
+        status = stream_reader_next(sender->reader, &message, err);
         if (status == ST_OK &&
-            copy_index_fate(sending->copying->index, message.seq) == COPY_MISSING) {
-            status = publish(sending, &message, err);
+            copy_index_fate(sender->copying->index, message.seq) == COPY_MISSING) {
+            status = publish(sender, &message, err);
             count++;
         }
     }
     bool is_end = status == ST_END;
-    while ((status == ST_OK || is_end) && sending->out > 0) {
-        status = take_answer(sending, err);
+    while ((status == ST_OK || is_end) && sender->out > 0) {
+        status = take_answer(sender, err);
         is_end = is_end && status == ST_OK;
     }
     if (is_stopped && !is_end && status == ST_OK) {
         return err_set(err, ST_REFUSED, "stopped: %" PRIu64 " of %" PRIu64 " messages are copied",
-                       sending->copied, sending->all);
+                       sender->copied, sender->all);
     }
     return is_end ? ST_END : status;
 }
 
 /* ---- the journal ---- */
 
-static enum fs_status write_intent(const struct sending *sending, uint64_t first, uint64_t *number,
+static enum fs_status write_intent(const struct sender *sender, uint64_t first, uint64_t *number,
                                    struct err *err)
 {
-    const struct copying_options *options = &sending->copying->options;
+    const struct copying_options *options = &sender->copying->options;
     struct strbuf body;
-    uint64_t left = sending->all - sending->copied;
+    uint64_t left = sender->all - sender->copied;
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream", options->stream);
@@ -230,42 +234,44 @@ static enum fs_status write_intent(const struct sending *sending, uint64_t first
     json_uint(&out, "first_seq", first);
     json_uint(&out, "messages", left < BATCH_MOST ? left : BATCH_MOST);
     json_close(&out, '}');
-    const struct journal_request intent = {.step = sending->right->step,
+    const struct journal_request intent = {.step = sender->right->step,
                                            .region = options->successor_region,
                                            .subject = "(each message's own)",
                                            .body = body.text,
-                                           .epoch = lock_epoch(sending->right->lock)};
+                                           .epoch = lock_epoch(sender->right->lock)};
     enum fs_status status = body.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : journal_intent(sending->right->journal, &intent, number, err);
+                                : journal_intent(sender->right->journal, &intent, number, err);
     strbuf_destroy(&body);
     return status;
 }
 
-/* With the right to it, asked for before the intent and again behind it. */
-static enum fs_status change(struct sending *sending, uint64_t first, struct err *err)
+/*
+ * Journal and send one batch. Permit and lock are checked before and after the intent is written.
+ */
+static enum fs_status change(struct sender *sender, uint64_t first, struct err *err)
 {
-    const struct api_right *right = sending->right;
+    const struct api_right *right = sender->right;
     int64_t begin_ns = clock_mono_ns();
-    uint64_t number = 0, copied = sending->copied;
+    uint64_t number = 0, copied = sender->copied;
     struct err reported = {0};
     enum fs_status status = api_check_right(right, err);
-    status = status == ST_OK ? write_intent(sending, first, &number, err) : status;
+    status = status == ST_OK ? write_intent(sender, first, &number, err) : status;
     if (status != ST_OK) {
         return status;
     }
     api_reach(right, "intent");
     status = api_check_right(right, &reported);
-    status = status == ST_OK ? send_batch(sending, &reported) : status;
+    status = status == ST_OK ? send_batch(sender, &reported) : status;
     api_reach(right, "sent");
     bool is_done = status == ST_OK || status == ST_END;
     if (is_done) {
         (void)snprintf(reported.text, sizeof(reported.text),
-                       "%" PRIu64 " messages were acknowledged", sending->copied - copied);
+                       "%" PRIu64 " messages were acknowledged", sender->copied - copied);
     }
-    const struct journal_answer answer = {.outcome = is_done            ? OUTCOME_OK
-                                                     : sending->out > 0 ? OUTCOME_UNKNOWN
-                                                                        : OUTCOME_REFUSED,
+    const struct journal_answer answer = {.outcome = is_done           ? OUTCOME_OK
+                                                     : sender->out > 0 ? OUTCOME_UNKNOWN
+                                                                       : OUTCOME_REFUSED,
                                           .text = reported.text,
                                           .took_ns = clock_mono_ns() - begin_ns};
     (void)journal_answer(right->journal, number, &answer, NULL);
@@ -287,30 +293,30 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
             "%s still has its subjects and would store the copies itself: fence it first",
             options->stream);
     }
-    struct sending *sending = calloc(1, sizeof(*sending));
-    if (sending == NULL) {
+    struct sender *sender = calloc(1, sizeof(*sender));
+    if (sender == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    const struct stream_range range = {.region = copying->way,
+    const struct stream_range range = {.region = copying->read_region,
                                        .stream = options->stream,
                                        .first = first,
                                        .last = copying->stream_read,
                                        .is_queue = copying->is_queue};
-    sending->copying = copying;
-    sending->right = right;
-    sending->all = counts.missing;
-    strbuf_init(&sending->headers, alloc_heap());
+    sender->copying = copying;
+    sender->right = right;
+    sender->all = counts.missing;
+    strbuf_init(&sender->headers, alloc_heap());
     enum fs_status status = bulk_open_writer(options->api, options->successor_region,
-                                             counts.missing, &sending->writer, err);
+                                             counts.missing, &sender->writer, err);
     status =
-        status == ST_OK ? stream_reader_open(&sending->reader, options->api, &range, err) : status;
+        status == ST_OK ? stream_reader_open(&sender->reader, options->api, &range, err) : status;
     while (status == ST_OK && first != 0) {
-        status = change(sending, first, err);
+        status = change(sender, first, err);
         first = copy_index_next(copying->index, first);
     }
-    stream_reader_close(sending->reader);
-    bulk_close(sending->writer);
-    strbuf_destroy(&sending->headers);
-    free(sending);
+    stream_reader_close(sender->reader);
+    bulk_close(sender->writer);
+    strbuf_destroy(&sender->headers);
+    free(sender);
     return status == ST_END ? ST_OK : status;
 }

@@ -1,9 +1,10 @@
 /*
- * replayed.c - messages that a stream has once more, for its servers went through their log again.
+ * replayed.c - detect messages that a stream stored twice because its servers replayed their log.
  *
- * Facts: killed servers of 2.9.10 may store what lay in their log a second time when they return: behind
- *        the stream's end, with the times of then. A message that a leader takes has a time of its own.
- * How:   the last ones are kept by their times, which grow; who is not younger than all of them is looked up.
+ * Facts: a killed 2.9.10 server may store its log entries again when it restarts, at the end of the
+ *        stream and with their original timestamps. A new message always gets a new timestamp.
+ * How:   a ring holds the latest messages in time order. A message that is not younger than all of
+ *        them is looked up there.
  * See:   copying.c; tests/unit/actions/reconcile/test_replayed.c
  */
 #include "replayed.h"
@@ -34,14 +35,14 @@ void replayed_free(struct replayed *replayed)
     free(replayed);
 }
 
-/* The i-th, the oldest first. */
+/* The i-th entry, oldest first. */
 static const struct seen *seen_at(const struct replayed *replayed, size_t i)
 {
     size_t first = replayed->count < REPLAYED_MOST ? 0 : replayed->next;
     return &replayed->seen[(first + i) % REPLAYED_MOST];
 }
 
-/* Its own time to the nanosecond, subject, size and id. */
+/* True if an entry has the same timestamp, subject, size and id. */
 static bool is_known(const struct replayed *replayed, const struct seen *one)
 {
     size_t low = 0, high = replayed->count;
@@ -66,7 +67,8 @@ bool replayed_take(struct replayed *replayed, const struct stream_message *messa
     const struct seen one = {message->at_ns, hash_finish(hash_text(hash, id != NULL ? id : ""))};
     bool is_younger =
         replayed->count == 0 || one.at_ns > seen_at(replayed, replayed->count - 1)->at_ns;
-    if (!is_younger) { /* another leader's clock may be behind a little: such a one is not kept */
+    /* a replay, or a new leader with a slow clock; neither is added to the ring */
+    if (!is_younger) {
         return is_known(replayed, &one);
     }
     replayed->seen[replayed->next] = one;

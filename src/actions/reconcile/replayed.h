@@ -1,5 +1,5 @@
 /*
- * replayed.h - messages that a stream has once more, for its servers went through their log again.
+ * replayed.h - detect messages that a stream stored twice because its servers replayed their log.
  */
 #ifndef FARSHORE_ACTIONS_REPLAYED_H
 #define FARSHORE_ACTIONS_REPLAYED_H
@@ -8,7 +8,7 @@
 
 #include "actions/stream/stream_reader.h"
 
-#define REPLAYED_MOST 10000 /* so far back it looks */
+#define REPLAYED_MOST 10000 /* messages that are remembered */
 
 struct replayed;
 
@@ -16,7 +16,8 @@ struct replayed;
 struct replayed *replayed_new(void);
 void replayed_free(struct replayed *replayed);
 
-/* The stream's next message, in its order: did it have the same before? One without payload counts as well. */
+/* Pass the stream's messages in order, with or without payloads. True if this one repeats an
+ * earlier one. */
 bool replayed_take(struct replayed *replayed, const struct stream_message *message);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * tail.c - counts and lines of what a successor lacks, for who only wants to know.
+ * tail.c - count or export the messages that a successor lacks, without copying them.
  *
- * How:   both streams are compared as a copy does; then the fenced one's tail is read once more, and each
- *        message has its answer by now.
+ * How:   compare both streams as a copy does, then reread the fenced stream's tail, with each
+ *        message's result known.
  * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "farshore/actions/tail.h"
@@ -16,8 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 
-#define PLACES                                                                                     \
-    (4 * PLAN_TAIL_SUBJECTS) /* of the table that finds a subject's row; a power of two */
+#define SLOTS (4 * PLAN_TAIL_SUBJECTS) /* hash table size; a power of two */
 
 static struct copying *begin_copying(struct api *api, const struct plan_step *step)
 {
@@ -27,44 +26,44 @@ static struct copying *begin_copying(struct api *api, const struct plan_step *st
 
 /* ---- counts ---- */
 
-struct counting {
+struct counter {
     struct plan_tail *tail;
-    uint16_t places[PLACES]; /* row + 1; 0 free */
+    uint16_t slots[SLOTS]; /* row + 1; 0 free */
 };
 
-static struct plan_tail_subject *find_row(struct counting *counting, const char *subject)
+static struct plan_tail_subject *find_row(struct counter *counter, const char *subject)
 {
-    struct plan_tail *tail = counting->tail;
-    size_t at = (size_t)hash_finish(hash_text(HASH_SEED, subject)) & (PLACES - 1);
-    while (counting->places[at] != 0) {
-        struct plan_tail_subject *row = &tail->subjects[counting->places[at] - 1];
+    struct plan_tail *tail = counter->tail;
+    size_t at = (size_t)hash_finish(hash_text(HASH_SEED, subject)) & (SLOTS - 1);
+    while (counter->slots[at] != 0) {
+        struct plan_tail_subject *row = &tail->subjects[counter->slots[at] - 1];
         if (strcmp(row->subject, subject) == 0) {
             return row;
         }
-        at = (at + 1) & (PLACES - 1);
+        at = (at + 1) & (SLOTS - 1);
     }
     char *copy = tail->subject_count < PLAN_TAIL_SUBJECTS ? strdup(subject) : NULL;
     if (copy == NULL) {
         return NULL;
     }
     tail->subjects[tail->subject_count] = (struct plan_tail_subject){.subject = copy};
-    counting->places[at] = (uint16_t)++tail->subject_count;
+    counter->slots[at] = (uint16_t)++tail->subject_count;
     return &tail->subjects[tail->subject_count - 1];
 }
 
 static enum fs_status count_one(void *context, const struct stream_message *message,
                                 enum copy_fate fate, struct err *err)
 {
-    struct counting *counting = context;
+    struct counter *counter = context;
     char subject[1024];
     (void)err;
     (void)text_clean(subject, sizeof(subject), message->subject, strlen(message->subject));
-    struct plan_tail_subject *row = find_row(counting, subject);
+    struct plan_tail_subject *row = find_row(counter, subject);
     if (row != NULL) {
         row->messages++;
         row->there += fate == COPY_THERE ? 1 : 0;
     } else {
-        counting->tail->others++;
+        counter->tail->others++;
     }
     return ST_OK;
 }
@@ -87,29 +86,29 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
     struct err err = {0};
     struct copying_state state = {0};
     struct copying *copying = begin_copying(api, step);
-    struct counting *counting = calloc(1, sizeof(*counting));
+    struct counter *counter = calloc(1, sizeof(*counter));
     *out = (struct plan_tail){.account = step->account,
                               .account_key = plan_step_key(step),
                               .stream = step->stream,
                               .successor = step->expect,
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
-    enum fs_status status = copying == NULL || counting == NULL || out->subjects == NULL
+    enum fs_status status = copying == NULL || counter == NULL || out->subjects == NULL
                                 ? err_set(&err, ST_NO_MEMORY, "out of memory")
                                 : copying_compare(copying, &err);
-    if (status == ST_OK && counting != NULL) {
-        counting->tail = out;
+    if (status == ST_OK && counter != NULL) {
+        counter->tail = out;
         copying_state(copying, &state);
         out->messages = state.counts.all;
         out->missing = state.counts.missing;
         out->there = state.counts.there;
         out->old = state.counts.old;
         out->by_server = state.by_server;
-        status = copying_walk(copying, true, count_one, counting, &err);
+        status = copying_walk(copying, true, count_one, counter, &err);
         qsort(out->subjects, out->subject_count, sizeof(*out->subjects), compare_rows);
     }
     text_copy(out->why, sizeof(out->why), status == ST_OK ? "" : err.text);
-    free(counting);
+    free(counter);
     copying_free(copying);
     return status;
 }
@@ -125,7 +124,7 @@ void tail_end(struct plan_tail *tail)
 
 /* ---- lines ---- */
 
-struct exporting {
+struct exporter {
     enum fs_status (*put)(void *context, const char *line, size_t length, struct err *err);
     void *context;
     const struct plan_step *step;
@@ -136,24 +135,24 @@ struct exporting {
 static enum fs_status export_one(void *context, const struct stream_message *message,
                                  enum copy_fate fate, struct err *err)
 {
-    struct exporting *exporting = context;
+    struct exporter *exporter = context;
     if (fate == COPY_THERE) {
         return ST_OK;
     }
-    strbuf_reset(&exporting->line);
-    struct json_out out = json_out_object(&exporting->line);
-    json_text(&out, "account", exporting->step->account);
-    json_text(&out, "account_key", plan_step_key(exporting->step));
-    json_text(&out, "stream", exporting->step->stream);
-    size_t joint = exporting->line.length;
-    copy_put_line(message, &exporting->line);
-    if (!exporting->line.has_failed) {
-        exporting->line.text[joint] = ','; /* the message's object continues this one */
+    strbuf_reset(&exporter->line);
+    struct json_out out = json_out_object(&exporter->line);
+    json_text(&out, "account", exporter->step->account);
+    json_text(&out, "account_key", plan_step_key(exporter->step));
+    json_text(&out, "stream", exporter->step->stream);
+    size_t joint = exporter->line.length;
+    copy_put_line(message, &exporter->line);
+    if (!exporter->line.has_failed) {
+        exporter->line.text[joint] = ','; /* the message's object continues this one */
     }
-    exporting->count++;
-    return exporting->line.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                      : exporting->put(exporting->context, exporting->line.text,
-                                                       exporting->line.length, err);
+    exporter->count++;
+    return exporter->line.has_failed
+               ? err_set(err, ST_NO_MEMORY, "out of memory")
+               : exporter->put(exporter->context, exporter->line.text, exporter->line.length, err);
 }
 
 enum fs_status tail_export(struct api *api, const struct plan_step *step,
@@ -161,14 +160,14 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                                                  struct err *err),
                            void *context, uint64_t *count, struct err *err)
 {
-    struct exporting exporting = {.put = put, .context = context, .step = step};
+    struct exporter exporter = {.put = put, .context = context, .step = step};
     struct copying *copying = begin_copying(api, step);
-    strbuf_init(&exporting.line, alloc_heap());
+    strbuf_init(&exporter.line, alloc_heap());
     enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : copying_compare(copying, err);
-    status = status == ST_OK ? copying_walk(copying, false, export_one, &exporting, err) : status;
-    *count = exporting.count;
-    strbuf_destroy(&exporting.line);
+    status = status == ST_OK ? copying_walk(copying, false, export_one, &exporter, err) : status;
+    *count = exporter.count;
+    strbuf_destroy(&exporter.line);
     copying_free(copying);
     return status;
 }

@@ -1,9 +1,10 @@
 /*
- * tail_filter.c - tell a deleted origin's messages from the others in its tail mirror.
+ * tail_filter.c - separate a deleted origin's messages from the others in its tail mirror.
  *
- * How:   the header Nats-Stream-Source has each message's sequence in the origin. One that was stored
- *        after the new stream was created is a copy from that stream, unless that has another message
- *        under its sequence: then the returning origin took it before it was erased.
+ * How:   the header Nats-Stream-Source has each message's sequence in the origin. A message stored
+ *        after the new stream was created is a copy from that stream, unless the new stream has a
+ *        different message under that sequence. Then the returning origin accepted it before it was
+ *        erased.
  * See:   tail_filter.h; docs/OPERATIONS.md "Tail mirrors"
  */
 #include "tail_filter.h"
@@ -13,7 +14,7 @@
 #include "actions/stream/stored_message.h"
 #include "farshore/base/number.h"
 
-/* "ORDERS 4711 > >"; 0: it does not say. */
+/* The sequence in Nats-Stream-Source ("ORDERS 4711 > >"); 0 if it is missing. */
 static uint64_t origin_seq_of(const struct stream_message *message)
 {
     const char *value = stream_message_header(message, "Nats-Stream-Source");
@@ -52,7 +53,8 @@ enum fs_status tail_filter_take(struct tail_filter *filter, const struct stream_
     bool is_old = message->at_ns < filter->created_ns;
     filter->first_seq = filter->first_seq == 0 ? seq : filter->first_seq;
     filter->last_old_ns = is_old ? message->at_ns : filter->last_old_ns;
-    /* When a later one was written is unknown, and in a bucket it must not pass for the newest value. */
+    /* A later message's real time is unknown. Backdate it in a bucket, so that it cannot pass for
+     * the newest value. */
     *at_ns = is_old || !filter->keeps_newest ? message->at_ns : filter->last_old_ns;
     if (is_old) {
         return seq != 0 && seq <= filter->after_seq ? ST_AGAIN : ST_OK;

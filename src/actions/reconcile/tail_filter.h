@@ -13,16 +13,16 @@
 
 struct tail_filter {
     struct api *api;
-    const char *stream, *region; /* the new one */
-    int64_t created_ns;          /* of the new one; UTC */
-    uint64_t last_seq;           /* its last message */
-    bool keeps_newest;           /* it is a bucket */
-    uint64_t after_seq;          /* the origin's messages up to this one are settled */
+    const char *stream, *region; /* the new stream of the origin's name */
+    int64_t created_ns;          /* when the new stream was created; UTC */
+    uint64_t last_seq;           /* of the new stream */
+    bool keeps_newest;           /* the new stream is a bucket */
+    uint64_t after_seq;          /* the origin's messages up to this sequence need no copy */
 
-    /* Zero at first. */
-    uint64_t first_seq;  /* in the origin, of the first message that was seen */
-    int64_t last_old_ns; /* the time of the last one from before created_ns */
-    uint64_t copies;     /* from the new stream: once one is, so are all later ones */
+    /* The members below start as zero. */
+    uint64_t first_seq;  /* the origin's sequence of the first message seen */
+    int64_t last_old_ns; /* the time of the last message before created_ns */
+    uint64_t copies;     /* messages copied from the new stream; after the first, all are */
 };
 
 /*

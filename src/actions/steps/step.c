@@ -1,7 +1,7 @@
 /*
- * step.c - look up the operations of a step kind; what most of them have in common.
+ * step.c - look up the operations of a step kind, and the helpers that most kinds use.
  *
- * See:   step.h; core/plan_step.h says what "so" means for each kind
+ * See:   step.h; core/plan_step.h defines each kind's goal
  */
 #include "step.h"
 
@@ -57,7 +57,8 @@ static enum fs_status send_body(struct step_ctx *ctx, const char *body, struct a
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
-/* Servers refuse every update of some valid configs. The edit that makes one acceptable; no name: none. */
+/* Servers refuse every update of some valid configs. Returns the edit that fixes this refusal; its
+ * name is NULL if there is none. */
 static struct edit find_repair(const struct step_ctx *ctx, const struct api_reply *reply)
 {
     struct json_span config = json_span_text(ctx->body);
@@ -66,7 +67,7 @@ static struct edit find_repair(const struct step_ctx *ctx, const struct api_repl
     }
     bool has_markers = json_u64(config, "subject_delete_marker_ttl") > 0;
     if (reply->code == INVALID_CONFIG && has_markers && json_is_true(config, "deny_purge")) {
-        return (struct edit){"subject_delete_marker_ttl", NULL}; /* a seal has denied purges */
+        return (struct edit){"subject_delete_marker_ttl", NULL}; /* sealing set deny_purge */
     }
     return (struct edit){NULL, NULL};
 }
@@ -112,8 +113,8 @@ enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struc
     return checked;
 }
 
-static enum step_check ask(struct step_ctx *ctx, const char *subject, const char *body,
-                           bool is_shared, struct api_reply *reply)
+static enum step_check send_query(struct step_ctx *ctx, const char *subject, const char *body,
+                                  bool is_shared, struct api_reply *reply)
 {
     struct err err = {0};
     const struct api_request request = {.region = ctx->step->region,
@@ -121,7 +122,8 @@ static enum step_check ask(struct step_ctx *ctx, const char *subject, const char
                                         .subject = subject,
                                         .body = body,
                                         .is_shared = is_shared,
-                                        .wait_ns = ctx->ask_ns != 0 ? ctx->ask_ns : 2 * NS_PER_S};
+                                        .wait_ns = ctx->query_wait_ns != 0 ? ctx->query_wait_ns
+                                                                           : 2 * NS_PER_S};
     if (api_read(ctx->api, &request, reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
@@ -130,7 +132,7 @@ static enum step_check ask(struct step_ctx *ctx, const char *subject, const char
         return STEP_CHECK_YES;
     }
     text_copy(ctx->text, sizeof(ctx->text), reply->text);
-    /* Without a leader, or a way there, nobody said anything about the stream. */
+    /* A missing leader or route is not an answer about the stream. */
     bool is_answer = reply->outcome == OUTCOME_REFUSED && !reply->is_unsent && reply->status < 500;
     return is_answer ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE;
 }
@@ -138,7 +140,7 @@ static enum step_check ask(struct step_ctx *ctx, const char *subject, const char
 enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
                            struct api_reply *reply)
 {
-    return ask(ctx, subject, body, false, reply);
+    return send_query(ctx, subject, body, false, reply);
 }
 
 enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
@@ -152,8 +154,8 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
         json_text_if_any(&out, "subject", subject);
         json_uint(&out, "offset", offset);
         json_close(&out, '}');
-        bool is_answered = !body.has_failed && ask(ctx, "$JS.API.STREAM.NAMES", body.text, true,
-                                                   &reply) == STEP_CHECK_YES;
+        bool is_answered = !body.has_failed && send_query(ctx, "$JS.API.STREAM.NAMES", body.text,
+                                                          true, &reply) == STEP_CHECK_YES;
         struct json_span page = json_span_buf(&reply.body);
         uint64_t limit = json_u64(page, "limit");
         checked = !is_answered || limit == 0 ? STEP_CHECK_NO_RESPONSE
@@ -191,7 +193,7 @@ enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64
     return status == ST_END || next.seq > goal ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-/* Servers write ">" as an escape, others do not: what is meant is compared. */
+/* Compares decoded strings, because servers escape ">" and other writers do not. */
 bool step_lists(struct json_span array, const char *wanted)
 {
     for (struct json_list list = json_list(array, ""); json_list_string(&list);) {

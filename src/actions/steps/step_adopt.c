@@ -3,12 +3,13 @@
  *
  * Why:   servers refuse an application's CreateOrUpdateConsumer if the deliver policy differs, so a
  *        consumer that was recreated by_start_sequence keeps such an application from starting.
- * How:   it is created with its own policy, and closed to its clients: a pull consumer refuses all but
- *        very short requests, and a push consumer delivers to a subject without subscribers. It is then
- *        reset to its floor (from 2.14 on), or its old messages are fetched and acknowledged. A last
- *        update opens it. Where neither is possible, it becomes by_start_sequence after all.
- * Rules: a consumer of that name without our mark is somebody's, and stays as it is. No message after
- *        the floor is ever acknowledged here.
+ * How:   it is created with its own policy, and closed to its clients: a pull consumer refuses all
+ *        but very short requests, and a push consumer delivers to a subject without subscribers. It
+ *        is then reset to its floor (from 2.14 on), or its old messages are fetched and
+ *        acknowledged. A last update opens it. Where neither is possible, it becomes
+ *        by_start_sequence after all.
+ * Rules: an existing consumer of that name without our mark is left unchanged. No message after the
+ *        floor is ever acknowledged here.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -30,28 +31,28 @@
 #include "step.h"
 
 #define NO_CONSUMER 10014
-#define MARK "farshore: being moved to its ack floor" /* its description meanwhile */
+#define MARK "farshore: being moved to its ack floor" /* description while it is closed */
 #define SETTLE_NS (5 * NS_PER_S)
-#define AGAIN_NS (20 * NS_PER_MS)
+#define POLL_NS (20 * NS_PER_MS)
 
 struct adoption {
     struct step_ctx *ctx;
     char interim[STREAM_NAME_BYTES];
     const char *name;
     struct json_span config;
-    uint64_t floor;            /* it is done with the messages up to this one */
-    struct stream_state state; /* of its new stream */
+    uint64_t floor;            /* the consumer's ack floor */
+    struct stream_state state; /* of the new stream */
     bool is_queue;
-    bool replaces;  /* it has a limit for each subject */
-    bool may_reuse; /* the newest messages can have expired before they were copied */
+    bool replaces;  /* the stream has max_msgs_per_subject */
+    bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
     struct api_reply *reply;
     struct err *err;
 };
 
 /* ---- requests ---- */
 
-static enum step_check ask(struct step_ctx *ctx, const char *stream, const char *name,
-                           struct api_reply *reply)
+static enum step_check query_consumer(struct step_ctx *ctx, const char *stream, const char *name,
+                                      struct api_reply *reply)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%.255s", stream, name);
@@ -60,7 +61,7 @@ static enum step_check ask(struct step_ctx *ctx, const char *stream, const char 
                                                                   : checked;
 }
 
-/* verb: such as "DELETE". ST_OK only if the servers did it. */
+/* Send CONSUMER.<verb>. Returns ST_OK only if the servers confirmed it. */
 static enum fs_status send_request(const struct adoption *adoption, const char *verb,
                                    const char *body)
 {
@@ -82,7 +83,7 @@ static enum fs_status send_request(const struct adoption *adoption, const char *
     return status;
 }
 
-/* Create or update it: its own config, with these edits. */
+/* Create or update the consumer with its own config plus these edits. */
 static enum fs_status put(const struct adoption *adoption, const struct edit *edits, size_t count)
 {
     struct strbuf body;
@@ -112,7 +113,7 @@ static bool must_unpause(const struct adoption *adoption)
            json_get_time(adoption->config, "pause_until", &until_ns) && until_ns > clock_wall_ns();
 }
 
-/* No update changes the pause. */
+/* An update cannot change pause_until, so send CONSUMER.PAUSE. ST_END if that is denied. */
 static enum fs_status pause_again(const struct adoption *adoption)
 {
     struct strbuf body;
@@ -151,9 +152,11 @@ static enum fs_status put_by_sequence(const struct adoption *adoption)
     return put(adoption, edits, ARRAY_COUNT(edits));
 }
 
-/* ---- moving it ---- */
+/* ---- advancing a consumer to its floor ---- */
 
-/* Its messages from this one up to its floor, as that stream has them. */
+/*
+ * Count the messages in `stream` that match the consumer's filters, from `first` up to its floor.
+ */
 static enum fs_status count_in(const struct adoption *adoption, const char *stream, uint64_t first,
                                uint64_t *out)
 {
@@ -176,13 +179,14 @@ static enum fs_status count_in(const struct adoption *adoption, const char *stre
     return status;
 }
 
-/* The interim stream no longer changes, so it counts exactly; but it has values that the new one has replaced. */
+/* Count the messages to skip. The interim stream no longer changes, so its count is exact, but with
+ * a per-subject limit it has values that the new stream has replaced. */
 static enum fs_status count_old(const struct adoption *adoption, uint64_t first, uint64_t *out)
 {
     enum fs_status status = adoption->replaces && !adoption->is_queue
                                 ? count_in(adoption, adoption->ctx->step->stream, first, out)
                                 : ST_REFUSED;
-    if (status == ST_REFUSED) { /* also by its max_consumers */
+    if (status == ST_REFUSED) { /* a count can also be refused by max_consumers */
         err_reset(adoption->err);
         status = count_in(adoption, adoption->interim, first, out);
     }
@@ -191,22 +195,22 @@ static enum fs_status count_old(const struct adoption *adoption, uint64_t first,
 
 struct position {
     uint64_t delivered;
-    uint64_t max_batch; /* that its server gave it; 0 none */
+    uint64_t max_batch; /* as set by the server; 0 if none */
 };
 
-/* Where it stands, once it has no acknowledgement outstanding, or after a while. */
+/* Read the consumer's position once no ack is pending, or after SETTLE_NS. */
 static enum fs_status read_position(const struct adoption *adoption, struct position *out)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, POLL_NS};
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply info = {0};
-    enum step_check checked = ask(ctx, ctx->step->stream, adoption->name, &info);
+    enum step_check checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
     for (int64_t until_ns = clock_mono_ns() + SETTLE_NS;
          (checked != STEP_CHECK_YES ||
           json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
          clock_mono_ns() < until_ns;) {
         (void)nanosleep(&pause, NULL);
-        checked = ask(ctx, ctx->step->stream, adoption->name, &info);
+        checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
     }
     out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
     out->max_batch = json_u64(json_span_buf(&info.body), "config.max_batch");
@@ -217,7 +221,7 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
                          adoption->name, ctx->text);
 }
 
-/* ST_END: it cannot be done. */
+/* Fetch and acknowledge the messages up to the floor. ST_END if that is not possible. */
 static enum fs_status skip_old(const struct adoption *adoption, struct position position)
 {
     struct step_ctx *ctx = adoption->ctx;
@@ -247,7 +251,8 @@ static enum fs_status skip_old(const struct adoption *adoption, struct position 
                                   : status;
 }
 
-/* A 2.10 replica whose newest message was deleted finds none by time, and starts the consumer at its end. ST_END: so it is. */
+/* A 2.10 replica whose newest message was deleted finds none by time, and starts the consumer at
+ * the stream's end. Returns ST_END if that happened. */
 static enum fs_status check_start_time(const struct adoption *adoption, uint64_t delivered)
 {
     struct step_ctx *ctx = adoption->ctx;
@@ -284,8 +289,9 @@ static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_
 }
 
 /*
- * The others choose their first message when they are created, and would miss those since the floor. So would
- * one that starts after the stream's end, whose sequences may be those of lost messages.
+ * True if the deliver policy's start does not depend on when the consumer is created. Other
+ * policies would miss the messages since the floor. So would a start beyond the stream's end, where
+ * sequences of lost messages may be reused.
  */
 static bool has_fixed_start(const struct adoption *adoption)
 {
@@ -311,8 +317,7 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     status = put_closed(adoption);
     status = status == ST_OK ? move_to_floor(adoption, is_at_start) : status;
     status = status == ST_OK && must_unpause(adoption) ? pause_again(adoption) : status;
-    if (status == ST_END &&
-        !adoption->is_queue) { /* a work queue allows no other policy than "all" */
+    if (status == ST_END && !adoption->is_queue) { /* a work queue allows only the policy "all" */
         status = send_request(adoption, "DELETE", NULL);
         return status == ST_OK ? put_by_sequence(adoption) : status;
     }
@@ -349,7 +354,9 @@ static enum fs_status lower_floor(struct adoption *adoption)
     return status == ST_END ? ST_OK : status;
 }
 
-/* One of the same name on the interim stream has gone on from there. */
+/*
+ * Read the stream's state, and raise the floor if the consumer has advanced on the interim stream.
+ */
 static enum fs_status read_facts(struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
@@ -357,7 +364,7 @@ static enum fs_status read_facts(struct adoption *adoption)
     uint64_t done = 0;
     enum step_check checked = is_reader(ctx->step, adoption->name)
                                   ? STEP_CHECK_NO
-                                  : ask(ctx, adoption->interim, adoption->name, &reply);
+                                  : query_consumer(ctx, adoption->interim, adoption->name, &reply);
     if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
         done > adoption->floor) {
         adoption->floor = done;
@@ -376,13 +383,13 @@ static enum fs_status read_facts(struct adoption *adoption)
                               ctx->text);
 }
 
-/* YES: it is there, and open. config: the one that it should have. */
-static enum step_check look_at(struct step_ctx *ctx, const char *name, struct json_span config,
-                               bool *is_begun)
+/* YES if the consumer exists and is open to its clients. config is its intended config. */
+static enum step_check check_consumer(struct step_ctx *ctx, const char *name,
+                                      struct json_span config, bool *is_begun)
 {
     struct api_reply reply = {0};
     char policy[32] = "all";
-    enum step_check checked = ask(ctx, ctx->step->stream, name, &reply);
+    enum step_check checked = query_consumer(ctx, ctx->step->stream, name, &reply);
     struct json_span info = json_span_buf(&reply.body);
     *is_begun = checked == STEP_CHECK_YES && json_is_text(info, "config.description", MARK);
     (void)json_get_text(config, "deliver_policy", policy, sizeof(policy));
@@ -404,7 +411,8 @@ static enum step_check look_at(struct step_ctx *ctx, const char *name, struct js
 static enum fs_status adopt(struct adoption *adoption)
 {
     bool is_begun = false;
-    enum step_check checked = look_at(adoption->ctx, adoption->name, adoption->config, &is_begun);
+    enum step_check checked =
+        check_consumer(adoption->ctx, adoption->name, adoption->config, &is_begun);
     if (checked != STEP_CHECK_NO) {
         return checked == STEP_CHECK_YES
                    ? ST_OK
@@ -425,7 +433,8 @@ static void read_interim(const struct plan_step *step, char out[STREAM_NAME_BYTE
                         STREAM_NAME_BYTES);
 }
 
-/* Move to the next lasting consumer in a list of the interim stream's that is no reader of the mirror. */
+/* Advance to the interim stream's next consumer that outlives its client and is not a reader of the
+ * mirror. */
 static bool next_follower(const struct plan_step *step, struct json_list *rows,
                           char name[STREAM_NAME_BYTES])
 {
@@ -439,7 +448,7 @@ static bool next_follower(const struct plan_step *step, struct json_list *rows,
     return false;
 }
 
-static enum step_check look_at_rest(struct step_ctx *ctx)
+static enum step_check check_rest(struct step_ctx *ctx)
 {
     char interim[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
     struct strbuf list;
@@ -454,7 +463,7 @@ static enum step_check look_at_rest(struct step_ctx *ctx)
     text_copy(ctx->text, sizeof(ctx->text), err.text);
     for (struct json_list rows = json_list(json_span_buf(&list), "");
          checked == STEP_CHECK_YES && next_follower(ctx->step, &rows, name); count++) {
-        checked = look_at(ctx, name, json_get(rows.item, "config"), &is_begun);
+        checked = check_consumer(ctx, name, json_get(rows.item, "config"), &is_begun);
     }
     if (checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has every consumer of %.200s (%zu)",
@@ -483,13 +492,13 @@ static enum fs_status adopt_rest(const struct adoption *common)
     return status;
 }
 
-static enum step_check look_adopted(struct step_ctx *ctx)
+static enum step_check check_adopted(struct step_ctx *ctx)
 {
     bool is_begun = false;
     return ctx->step->consumer == NULL
-               ? look_at_rest(ctx)
-               : look_at(ctx, ctx->step->consumer, json_get(json_span_text(ctx->body), "config"),
-                         &is_begun);
+               ? check_rest(ctx)
+               : check_consumer(ctx, ctx->step->consumer,
+                                json_get(json_span_text(ctx->body), "config"), &is_begun);
 }
 
 static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -536,7 +545,7 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 }
 
 const struct step_ops step_ops_adopt = {
-    .check = look_adopted,
+    .check = check_adopted,
     .execute = execute_adopt,
     .render = step_fill_later,
     .timeout_ns = 10 * NS_PER_S,

@@ -21,12 +21,12 @@
 
 #define COPIED_NS (3 * NS_PER_S)
 #define NO_RESPONDERS 503
-#define AGAIN_NS (10 * NS_PER_MS)
+#define POLL_NS (10 * NS_PER_MS)
 
-/* Has the mirror reached this sequence, within a moment? */
+/* True if the mirror reaches this sequence within COPIED_NS. */
 static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, POLL_NS};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + COPIED_NS;
     while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES ||
@@ -110,7 +110,7 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
         do { /* the interest in the parking subject may not have reached this server yet */
             status = api_change(ctx->api, &ctx->right, &marker, reply, err);
         } while (status == ST_OK && reply->status == NO_RESPONDERS && clock_mono_ns() < until_ns &&
-                 nanosleep(&(struct timespec){0, 10 * AGAIN_NS}, NULL) == 0);
+                 nanosleep(&(struct timespec){0, 10 * POLL_NS}, NULL) == 0);
         ending.has_marker = reply->outcome != OUTCOME_REFUSED;
         ending.last_seq += ending.has_marker ? 1 : 0;
     }

@@ -2,9 +2,11 @@
  * step_clone.c - CLONE: the streams that a reclaim creates.
  *
  * How:   a clone is a mirror with limits and a retention of its own, so it may hold less than its
- *        origin. It has caught up when its origin holds no further message from before the last look.
- * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3 its
- *        replicas may stall for good. It therefore starts with one replica, if the account's limits allow that.
+ *        origin. It has caught up when it lacks no message that its origin held at the previous
+ *        check.
+ * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3
+ *        its replicas may stall permanently. It therefore starts with one replica, if the account's
+ *        limits allow that.
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -24,12 +26,12 @@
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
-#define BEGIN_NS (30 * NS_PER_S) /* until it has its first message */
+#define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
-#define LIMIT_NS (15 * NS_PER_S) /* the trials of other streams hold reservations for a moment */
-#define AGAIN_NS (20 * NS_PER_MS)
+#define LIMIT_NS (15 * NS_PER_S) /* other streams' trials briefly hold reservations */
+#define POLL_NS (20 * NS_PER_MS)
 
-/* ---- where it begins ---- */
+/* ---- the first sequence ---- */
 
 static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
 {
@@ -52,7 +54,7 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
     return checked != STEP_CHECK_NO_RESPONSE;
 }
 
-/* The config as planned, with this start and one replica, or with those planned. */
+/* Append the planned config with this start sequence; with is_single, it has one replica. */
 static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq, bool is_single,
                                  struct strbuf *out, struct err *err)
 {
@@ -80,7 +82,7 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
     return status;
 }
 
-/* ---- what is so ---- */
+/* ---- checking ---- */
 
 static void report_progress(struct step_ctx *ctx, const struct stream_state *origin,
                             const struct stream_state *clone)
@@ -100,7 +102,8 @@ static void report_progress(struct step_ctx *ctx, const struct stream_state *ori
     double seconds = (double)(now_ns - seen->begun_ns) / (double)NS_PER_S;
     double copied =
         clone->bytes > seen->first_bytes ? (double)(clone->bytes - seen->first_bytes) : 0;
-    if (missing < seen->first_missing) { /* publishers add to it meanwhile */
+    /* estimate from the net rate, as publishers keep writing */
+    if (missing < seen->first_missing) {
         duration_print_age(
             left, (int64_t)(seconds * missing / (seen->first_missing - missing) + 1) * NS_PER_S);
     }
@@ -115,7 +118,8 @@ static void report_progress(struct step_ctx *ctx, const struct stream_state *ori
     }
 }
 
-/* May it rightly lack messages from the middle, or from the front? */
+/* True if the config lets the clone drop messages at any position, so that counts cannot be
+ * compared. */
 static bool drops_any(struct json_span config)
 {
     return !json_is_text(config, "retention", "limits") || json_is_true(config, "allow_msg_ttl") ||
@@ -130,7 +134,8 @@ static bool drops_oldest(struct json_span config)
            json_u64(config, "max_bytes") > 0 || json_has(config, "mirror.opt_start_seq");
 }
 
-/* Has it each message of its origin up to its own last one, apart from those that its limits drop? */
+/* Does the clone have every message of its origin up to its own last one, apart from those that its
+ * limits drop? */
 static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                const struct stream_state *clone)
 {
@@ -158,7 +163,7 @@ static enum step_check compare(struct step_ctx *ctx, struct json_span config,
     return is_whole ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_check judge_catch_up(struct step_ctx *ctx, struct json_span info,
+static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span info,
                                       const struct stream_state *clone)
 {
     struct stream_state origin = {0};
@@ -179,7 +184,9 @@ static enum step_check judge_catch_up(struct step_ctx *ctx, struct json_span inf
     return checked == STEP_CHECK_YES ? compare(ctx, json_get(info, "config"), clone) : checked;
 }
 
-/* A majority of its replicas, the leader included, has what the leader has. */
+/*
+ * True if the clone has all planned replicas, and a majority of them (with the leader) is current.
+ */
 static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
 {
     uint64_t wanted = json_u64(json_span_text(ctx->step->body), "num_replicas"), current = 1;
@@ -189,7 +196,7 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
     return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
 }
 
-static enum step_check look_cloned(struct step_ctx *ctx)
+static enum step_check check_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
@@ -203,7 +210,7 @@ static enum step_check look_cloned(struct step_ctx *ctx)
                        step->expect);
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
-        checked = judge_catch_up(ctx, info, &clone);
+        checked = check_catch_up(ctx, info, &clone);
     } else if (checked == STEP_CHECK_YES && json_has(info, "mirror.error")) {
         (void)snprintf(
             ctx->text, sizeof(ctx->text),
@@ -226,12 +233,12 @@ static enum step_check look_cloned(struct step_ctx *ctx)
     return checked;
 }
 
-/* ---- creating it ---- */
+/* ---- creating ---- */
 
-/* Until it has its first message, or has skipped to its origin's end. */
+/* Wait until the clone has its first message, or has skipped to its origin's end. */
 static void wait_begun(struct step_ctx *ctx)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, POLL_NS};
     for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;) {
         struct stream_state origin = {0}, clone = {0};
         if (step_query_state(ctx, ctx->step->expect, &origin) == STEP_CHECK_YES &&
@@ -273,7 +280,7 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }
 
-/* It is a copy, or what an interrupted restore has left. */
+/* Safe to delete: the stream is only a copy, or the remains of an interrupted restore. */
 static enum fs_status delete_copy(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
@@ -299,7 +306,7 @@ static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool
 static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, 10 * AGAIN_NS};
+    const struct timespec pause = {0, 10 * POLL_NS};
     int64_t until_ns = clock_mono_ns() + LIMIT_NS;
     enum fs_status status = send_create(ctx, first_seq, false, reply, err);
     while (status == ST_OK && step_is_over_limit(reply) && clock_mono_ns() < until_ns) {
@@ -309,7 +316,8 @@ static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
     return status;
 }
 
-/* Only the stream with all its replicas is proven: the way through one replica is given up at any refusal. */
+/* Scale a one-replica clone up. If that is refused, recreate it with all replicas, which is the
+ * config that the trial proved. */
 static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_reply *reply,
                            struct err *err)
 {
@@ -343,7 +351,8 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
     return create_whole(ctx, first_seq, reply, err);
 }
 
-/* Its source has grown beyond the room that it was given, so it refuses further messages. */
+/* True if the clone is close to its max_bytes and will refuse messages, because its source has
+ * grown. */
 static bool is_full(const struct step_ctx *ctx, struct json_span info)
 {
     uint64_t most = json_u64(info, "config.max_bytes");
@@ -352,7 +361,7 @@ static bool is_full(const struct step_ctx *ctx, struct json_span info)
            json_u64(info, "state.bytes") > most - most / 12;
 }
 
-/* An interrupted run may have created it, perhaps with one replica. */
+/* An interrupted run may already have created the clone, perhaps with one replica. */
 static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -385,7 +394,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
 }
 
 const struct step_ops step_ops_clone = {
-    .check = look_cloned,
+    .check = check_cloned,
     .execute = execute_clone,
     .render = step_fill_later,
     .timeout_ns = 60 * NS_PER_S,

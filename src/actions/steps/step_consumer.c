@@ -1,12 +1,14 @@
 /*
- * step_consumer.c - a consumer that was made again behind what the lost one acknowledged.
+ * step_consumer.c - recreate a consumer on the promoted stream, starting after the old one's ack
+ * floor.
  *
- * How:   one whose origin lives goes on behind what that has acknowledged this moment, and the old one
- *        is deleted as soon as the new one is there: nobody reads the same message from both for long.
- * Rules: one of that name that begins elsewhere is another one: it is never deleted here. While both regions live the
- *        server refuses to make it twice, and the operator decides.
- * Facts: up to 2.11 a consumer begins no later than at the end of what its own server has of the stream. Behind a
- *        restore that may be nothing yet, and all of it would be delivered again (seen with 2.9.10; never with 2.12.15).
+ * How:   if the origin is up, the old consumer's current ack floor is used, and the old consumer is
+ *        deleted as soon as the new one exists. That keeps duplicate deliveries brief.
+ * Rules: an existing consumer of that name with another start sequence is never deleted here. While
+ *        both regions are up, the server refuses the create, and the operator decides.
+ * Facts: up to 2.11, a consumer starts no later than the end of its own server's replica. Right
+ *        after a restore that replica may be empty, and everything would be redelivered (seen on
+ *        2.9.10, never on 2.12.15).
  * See:   core/plan_step.h
  */
 #include <stdio.h>
@@ -20,28 +22,28 @@
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
-#define TRIES 10 /* to begin where it should */
+#define TRIES 10 /* to create a consumer at the right position */
 #define NO_CONSUMER 10014
-#define BETWEEN_NS (500 * NS_PER_MS)
+#define RETRY_NS (500 * NS_PER_MS)
 
-/* The same number in both, or none in both. */
+/* True if both objects have the same number under this name, or both lack it. */
 static bool has_same(struct json_span a, struct json_span b, const char *name)
 {
     return json_has(a, name) == json_has(b, name) && json_u64(a, name) == json_u64(b, name);
 }
 
-/* ---- of an origin that lives ---- */
+/* ---- moving a consumer from an origin that is up ---- */
 
-/* The stream that it is on; false: the plan says none, it is dead. */
+/* The stream of the old consumer. False if the plan names none, because the origin is dead. */
 static bool read_origin(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
     return json_get_text(json_span_text(plan_step_value(step, "origin")), "", out,
                          STREAM_NAME_BYTES);
 }
 
-static enum step_check ask_old(struct step_ctx *ctx, struct api_reply *reply)
+static enum step_check query_old(struct step_ctx *ctx, struct api_reply *reply)
 {
-    char subject[STEP_SUBJECT_BYTES]; /* a longer one than can be sent is refused there */
+    char subject[STEP_SUBJECT_BYTES]; /* api_read() refuses one that is too long */
     char origin[STREAM_NAME_BYTES];
     if (!read_origin(ctx->step, origin)) {
         return STEP_CHECK_NO_RESPONSE;
@@ -51,7 +53,7 @@ static enum step_check ask_old(struct step_ctx *ctx, struct api_reply *reply)
     return step_query(ctx, subject, NULL, reply);
 }
 
-/* What it is done with. One that waits for nobody's word is done with all that it gave out. */
+/* A consumer without pending acks is done with everything that it delivered. */
 bool step_read_done(struct json_span info, uint64_t *out)
 {
     if (!json_has(info, "ack_floor") || !json_has(info, "delivered")) {
@@ -63,7 +65,7 @@ bool step_read_done(struct json_span info, uint64_t *out)
     return true;
 }
 
-/* It starts after what the old consumer has acknowledged by now. */
+/* Render the request so that the new consumer starts after the old one's current ack floor. */
 static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -74,7 +76,7 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
     uint64_t done = 0;
     enum fs_status status = ST_OK;
     if (known == NULL || !ctx->was_sent) {
-        enum step_check checked = ask_old(ctx, &reply);
+        enum step_check checked = query_old(ctx, &reply);
         bool is_gone =
             checked == STEP_CHECK_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
         if (!is_gone &&
@@ -93,7 +95,8 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
                : status;
 }
 
-/* One that read a mirror which was recreated: it starts where REMOVE found it. */
+/* Render the request for a reader of a recreated mirror: it starts at the position that REMOVE
+ * recorded. */
 static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -102,17 +105,17 @@ static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, stru
     uint64_t from = json_u64(json_member(starts, step->consumer), "");
     const struct plan_value start = {"start_seq", text};
     const char *recorded = plan_step_value(step, "ack_seq");
-    if (from == 0 && recorded != NULL) { /* another process has deleted its stream */
+    if (from == 0 && recorded != NULL) { /* another process ran REMOVE: use the planned floor */
         from = json_u64(json_span_text(recorded), "") + 1;
     }
-    if (from == 0) { /* before its stream was deleted, or it was gone by then */
+    if (from == 0) { /* REMOVE has not run, or did not find the consumer */
         return err_set(err, ST_NOT_FOUND, "the position of consumer %s is unknown", step->consumer);
     }
     number_print_u64(text, from);
     return plan_fill(step->body, step->values, step->value_count, &start, 1, out, err);
 }
 
-/* Does it, by its CONSUMER.INFO, stand before the message that its request names? */
+/* True if the CONSUMER.INFO in reply shows a position before the requested start sequence. */
 static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *reply)
 {
     struct json_span info = json_span_buf(&reply->body);
@@ -122,11 +125,11 @@ static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *rep
 }
 
 /*
- * Is it on its new stream, and begins where the plan says? Behind a region's death one of that name that is there
- * already stays what it is, an earlier failover's or a reader's of the mirror: whoever waits for writes must not wait
- * for its owner.
+ * Does the consumer exist on the new stream with the planned start? After a region's failure, any
+ * existing consumer of that name is accepted unchanged (from an earlier failover, or a reader of
+ * the mirror), so that the failover does not wait for its owner.
  */
-static enum step_check ask_new(struct step_ctx *ctx)
+static enum step_check check_new(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
@@ -168,10 +171,11 @@ static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, stru
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
-/* Made again until it begins where it should: all before that place was acknowledged, so none is left out. */
-static enum fs_status make_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Create the consumer, and recreate it while it starts too early. That skips nothing: every earlier
+ * message was acknowledged. */
+static enum fs_status create_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, BETWEEN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     enum fs_status status = step_send(ctx, reply, err);
     for (int i = 1;
          i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK && is_too_early(ctx, reply);
@@ -185,29 +189,30 @@ static enum fs_status make_new(struct step_ctx *ctx, struct api_reply *reply, st
     return status;
 }
 
-static enum fs_status make_consumer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *reply,
+                                       struct err *err)
 {
     char origin[STREAM_NAME_BYTES];
-    /* Of an interrupted run's two requests the first may be all that was made. */
-    if (!ctx->was_sent || ask_new(ctx) != STEP_CHECK_YES) {
-        enum fs_status status = make_new(ctx, reply, err);
+    /* An interrupted run may have sent the create but not the delete. */
+    if (!ctx->was_sent || check_new(ctx) != STEP_CHECK_YES) {
+        enum fs_status status = create_new(ctx, reply, err);
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {
             return status;
         }
-        ctx->was_sent = true; /* it begins there from now on, wherever the old one goes yet */
+        ctx->was_sent = true; /* pins the start sequence, even if the old consumer advances */
     }
     return read_origin(ctx->step, origin) ? delete_from(ctx, origin, reply, err) : ST_OK;
 }
 
-/* ---- any ---- */
+/* ---- all consumers ---- */
 
-static enum step_check look_consumer(struct step_ctx *ctx)
+static enum step_check check_consumer(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_check checked = ask_new(ctx);
+    enum step_check checked = check_new(ctx);
     bool is_moved = plan_step_value(ctx->step, "origin") != NULL;
     if (checked == STEP_CHECK_NO && is_moved && !ctx->was_sent) {
-        checked = ask_old(ctx, &reply);
+        checked = query_old(ctx, &reply);
         bool is_gone = checked == STEP_CHECK_NO && reply.code == NO_CONSUMER;
         if (is_gone) {
             text_copy(ctx->text, sizeof(ctx->text),
@@ -217,7 +222,7 @@ static enum step_check look_consumer(struct step_ctx *ctx)
                   : is_gone                         ? STEP_CHECK_YES
                                                     : STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && is_moved) {
-        checked = ask_old(ctx, &reply) == STEP_CHECK_YES ? STEP_CHECK_NO : STEP_CHECK_YES;
+        checked = query_old(ctx, &reply) == STEP_CHECK_YES ? STEP_CHECK_NO : STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text),
                   checked == STEP_CHECK_YES
                       ? "the consumer resumes at its old position, and the old one is deleted"
@@ -227,7 +232,9 @@ static enum step_check look_consumer(struct step_ctx *ctx)
     return checked;
 }
 
-/* A start_seq is a consumer's own: those that others of its stream read are not looked at. */
+/*
+ * start_seq belongs to one consumer, so the values of other steps of the same stream are not used.
+ */
 static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -258,8 +265,8 @@ static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, st
 }
 
 const struct step_ops step_ops_consumer = {
-    .check = look_consumer,
-    .execute = make_consumer,
+    .check = check_consumer,
+    .execute = execute_consumer,
     .render = fill_consumer,
     .timeout_ns = 20 * NS_PER_S,
 };

@@ -1,15 +1,15 @@
 /*
- * step_drain.c - has the mirror all that its fenced, living origin has?
+ * step_drain.c - DRAIN: wait until the mirror has every message of its fenced, running origin.
  *
- * Why:   a promotion a moment too early loses what was still on its way.
- * How:   each replica of the origin is asked for its own configuration: one that has not heard of the
- *        fence could still take a write. From then on the origin stands still, and two equal reads of
- *        both streams, half a second apart, are the whole of it.
- *        Messages go by age all the while, and in each region at its own moment: then both are counted
- *        from the first that both have. What the mirror alone has dropped its origin must drop, too.
- *        Its server may go on writing by itself: that is no client's, and the next ones may miss it.
- *        A drain that can never end is found before the fence, by the same step with a value of its plan.
- * Facts: STREAM.INFO is the leader's word alone; a server's own is in its JSZ.
+ * Why:   a promotion a moment too early loses the messages that are still being replicated.
+ * How:   query each replica of the origin for its own config, because one that lacks the fence
+ *        could still accept a write. Then two reads, half a second apart, must show both streams
+ *        equal and the origin unchanged.
+ * Rules: messages expire at different moments in each region, so counts start at the first message
+ *        that both streams have. A message that only the mirror has dropped must expire in the
+ *        origin too. Server-generated messages do not count as a change. Before the fence, the same
+ *        step with PLAN_BEFORE detects a drain that could never finish.
+ * Facts: STREAM.INFO shows only the leader's config; a server's own is in its JSZ.
  * See:   core/plan_step.h
  */
 #include <inttypes.h>
@@ -32,34 +32,34 @@
 #define REPLICAS_MOST 16
 #define NAME_BYTES 256
 
-/* ---- one server's own word ---- */
+/* ---- one server's config ---- */
 
-struct asked_server {
+struct server_check {
     const struct plan_step *step;
     enum step_check checked;
 };
 
 static void take_config(void *context, const struct listed_config *row)
 {
-    struct asked_server *asked = context;
-    if (listed_is_stream(row, asked->step->account_key, asked->step->account,
-                         asked->step->stream)) {
-        asked->checked =
+    struct server_check *check = context;
+    if (listed_is_stream(row, check->step->account_key, check->step->account,
+                         check->step->stream)) {
+        check->checked =
             config_is_fenced(row->config, row->length) ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
 }
 
-/* Does this answer to JSZ come from the server, and show the fence there? */
-static enum step_check judge_server(const struct step_ctx *ctx, const struct api_reply *reply,
-                                    const char *server)
+/* Does this JSZ reply come from the named server, and show the fence? */
+static enum step_check evaluate_server(const struct step_ctx *ctx, const struct api_reply *reply,
+                                       const char *server)
 {
-    struct asked_server asked = {.step = ctx->step, .checked = STEP_CHECK_NO_RESPONSE};
+    struct server_check check = {.step = ctx->step, .checked = STEP_CHECK_NO_RESPONSE};
     struct json_span answer = json_span_buf(&reply->body);
     struct json_span data = json_get(answer, "data");
     if (json_is_text(answer, "server.name", server)) {
-        listed_configs(data.text, data.length, take_config, &asked);
+        listed_configs(data.text, data.length, take_config, &check);
     }
-    return asked.checked;
+    return check.checked;
 }
 
 bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
@@ -88,13 +88,13 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
     return is_asked;
 }
 
-static enum step_check ask_server(struct step_ctx *ctx, const char *server)
+static enum step_check check_server(struct step_ctx *ctx, const char *server)
 {
     struct api_reply reply = {0};
     bool is_reported =
         step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
     enum step_check checked =
-        is_reported ? judge_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
+        is_reported ? evaluate_server(ctx, &reply, server) : STEP_CHECK_NO_RESPONSE;
     if (checked != STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
                        checked == STEP_CHECK_NO ? "still has the old subjects"
@@ -104,9 +104,11 @@ static enum step_check ask_server(struct step_ctx *ctx, const char *server)
     return checked;
 }
 
-/* ---- all of a stream's ---- */
+/* ---- all replicas ---- */
 
-/* Names of its leader and its other replicas; 0 when they are not told. */
+/*
+ * Read the names of the leader and the other replicas. Returns their count; 0 if a name is missing.
+ */
 static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
 {
     size_t count = 1;
@@ -122,8 +124,9 @@ static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
     return count;
 }
 
-/* An account cannot query a follower's config: the leader's counts, once every replica is current. */
-static enum step_check judge_leader_fence(struct step_ctx *ctx, struct json_span info)
+/* Without a system account, followers' configs cannot be queried. Trust the leader's once every
+ * replica is current. */
+static enum step_check check_leader_fence(struct step_ctx *ctx, struct json_span info)
 {
     struct json_span config = json_get(info, "config");
     if (!config_is_fenced(config.text, config.length)) {
@@ -149,10 +152,10 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
         return STEP_CHECK_NO_RESPONSE;
     }
     if (ctx->options != NULL && ctx->options->has_no_system_account) {
-        return judge_leader_fence(ctx, info);
+        return check_leader_fence(ctx, info);
     }
     for (size_t i = 0; i < count; i++) {
-        enum step_check checked = ask_server(ctx, names[i]);
+        enum step_check checked = check_server(ctx, names[i]);
         if (checked != STEP_CHECK_YES) {
             return checked;
         }
@@ -162,17 +165,15 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
 
 /* ---- after the fence ---- */
 
-/*
- * A fence keeps clients away, but the server goes on writing a marker for each key that expires, and scheduled
- * messages. Neither is missing elsewhere, and neither ever stops.
- */
-enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
+/* A fence stops clients, but the server keeps writing markers for expired keys, and scheduled
+ * messages. Those never stop, and the successor generates its own. */
+enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t after, uint64_t last,
                                   uint64_t *count)
 {
     const struct plan_step *step = ctx->step;
     const struct stream_range range = {.region = step->region,
                                        .stream = step->stream,
-                                       .first = behind + 1,
+                                       .first = after + 1,
                                        .last = last,
                                        .is_bare = true};
     struct stream_reader *reader = NULL;
@@ -212,13 +213,14 @@ enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state
     return step_keep(ctx, "drained", json, err);
 }
 
-/* What one of the two holds; keeps_all: nobody's reading takes messages away; replaces: a new one may. */
+/* One stream's state. keeps_all: consuming deletes nothing. replaces: a new message may delete an
+ * old one. */
 struct held {
     struct stream_state state;
     bool keeps_all, replaces;
 };
 
-static enum step_check ask_held(struct step_ctx *ctx, const char *stream, struct held *out)
+static enum step_check query_held(struct step_ctx *ctx, const char *stream, struct held *out)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, stream, &reply);
@@ -234,7 +236,8 @@ static enum step_check ask_held(struct step_ctx *ctx, const char *stream, struct
     return checked;
 }
 
-/* Has the stream so many messages from there on? err: why they could not be counted. */
+/* True if the stream has exactly other->messages messages from `first` on. err is set if the count
+ * fails. */
 static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
                       const struct stream_state *other, struct err *err)
 {
@@ -272,7 +275,7 @@ enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     return STEP_CHECK_YES;
 }
 
-/* Has the mirror all that its origin has by now? Neither gets anything new. */
+/* True if the mirror has everything that its fenced origin still has. */
 static bool is_whole(struct step_ctx *ctx, const struct held *origin, const struct held *mirror,
                      struct err *err)
 {
@@ -283,7 +286,8 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
             STEP_CHECK_YES) {
         return false;
     }
-    /* A clone was compared when it caught up. Clients purge old chunks by the stream's name. */
+    /* Counts of a clone were compared when it caught up, and may differ now: clients purge old
+     * chunks by stream name. */
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
         return step_is_copied(ctx, mirror->state.last_seq) == STEP_CHECK_YES;
     }
@@ -294,14 +298,16 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     if (origin->state.first_seq > mirror->state.first_seq) {
         return has_count(ctx, step->expect, origin->state.first_seq, &origin->state, err);
     }
-    /* The origin must not have gone beyond it while it was counted. */
+    /*
+     * The count is valid only if the origin's first sequence has not passed the mirror's meanwhile.
+     */
     return origin->state.first_seq >= ctx->drain.mirror_first &&
            has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
-           ask_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
+           query_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
            again.state.first_seq <= mirror->state.first_seq;
 }
 
-static enum step_check show_fence(struct step_ctx *ctx)
+static enum step_check check_fence(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
@@ -313,14 +319,15 @@ static enum step_check show_fence(struct step_ctx *ctx)
     return checked;
 }
 
-/* Both were equal a moment ago: it is too early to read them once more. */
+/* True if less than STILL_NS has passed since both streams were found equal. */
 static bool is_early(const struct step_drain *drain)
 {
     return drain->since_ns != 0 && clock_mono_ns() - drain->since_ns < STILL_NS;
 }
 
-/* Has nobody but its server written to the origin since both were equal? They are again. */
-static bool stood_still(struct step_ctx *ctx, const struct stream_state *origin)
+/* Call it when both streams are equal. True if they were equal before too, and no client has
+ * written to the origin since. */
+static bool is_unchanged(struct step_ctx *ctx, const struct stream_state *origin)
 {
     struct step_drain *drain = &ctx->drain;
     uint64_t count = 0;
@@ -333,7 +340,7 @@ static bool stood_still(struct step_ctx *ctx, const struct stream_state *origin)
     return is_still;
 }
 
-/* Messages that were deleted between the first and the last. */
+/* The number of deleted messages between the first and the last. */
 static int64_t holes(const struct stream_state *state)
 {
     return state->messages == 0
@@ -341,7 +348,7 @@ static int64_t holes(const struct stream_state *state)
                : (int64_t)(state->last_seq - state->first_seq + 1 - state->messages);
 }
 
-static void say_more(struct step_ctx *ctx, int64_t more)
+static void describe_difference(struct step_ctx *ctx, int64_t more)
 {
     const struct plan_step *step = ctx->step;
     (void)snprintf(ctx->text, sizeof(ctx->text),
@@ -353,15 +360,16 @@ static void say_more(struct step_ctx *ctx, int64_t more)
 }
 
 /*
- * Will both be equal once the origin stands still? While it takes writes its mirror is a little behind, but
- * has the same holes. Where the oldest just go, or new ones replace old ones, only the drain can tell.
+ * Before the fence: can the drain succeed? A live mirror lags a little, but has the same holes as
+ * its origin. If the oldest messages are expiring, or new ones replace old ones, the holes cannot
+ * be compared and the check passes.
  */
-static enum step_check look_before(struct step_ctx *ctx)
+static enum step_check check_before_fence(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct held origin = {0}, mirror = {0};
-    enum step_check checked = ask_held(ctx, step->stream, &origin);
-    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->expect, &mirror) : checked;
+    enum step_check checked = query_held(ctx, step->stream, &origin);
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->expect, &mirror) : checked;
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
@@ -370,25 +378,25 @@ static enum step_check look_before(struct step_ctx *ctx)
                        (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
     int64_t more = holes(&origin.state) - holes(&mirror.state);
     if (is_reported && more != 0) {
-        say_more(ctx, more);
+        describe_difference(ctx, more);
         return STEP_CHECK_NO;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s matches its origin", step->expect);
     return STEP_CHECK_YES;
 }
 
-static enum step_check look_drained(struct step_ctx *ctx)
+static enum step_check check_drained(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     if (plan_step_value(step, PLAN_BEFORE) != NULL) {
-        return look_before(ctx);
+        return check_before_fence(ctx);
     }
     struct step_drain *drain = &ctx->drain;
     struct held origin = {0}, mirror = {0};
     struct err err = {0};
-    enum step_check checked = drain->is_shown ? STEP_CHECK_YES : show_fence(ctx);
-    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->stream, &origin) : checked;
-    checked = checked == STEP_CHECK_YES ? ask_held(ctx, step->expect, &mirror) : checked;
+    enum step_check checked = drain->is_shown ? STEP_CHECK_YES : check_fence(ctx);
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->stream, &origin) : checked;
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->expect, &mirror) : checked;
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
@@ -404,7 +412,7 @@ static enum step_check look_drained(struct step_ctx *ctx)
         int64_t more = (int64_t)(mirror.state.messages - origin.state.messages);
         if (more != 0 && origin.state.first_seq == mirror.state.first_seq &&
             origin.state.last_seq == mirror.state.last_seq) {
-            say_more(ctx, more);
+            describe_difference(ctx, more);
             return STEP_CHECK_NO;
         }
         (void)snprintf(ctx->text, sizeof(ctx->text),
@@ -414,7 +422,7 @@ static enum step_check look_drained(struct step_ctx *ctx)
                        origin.state.messages, origin.state.last_seq);
         return STEP_CHECK_NO;
     }
-    if (!is_read_again || !stood_still(ctx, &origin.state)) {
+    if (!is_read_again || !is_unchanged(ctx, &origin.state)) {
         text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
         return STEP_CHECK_NO;
     }
@@ -428,9 +436,9 @@ static enum step_check look_drained(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-/* Writes fail meanwhile: after a drain that fails, the origin is unfenced at once. */
+/* Never retried: writes fail during a drain, so a failed one unfences the origin at once. */
 const struct step_ops step_ops_drain = {
-    .check = look_drained,
+    .check = check_drained,
     .timeout_ns = 5 * NS_PER_S,
     .is_never_retried = true,
 };

@@ -1,11 +1,12 @@
 /*
- * step_erase.c - HOLD and ERASE: stop an origin's tail mirror, and delete the origin to free its name.
+ * step_erase.c - HOLD and ERASE: stop an origin's tail mirror, and delete the origin to free its
+ * name.
  *
- * Facts: a request about a dead stream commits without a response, so the meta leader is asked for the
- *        result. The servers erase the stream's data when they return.
- * Rules: the region can return at any moment, so it is asked right before each delete. If it answers,
- *        the origin is reconciled first. If it does not, the guards must say that it is dead: a
- *        partitioned region is silent, too. Only a stream that has its fence is deleted.
+ * Facts: a request about a dead stream commits without a response, so the meta leader is queried
+ *        for the result. The servers erase the stream's data when they return.
+ * Rules: the region can return at any moment, so it is pinged right before each delete. If it
+ *        responds, the origin is reconciled first. If not, the guards must confirm that it is dead,
+ *        because a partitioned region is silent too. Only a fenced stream is deleted.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <stdio.h>
@@ -22,7 +23,7 @@
 
 /* ---- HOLD ---- */
 
-static enum step_check look_held(struct step_ctx *ctx)
+static enum step_check check_held(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_assigned(ctx);
     if (checked == STEP_CHECK_YES) {
@@ -33,11 +34,11 @@ static enum step_check look_held(struct step_ctx *ctx)
 }
 
 const struct step_ops step_ops_hold = {
-    .check = look_held, .timeout_ns = 20 * NS_PER_S, .is_one_request = true};
+    .check = check_held, .timeout_ns = 20 * NS_PER_S, .is_one_request = true};
 
 /* ---- what the meta leader knows ---- */
 
-static enum step_check look_erased(struct step_ctx *ctx)
+static enum step_check check_erased(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
     char copied[NUMBER_TEXT_BYTES];
@@ -77,7 +78,7 @@ static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
 
 /* ---- the old region ---- */
 
-/* Does one of its servers answer through the standby? */
+/* True if a server of the old region responds through the standby's connection. */
 static bool is_answering(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
@@ -85,7 +86,7 @@ static bool is_answering(struct step_ctx *ctx)
     struct api_reply reply = {0};
     struct strbuf body;
     (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home));
-    if (ctx->options->has_no_system_account) { /* only the origin itself can show that */
+    if (ctx->options->has_no_system_account) { /* then only the origin stream can be queried */
         bool is_alive = step_query_stream(ctx, step->stream, &reply) == STEP_CHECK_YES &&
                         json_is_text(json_span_buf(&reply.body), "cluster.name", home);
         api_reply_end(&reply);
@@ -100,7 +101,8 @@ static bool is_answering(struct step_ctx *ctx)
                                         .is_gathered = true,
                                         .is_shared = true,
                                         .may_have_left =
-                                            true, /* the delete follows its end as closely */
+                                            /* a shared ping ends just as close to the delete */
+                                        true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = PING_NS};
@@ -116,7 +118,9 @@ static bool is_answering(struct step_ctx *ctx)
     return is_found;
 }
 
-/* Its servers may just be starting: all of this is worth waiting for. */
+/*
+ * Every failure is ST_TIMEOUT and is retried, because the region's servers may still be starting.
+ */
 static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply info = {0};
@@ -131,7 +135,8 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
                          ctx->text);
 }
 
-/* Its tail mirror has nothing more then, and must not be copied a second time. */
+/* Copy from the origin itself, then purge its tail mirror, so that the same messages are not copied
+ * twice. */
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char tail[NATS_SUBJECT_BYTES / 2];
@@ -161,14 +166,14 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
             hooks->judge_death != NULL
                 ? hooks->judge_death(hooks->context, (size_t)(ctx->step - ctx->options->steps), err)
                 : ST_OK;
-        /* A region that the guards see alive may answer in a moment. */
+        /* Retry: a region that the guards see as alive may respond in a moment. */
         status = status == ST_REFUSED ? ST_TIMEOUT : status;
     }
     return status == ST_OK ? step_send(ctx, reply, err) : status;
 }
 
 const struct step_ops step_ops_erase = {
-    .check = look_erased,
+    .check = check_erased,
     .execute = erase,
     .cleanup = step_end_copying,
     .timeout_ns = 20 * NS_PER_S,

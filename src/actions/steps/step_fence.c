@@ -1,10 +1,10 @@
 /*
  * step_fence.c - fence and unfence, and the steps around them: announce, withdraw and keep.
  *
- * Why:   a stream whose servers are dead answers nothing, STREAM.INFO least of all; the meta leader
- *        knows its configuration all the same, and STREAM.NAMES by subject tells it in one read.
- * Rules: where the stream lives, its own leader's word counts, too: servers older than 2.9.12 may come
- *        back without a fence that the meta group has.
+ * Why:   a stream whose servers are dead does not reply to STREAM.INFO. The meta leader still knows
+ *        its config, and STREAM.NAMES with a subject filter shows it in one read.
+ * Rules: if the stream is up, its own leader must show the fence too: servers older than 2.9.12 may
+ *        return without a fence that the meta group has.
  * See:   core/plan_step.h
  */
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "step.h"
 
 /* Does the step's stream have this subject? */
-static enum step_check look_at(struct step_ctx *ctx, struct json_span subject)
+static enum step_check check_subject(struct step_ctx *ctx, struct json_span subject)
 {
     char text[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
@@ -37,13 +37,14 @@ static enum step_check look_at(struct step_ctx *ctx, struct json_span subject)
     return checked;
 }
 
-/* Are all subjects of a configuration the stream's, or none? */
-static enum step_check look_at_all(struct step_ctx *ctx, const char *config, bool is_wanted)
+/* With is_wanted: does the stream have all subjects of this config? Without: does it have none of
+ * them? */
+static enum step_check check_all_subjects(struct step_ctx *ctx, const char *config, bool is_wanted)
 {
     size_t count = 0;
     struct json_list subjects = json_list(json_span_text(config), "subjects");
     while (json_list_string(&subjects)) {
-        enum step_check checked = look_at(ctx, subjects.item);
+        enum step_check checked = check_subject(ctx, subjects.item);
         if (checked == STEP_CHECK_NO_RESPONSE || (checked == STEP_CHECK_YES) != is_wanted) {
             return checked == STEP_CHECK_NO_RESPONSE ? checked : STEP_CHECK_NO;
         }
@@ -52,8 +53,8 @@ static enum step_check look_at_all(struct step_ctx *ctx, const char *config, boo
     return count > 0 || !is_wanted ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
 }
 
-/* What the stream's own leader says of its subjects. */
-static enum step_check ask_leader(struct step_ctx *ctx)
+/* Check the subjects as the stream's own leader reports them. */
+static enum step_check check_leader(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
@@ -66,15 +67,18 @@ static enum step_check ask_leader(struct step_ctx *ctx)
 
 enum step_check step_check_assigned(struct step_ctx *ctx)
 {
-    enum step_check checked = look_at_all(ctx, ctx->body, true);
-    return checked == STEP_CHECK_YES ? look_at_all(ctx, ctx->step->undo_body, false) : checked;
+    enum step_check checked = check_all_subjects(ctx, ctx->body, true);
+    return checked == STEP_CHECK_YES ? check_all_subjects(ctx, ctx->step->undo_body, false)
+                                     : checked;
 }
 
-/* The same for a fence. Until it has committed, one request serves all fences that are on their way. */
-static enum step_check look_fenced(struct step_ctx *ctx)
+/* As step_check_assigned(), for a fence. Concurrent fences share one STREAM.NAMES request until
+ * they commit. */
+static enum step_check check_fenced(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_listed(ctx, "_FENCED.>");
-    checked = checked == STEP_CHECK_YES ? look_at_all(ctx, ctx->step->undo_body, false) : checked;
+    checked =
+        checked == STEP_CHECK_YES ? check_all_subjects(ctx, ctx->step->undo_body, false) : checked;
     if (checked != STEP_CHECK_NO_RESPONSE) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
                        checked == STEP_CHECK_YES ? "no longer has its subjects"
@@ -83,19 +87,20 @@ static enum step_check look_fenced(struct step_ctx *ctx)
     return checked;
 }
 
-static enum step_check look_subjects(struct step_ctx *ctx)
+static enum step_check check_subjects(struct step_ctx *ctx)
 {
     char text[ERR_TEXT_BYTES];
     enum step_check checked =
-        ctx->step->kind == DO_FENCE ? look_fenced(ctx) : step_check_assigned(ctx);
-    /* A dead one would be waited for: it is asked once, and never while its request is on its way. */
-    bool is_asked = checked == STEP_CHECK_YES && (ctx->has_leader || !ctx->was_checked);
+        ctx->step->kind == DO_FENCE ? check_fenced(ctx) : step_check_assigned(ctx);
+    /* A query of a dead leader would time out, so query only at the first check, or if the leader
+     * has responded before. */
+    bool should_query = checked == STEP_CHECK_YES && (ctx->has_leader || !ctx->was_checked);
     ctx->was_checked = true;
-    if (!is_asked) {
+    if (!should_query) {
         return checked;
     }
     text_copy(text, sizeof(text), ctx->text);
-    checked = ask_leader(ctx);
+    checked = check_leader(ctx);
     ctx->has_leader = checked != STEP_CHECK_NO_RESPONSE;
     if (checked != STEP_CHECK_NO) {
         text_copy(ctx->text, sizeof(ctx->text), text);
@@ -103,17 +108,18 @@ static enum step_check look_subjects(struct step_ctx *ctx)
     return checked == STEP_CHECK_NO ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
-/* With the config that the origin has by now. A dead one does not respond: it gets the plan's. */
+/* Send the new subjects with the origin's current config where that is read. A dead origin gets the
+ * planned config. */
 static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = {0};
     struct api_reply info = {0};
     enum fs_status status = ST_TIMEOUT;
-    if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins ||
+    if (ctx->step->kind == DO_UNFENCE || *ctx->rereads_origins ||
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         status = step_query_config(ctx, &info, &config, NULL);
         if (status == ST_TIMEOUT) {
-            *ctx->asks_origins = false;
+            *ctx->rereads_origins = false;
         }
     }
     status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
@@ -122,23 +128,23 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
-/* A fence of a dead region is never answered; the meta group shows it within 3 s. */
+/* A fence of a dead region gets no reply; the meta group shows it within 3 s. */
 const struct step_ops step_ops_fence = {
-    .check = look_subjects,
+    .check = check_subjects,
     .execute = set_subjects,
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
 };
 
 const struct step_ops step_ops_unfence = {
-    .check = look_subjects,
+    .check = check_subjects,
     .execute = set_subjects,
     .timeout_ns = 20 * NS_PER_S,
 };
 
 /* ---- steps that the executor performs itself: only it knows whether a fence was refused ---- */
 
-static enum step_check look_announced(struct step_ctx *ctx)
+static enum step_check check_announced(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
               ctx->step->kind == DO_ANNOUNCE ? "not needed unless the servers refuse a fence"
@@ -146,13 +152,13 @@ static enum step_check look_announced(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-static enum step_check look_keeper(struct step_ctx *ctx)
+static enum step_check check_keeper(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
               "no fence watchdog was started: servers older than 2.9.12 may lose the fence");
     return STEP_CHECK_YES;
 }
 
-const struct step_ops step_ops_announce = {.check = look_announced};
-const struct step_ops step_ops_withdraw = {.check = look_announced};
-const struct step_ops step_ops_keep = {.check = look_keeper};
+const struct step_ops step_ops_announce = {.check = check_announced};
+const struct step_ops step_ops_withdraw = {.check = check_announced};
+const struct step_ops step_ops_keep = {.check = check_keeper};

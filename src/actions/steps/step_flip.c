@@ -1,15 +1,18 @@
 /*
- * step_flip.c - DNS records get the targets of another region, if they still are what was read.
+ * step_flip.c - FLIP: point DNS records at another region, unless they changed since the plan.
  *
- * Why:   a record that somebody changed meanwhile was changed for a reason, and an answer that never came may
- *        stand for a change that was made.
- * How:   the provider is read first: what is so already is not sent, what is neither old nor new is refused.
- *        The whole zone is saved beside the journal, if it can be; then one request goes through the same gate as
- *        every other change. It is done when the provider has it, all of its servers do, and they answer it.
- *        What the sets were goes into the history of flips before the request, and what they became after it.
- * Rules: a request without an answer is settled by reading, never by sending it again. The driver compares once
- *        more, or has its provider compare, as it writes. No failure to write the history stops a flip.
- * See:   core/plan_flip.c; providers/provider.h; docs/OPERATIONS.md "The DNS flip"; tests/unit/actions/steps/test_step_flip.c
+ * Why:   another person's edit must not be overwritten, and a request without a reply may have been
+ *        applied.
+ * How:   read the provider first. Records that have the new values are skipped; a record with
+ *        neither old nor new values fails the step. Back up the zone next to the journal if
+ *        possible, then send one request through the gate. The step is done when the provider has
+ *        propagated the change and the zone's name servers return it. The flip history gets the old
+ *        sets before the request, and the results after it.
+ * Rules: a request without a reply is settled by reading, never by resending. The driver or its
+ *        provider compares the records again as it writes. A failure to write the history never
+ *        stops a flip.
+ * See:   core/plan_flip.c; providers/provider.h; docs/OPERATIONS.md "The DNS flip";
+ *        tests/unit/actions/steps/test_step_flip.c
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,35 +32,34 @@
 #include "step.h"
 #include "step_snapshot.h"
 
-#define CHANGE "change"         /* the value that has the provider's id of it */
-#define ZONE "zone"             /* the file that has what was there before */
-#define NO_ZONE "copy"          /* why there is none */
-#define UNSHARED "unshared"     /* why other machines lack the history; "": they have it by now */
-#define UNRESTORED "unrestored" /* a record that changed after the plan, and only gets new values */
+#define CHANGE "change"         /* journal values: the provider's id of the change */
+#define ZONE "zone"             /* the file with the zone's backup */
+#define NO_ZONE "copy"          /* why there is no backup */
+#define UNSHARED "unshared"     /* why the history was not shared; "" once it is */
+#define UNRESTORED "unrestored" /* a record edited after the plan; it only gets new values */
 #define NOTE_BYTES 256
-#define FAILING_MOST_NS (15 * NS_PER_S) /* that a read which fails is repeated */
+#define FAILING_MOST_NS (15 * NS_PER_S) /* how long a failing read is retried */
 #define PAUSE_FIRST_NS (100 * NS_PER_MS)
-#define SETTLE_PAUSE_NS NS_PER_S     /* at most, while the provider reports the change as pending */
-#define READ_PAUSE_NS (2 * NS_PER_S) /* at most, while it does not have the change */
-#define REREAD_NS (5 * NS_PER_S)     /* once it has: somebody may revert it */
-#define LIMITS_MOST_NS                                                                             \
-    (10 * NS_PER_MINUTE) /* that a provider may take no requests; Cloudflare blocks for 5 */
-#define JUDGE_NS (250 * NS_PER_MS)         /* between two judgements while a guard needs time */
-#define SPREAD_MOST_NS (2 * NS_PER_MINUTE) /* to all servers of a provider */
+#define SETTLE_PAUSE_NS NS_PER_S            /* longest poll interval while the change is pending */
+#define READ_PAUSE_NS (2 * NS_PER_S)        /* the same before the provider has the change */
+#define REREAD_NS (5 * NS_PER_S)            /* once it has, to notice a revert */
+#define LIMITS_MOST_NS (10 * NS_PER_MINUTE) /* longest rate limit; Cloudflare's is 5 min */
+#define GUARD_RETRY_NS (250 * NS_PER_MS)    /* between guard evaluations */
+#define SPREAD_MOST_NS (2 * NS_PER_MINUTE)  /* for propagation to all provider servers */
 
-struct flipping {
+struct flip_ctx {
     struct step_ctx *ctx;
     struct flip_changes changes;
     struct provider *provider;
-    struct provider_sets sets;  /* as they were read just now, in the order of changes.wanted */
-    struct record_change *seen; /* the open rows, with that reading as their `before` */
+    struct provider_sets sets;  /* as last read, in the order of changes.wanted */
+    struct record_change *seen; /* the open rows, with the sets as read for `before` */
     const char *unrestored;
-    size_t open; /* so many of its first rows are as before, the others as they are to be */
+    size_t open; /* the first `open` rows have the old values, the others the new ones */
     char note[NOTE_BYTES];
-    int64_t retry_ns; /* it asked for patience */
+    int64_t retry_ns; /* the wait that a rate limit demands; 0 if none */
 };
 
-/* ---- a provider that takes no more requests ---- */
+/* ---- rate limits ---- */
 
 static bool is_stopping(const struct step_ctx *ctx)
 {
@@ -72,8 +74,8 @@ static void pause_until(const struct step_ctx *ctx, int64_t until_ns)
     }
 }
 
-/* What held before a wait may not hold behind it. */
-static enum fs_status judge_again(const struct step_ctx *ctx, struct err *err)
+/* Evaluate the guards again, because they may no longer hold after a wait. */
+static enum fs_status recheck_guards(const struct step_ctx *ctx, struct err *err)
 {
     bool is_of_stream = false;
     const struct run_options *options = ctx->options;
@@ -87,25 +89,26 @@ static enum fs_status judge_again(const struct step_ctx *ctx, struct err *err)
         if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(ctx)) {
             return status;
         }
-        pause_until(ctx, clock_mono_ns() + JUDGE_NS);
+        pause_until(ctx, clock_mono_ns() + GUARD_RETRY_NS);
     }
 }
 
-/* Wait as long as it says. ST_OK: it may be asked again. why: its words. */
-static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, const char *why,
-                                  struct err *err)
+/* Wait out the provider's rate limit. ST_OK: the request may be retried. why is the provider's
+ * message. */
+static enum fs_status await_rate_limit(struct flip_ctx *flip, int64_t until_ns, const char *why,
+                                       struct err *err)
 {
-    struct step_ctx *ctx = flipping->ctx;
-    const char *provider = flipping->changes.provider;
+    struct step_ctx *ctx = flip->ctx;
+    const char *provider = flip->changes.provider;
     char time[DURATION_TEXT_BYTES], text[160];
-    int64_t free_ns = clock_mono_ns() + flipping->retry_ns;
+    int64_t free_ns = clock_mono_ns() + flip->retry_ns;
     if (free_ns > until_ns) {
-        (void)duration_print_age(time, flipping->retry_ns);
+        (void)duration_print_age(time, flip->retry_ns);
         return err_set(err, ST_REFUSED,
                        "%.64s is rate limiting requests for %s, which is too long to wait: %s",
                        provider, time, why);
     }
-    (void)time_print_clock(time, clock_wall_ns() + flipping->retry_ns);
+    (void)time_print_clock(time, clock_wall_ns() + flip->retry_ns);
     (void)snprintf(text, sizeof(text), "%.64s is rate limiting requests: retrying at %s", provider,
                    time);
     if (ctx->on_status != NULL) {
@@ -118,16 +121,16 @@ static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, c
                : ST_OK;
 }
 
-/* ---- what is there ---- */
+/* ---- reading the records ---- */
 
 enum found {
     FOUND_BEFORE,
     FOUND_AFTER,
     FOUND_OTHER,
-    FOUND_NOTHING, /* it was not told */
+    FOUND_NOTHING, /* the read failed */
 };
 
-static void say_set(const struct record_set *set, struct step_ctx *ctx, const char *how)
+static void describe_set(const struct record_set *set, struct step_ctx *ctx, const char *how)
 {
     size_t length = 0;
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %s", set->name, set->type, how);
@@ -137,8 +140,9 @@ static void say_set(const struct record_set *set, struct step_ctx *ctx, const ch
     }
 }
 
-/* The plan decided on a restore by what it read. An edit since then must not be undone either. */
-static void check_restore(struct flipping *flipping, struct record_change *row,
+/* The plan chose to restore earlier settings based on what it read. If the record was edited since,
+ * keep that edit and only change the values. */
+static void check_restore(struct flip_ctx *flip, struct record_change *row,
                           const struct record_set *now)
 {
     struct record_set *after = &row->after;
@@ -150,32 +154,33 @@ static void check_restore(struct flipping *flipping, struct record_change *row,
         row->before.detail = now->detail;
         row->before.ttl_s = after->ttl_s = now->ttl_s;
         after->detail = after->note = NULL;
-        flipping->unrestored = after->name;
+        flip->unrestored = after->name;
     }
 }
 
-/* Of several records all must be new to be so; one that is neither counts before the others. */
-static enum found compare(struct flipping *flipping, const struct provider_sets *sets)
+/* FOUND_AFTER only if every record has its new values; FOUND_OTHER if any has neither old nor new
+ * ones. Moves the rows that still need the change to the front. */
+static enum found compare(struct flip_ctx *flip, const struct provider_sets *sets)
 {
     enum found found = FOUND_AFTER;
-    struct record_change *rows = flipping->changes.rows;
+    struct record_change *rows = flip->changes.rows;
     for (size_t i = 0; i < sets->count; i++) {
         if (flip_has_same_values(&sets->sets[i], &rows[i].after)) {
             continue;
         }
         if (!flip_has_same_values(&sets->sets[i], &rows[i].before)) {
-            say_set(&sets->sets[i], flipping->ctx,
-                    sets->sets[i].value_count > 0 ? "was changed since it was read: it is"
-                                                  : "was deleted since it was read");
+            describe_set(&sets->sets[i], flip->ctx,
+                         sets->sets[i].value_count > 0 ? "was changed since it was read: it is"
+                                                       : "was deleted since it was read");
             return FOUND_OTHER;
         }
-        say_set(&sets->sets[i], flipping->ctx, "is");
-        check_restore(flipping, &rows[i], &sets->sets[i]);
+        describe_set(&sets->sets[i], flip->ctx, "is");
+        check_restore(flip, &rows[i], &sets->sets[i]);
         const struct record_change row = rows[i];
-        flipping->seen[flipping->open] = (struct record_change){sets->sets[i], row.after};
-        flipping->seen[flipping->open].before.name = row.before.name;
-        rows[i] = rows[flipping->open];
-        rows[flipping->open++] = row;
+        flip->seen[flip->open] = (struct record_change){sets->sets[i], row.after};
+        flip->seen[flip->open].before.name = row.before.name;
+        rows[i] = rows[flip->open];
+        rows[flip->open++] = row;
         found = FOUND_BEFORE;
     }
     return found;
@@ -187,33 +192,35 @@ static int64_t next_pause(int64_t pause_ns, int64_t most_ns)
     return pause_ns < most_ns ? pause_ns : most_ns;
 }
 
-static enum fs_status read_once(struct flipping *flipping, int64_t until_ns, struct err *err)
+static enum fs_status read_once(struct flip_ctx *flip, int64_t until_ns, struct err *err)
 {
-    provider_sets_free(&flipping->sets);
+    provider_sets_free(&flip->sets);
     enum fs_status status =
-        provider_read_until(flipping->provider, until_ns, flipping->changes.wanted,
-                            flipping->changes.count, &flipping->sets, err);
-    flipping->ctx->flip.read_ns = clock_mono_ns();
-    return status == ST_OK && flipping->sets.count != flipping->changes.count
+        provider_read_until(flip->provider, until_ns, flip->changes.wanted,
+                            flip->changes.count, &flip->sets, err);
+    flip->ctx->flip.read_ns = clock_mono_ns();
+    return status == ST_OK && flip->sets.count != flip->changes.count
                ? err_set(err, ST_TIMEOUT, "the provider returned other records than requested")
                : status;
 }
 
-/* A throttled read is repeated when the provider says, another failure after a growing pause. */
-static enum found read_records(struct flipping *flipping)
+/*
+ * A throttled read is retried when the provider allows it, and other failures with a growing pause.
+ */
+static enum found read_records(struct flip_ctx *flip)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     struct err err = {0};
     int64_t begin_ns = clock_mono_ns();
     int64_t failing_ns = begin_ns;
     int64_t pause_ns = 0;
-    enum fs_status status = read_once(flipping, INT64_MAX, &err);
+    enum fs_status status = read_once(flip, INT64_MAX, &err);
     while (status == ST_TIMEOUT && !is_stopping(ctx)) {
-        flipping->retry_ns = provider_throttled_until(flipping->provider) - clock_mono_ns();
-        if (flipping->retry_ns > 0) {
+        flip->retry_ns = provider_throttled_until(flip->provider) - clock_mono_ns();
+        if (flip->retry_ns > 0) {
             const struct err why = err;
             err = (struct err){0};
-            if (wait_for_it(flipping, begin_ns + LIMITS_MOST_NS, why.text, &err) != ST_OK) {
+            if (await_rate_limit(flip, begin_ns + LIMITS_MOST_NS, why.text, &err) != ST_OK) {
                 break;
             }
             failing_ns = clock_mono_ns();
@@ -224,30 +231,30 @@ static enum found read_records(struct flipping *flipping)
             break;
         }
         err = (struct err){0};
-        status = read_once(flipping, INT64_MAX, &err);
+        status = read_once(flip, INT64_MAX, &err);
     }
     ctx->flip.has_waited = ctx->flip.has_waited || clock_mono_ns() - begin_ns > READ_PAUSE_NS;
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return FOUND_NOTHING;
     }
-    return compare(flipping, &flipping->sets);
+    return compare(flip, &flip->sets);
 }
 
-/* While the name servers are waited for. A read that fails takes nothing from what is known. */
-static enum found reread_records(struct flipping *flipping)
+/* Reread now and then while waiting for the name servers. A failed read counts as unchanged. */
+static enum found reread_records(struct flip_ctx *flip)
 {
     int64_t now_ns = clock_mono_ns();
-    return now_ns - flipping->ctx->flip.read_ns >= REREAD_NS &&
-                   provider_throttled_until(flipping->provider) <= now_ns &&
-                   read_once(flipping, now_ns + READ_PAUSE_NS, &(struct err){0}) == ST_OK
-               ? compare(flipping, &flipping->sets)
+    return now_ns - flip->ctx->flip.read_ns >= REREAD_NS &&
+                   provider_throttled_until(flip->provider) <= now_ns &&
+                   read_once(flip, now_ns + READ_PAUSE_NS, &(struct err){0}) == ST_OK
+               ? compare(flip, &flip->sets)
                : FOUND_AFTER;
 }
 
 /* ---- begin and end ---- */
 
-/* Frees the changes if there is none. */
+/* Frees the changes if the provider is not found. */
 static enum fs_status find_provider(const struct run_provider *providers, size_t count,
                                     struct flip_changes *changes, struct provider **out,
                                     struct err *err)
@@ -265,17 +272,17 @@ static enum fs_status find_provider(const struct run_provider *providers, size_t
     return status;
 }
 
-static void end(struct flipping *flipping)
+static void end(struct flip_ctx *flip)
 {
-    flip_changes_free(&flipping->changes);
-    provider_sets_free(&flipping->sets);
-    free(flipping->seen);
+    flip_changes_free(&flip->changes);
+    provider_sets_free(&flip->sets);
+    free(flip->seen);
 }
 
-static enum fs_status begin(struct step_ctx *ctx, struct flipping *out, struct err *err)
+static enum fs_status begin(struct step_ctx *ctx, struct flip_ctx *out, struct err *err)
 {
     const struct run_options *options = ctx->options;
-    *out = (struct flipping){.ctx = ctx};
+    *out = (struct flip_ctx){.ctx = ctx};
     enum fs_status status = flip_changes_read(ctx->body, &out->changes, err);
     if (status == ST_OK) {
         status = find_provider(options->providers, options->provider_count, &out->changes,
@@ -292,7 +299,7 @@ static enum fs_status begin(struct step_ctx *ctx, struct flipping *out, struct e
 
 /* ---- the journal and the history ---- */
 
-static void keep_text(struct step_ctx *ctx, const char *name, const char *text)
+static void journal_string(struct step_ctx *ctx, const char *name, const char *text)
 {
     struct strbuf json;
     strbuf_init(&json, alloc_heap());
@@ -301,8 +308,8 @@ static void keep_text(struct step_ctx *ctx, const char *name, const char *text)
     strbuf_destroy(&json);
 }
 
-/* What keep_text() wrote down. */
-static bool kept_text(const struct step_ctx *ctx, const char *name, char *out, size_t bytes)
+/* Read a string that journal_string() stored. */
+static bool read_journaled(const struct step_ctx *ctx, const char *name, char *out, size_t bytes)
 {
     return json_get_text(json_span_text(step_own_value(ctx, name)), "", out, bytes);
 }
@@ -313,8 +320,9 @@ static void name_run(const struct step_ctx *ctx, char out[JOURNAL_RUN_BYTES])
     (void)snprintf(out, JOURNAL_RUN_BYTES, "%.*s", (int)strcspn(file, "."), file);
 }
 
-/* By the run's own handle: a denial of the step's would count as the step's failure. */
-static void keep_history(struct step_ctx *ctx, const struct strbuf *stored)
+/* Journal and share the history. Uses the run's api handle, because a denial on the step's would
+ * fail the step. */
+static void store_history(struct step_ctx *ctx, const struct strbuf *stored)
 {
     struct api *api = ctx->options->api;
     struct err err = {0};
@@ -324,45 +332,47 @@ static void keep_history(struct step_ctx *ctx, const struct strbuf *stored)
     (void)step_keep(ctx, FLIP_HISTORY_VALUE, stored->text, NULL);
     if (api != NULL && flip_history_share(stored->text, api, ctx->right.permit, ctx->step->region,
                                           &err) != ST_OK) {
-        keep_text(ctx, UNSHARED, err.text);
+        journal_string(ctx, UNSHARED, err.text);
     } else if (step_own_value(ctx, UNSHARED) != NULL) {
-        keep_text(ctx, UNSHARED, "");
+        journal_string(ctx, UNSHARED, "");
     }
 }
 
-/* Before the request, so that a flip back finds it even if this machine is lost. */
-static void remember_sets(struct flipping *flipping)
+/* Record the old sets before the request, so that a flip back finds them even if this machine is
+ * lost. */
+static void remember_sets(struct flip_ctx *flip)
 {
-    const struct flip_changes seen = {.rows = flipping->seen,
-                                      .provider = flipping->changes.provider};
+    const struct flip_changes seen = {.rows = flip->seen,
+                                      .provider = flip->changes.provider};
     char run[JOURNAL_RUN_BYTES];
     struct strbuf stored;
-    if (flipping->unrestored != NULL) {
-        keep_text(flipping->ctx, UNRESTORED, flipping->unrestored);
+    if (flip->unrestored != NULL) {
+        journal_string(flip->ctx, UNRESTORED, flip->unrestored);
     }
-    if (flipping->seen[0].before.switch_id != NULL) {
+    if (flip->seen[0].before.switch_id != NULL) {
         return; /* a switch has a step of its own, and changes no record */
     }
-    name_run(flipping->ctx, run);
+    name_run(flip->ctx, run);
     strbuf_init(&stored, alloc_heap());
-    flip_changes_print(&seen, flipping->open, run, clock_wall_ns(), &stored);
-    keep_history(flipping->ctx, &stored);
+    flip_changes_print(&seen, flip->open, run, clock_wall_ns(), &stored);
+    store_history(flip->ctx, &stored);
     strbuf_destroy(&stored);
 }
 
-/* Only right after our own request: what a resumed run reads may include somebody's edits. */
-static void remember_results(struct flipping *flipping)
+/* Record the results only right after our own request: a resumed run could read another person's
+ * edits. */
+static void remember_results(struct flip_ctx *flip)
 {
     struct flip_history history = {0};
     struct strbuf stored;
-    flip_history_add(&history, json_span_text(step_own_value(flipping->ctx, FLIP_HISTORY_VALUE)));
+    flip_history_add(&history, json_span_text(step_own_value(flip->ctx, FLIP_HISTORY_VALUE)));
     char(*digests)[FLIP_DIGEST_BYTES] = calloc(history.count + 1, sizeof(*digests));
     for (size_t i = 0; digests != NULL && i < history.count; i++) {
         const struct record_set *set = &history.entries[i].change.before;
-        for (size_t k = 0; k < flipping->sets.count; k++) {
-            const struct record_set *wanted = &flipping->changes.wanted[k];
+        for (size_t k = 0; k < flip->sets.count; k++) {
+            const struct record_set *wanted = &flip->changes.wanted[k];
             if (text_equal(wanted->name, set->name) && text_equal(wanted->type, set->type)) {
-                flip_digest(&flipping->sets.sets[k], digests[i]);
+                flip_digest(&flip->sets.sets[k], digests[i]);
                 history.entries[i].result = digests[i];
             }
         }
@@ -370,32 +380,32 @@ static void remember_results(struct flipping *flipping)
     strbuf_init(&stored, alloc_heap());
     flip_history_print(&history, &stored);
     if (history.count > 0) {
-        keep_history(flipping->ctx, &stored);
+        store_history(flip->ctx, &stored);
     }
     strbuf_destroy(&stored);
     free((void *)digests);
     flip_history_free(&history);
 }
 
-/* ---- is it so? ---- */
+/* ---- checking ---- */
 
-/* At all servers of the provider, by its own word. */
-static enum step_check look_settled(struct flipping *flipping)
+/* Does the provider report the change as propagated to all of its servers? */
+static enum step_check check_propagated(struct flip_ctx *flip)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     char change[sizeof(((struct provider_reply *)0)->change)] = "";
     struct err err = {0};
-    if (!kept_text(ctx, CHANGE, change, sizeof(change))) {
-        return STEP_CHECK_YES; /* nothing was sent, or it tells of no change: the answers show it */
+    if (!read_journaled(ctx, CHANGE, change, sizeof(change))) {
+        return STEP_CHECK_YES; /* no change id: only the name servers can confirm it */
     }
-    switch ((int)provider_settle(flipping->provider, change, &err)) {
+    switch ((int)provider_settle(flip->provider, change, &err)) {
     case ST_OK:
     case ST_UNSUPPORTED:
         return STEP_CHECK_YES;
     case ST_AGAIN:
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s accepted the change, but not all of its servers have it yet",
-                       flipping->changes.provider);
+                       flip->changes.provider);
         return STEP_CHECK_NO;
     default:
         text_copy(ctx->text, sizeof(ctx->text), err.text);
@@ -403,93 +413,96 @@ static enum step_check look_settled(struct flipping *flipping)
     }
 }
 
-static void append_kept(struct step_ctx *ctx, const char *name, const char *label)
+static void append_journaled(struct step_ctx *ctx, const char *name, const char *label)
 {
     char text[ERR_TEXT_BYTES];
     size_t length = strlen(ctx->text);
-    if (kept_text(ctx, name, text, sizeof(text)) && text[0] != '\0') {
+    if (read_journaled(ctx, name, text, sizeof(text)) && text[0] != '\0') {
         (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "; %s: %s", label, text);
     }
 }
 
-/* By what the zone's servers answer. */
-static enum step_check look_served(struct flipping *flipping)
+/* Do the zone's name servers return the new values? */
+static enum step_check check_served(struct flip_ctx *flip)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     const struct run_hooks *hooks = &ctx->options->hooks;
     char text[ERR_TEXT_BYTES / 2] = "the authoritative servers are not checked";
     enum fs_status status = hooks->served != NULL
-                                ? hooks->served(hooks->context, flipping->changes.rows,
-                                                flipping->changes.count, text, sizeof(text))
+                                ? hooks->served(hooks->context, flip->changes.rows,
+                                                flip->changes.count, text, sizeof(text))
                                 : ST_UNSUPPORTED;
-    say_set(&flipping->changes.rows[0].after, ctx, "is");
+    describe_set(&flip->changes.rows[0].after, ctx, "is");
     size_t length = strlen(ctx->text);
     (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s; %s",
-                   flipping->changes.count > 1 ? ", and the other records are changed too" : "",
+                   flip->changes.count > 1 ? ", and the other records are changed too" : "",
                    text);
-    append_kept(ctx, UNRESTORED, "edited since the plan, so earlier settings were NOT restored");
-    append_kept(ctx, NO_ZONE, "the zone was not backed up");
-    append_kept(ctx, UNSHARED, "only this machine can restore the earlier settings");
+    append_journaled(ctx, UNRESTORED,
+                     "edited since the plan, so earlier settings were NOT restored");
+    append_journaled(ctx, NO_ZONE, "the zone was not backed up");
+    append_journaled(ctx, UNSHARED, "only this machine can restore the earlier settings");
     return status == ST_AGAIN ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
-/* Ask the provider what is still open, and set the time of the next poll. */
-static void poll_provider(struct flipping *flipping)
+/* Poll the provider for the records and their propagation, and schedule the next poll. */
+static void poll_provider(struct flip_ctx *flip)
 {
-    struct step_flip *flip = &flipping->ctx->flip;
+    struct step_flip *flip = &flip->ctx->flip;
     bool was_settled = flip->checked == STEP_CHECK_YES;
-    enum found found = flip->is_written ? reread_records(flipping) : read_records(flipping);
+    enum found found = flip->is_written ? reread_records(flip) : read_records(flip);
     int64_t most_ns = READ_PAUSE_NS;
     flip->is_written = found == FOUND_AFTER;
     flip->checked = found == FOUND_NOTHING ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
     if (flip->is_written) {
-        flip->led_ns = flip->led_ns == 0 ? clock_mono_ns() : flip->led_ns;
+        flip->written_ns = flip->written_ns == 0 ? clock_mono_ns() : flip->written_ns;
         if (flip->needs_result) {
             flip->needs_result = false;
-            remember_results(flipping);
+            remember_results(flip);
         }
-        flip->checked = was_settled ? STEP_CHECK_YES : look_settled(flipping);
+        flip->checked = was_settled ? STEP_CHECK_YES : check_propagated(flip);
         most_ns = flip->checked == STEP_CHECK_NO_RESPONSE ? REREAD_NS : SETTLE_PAUSE_NS;
     }
     flip->pause_ns = next_pause(flip->pause_ns, most_ns);
     flip->poll_ns = clock_mono_ns() + flip->pause_ns;
 }
 
-static enum step_check look_flipped(struct step_ctx *ctx)
+static enum step_check check_flipped(struct step_ctx *ctx)
 {
     struct step_flip *flip = &ctx->flip;
-    struct flipping flipping;
+    struct flip_ctx flip;
     struct err err = {0};
-    if (begin(ctx, &flipping, &err) != ST_OK) {
+    if (begin(ctx, &flip, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
     if (clock_mono_ns() >= flip->poll_ns) {
-        poll_provider(&flipping);
+        poll_provider(&flip);
     }
     enum step_check checked =
-        flip->checked == STEP_CHECK_YES ? look_served(&flipping) : flip->checked;
-    /* A change that is there and spreads is waited for longer than an answer that never came. */
-    ctx->progress += flip->is_written && clock_mono_ns() - flip->led_ns < SPREAD_MOST_NS ? 1 : 0;
-    end(&flipping);
+        flip->checked == STEP_CHECK_YES ? check_served(&flip) : flip->checked;
+    /* Propagation counts as progress, so a written change gets more time than a request without a
+     * reply. */
+    ctx->progress +=
+        flip->is_written && clock_mono_ns() - flip->written_ns < SPREAD_MOST_NS ? 1 : 0;
+    end(&flip);
     return checked;
 }
 
-/* ---- making it so ---- */
+/* ---- changing the records ---- */
 
-/* The whole zone into a file beside the journal, which gets its name and hash. */
-static enum fs_status copy_zone(struct flipping *flipping, struct err *err)
+/* Save the whole zone next to the journal, and journal the file's name and hash. */
+static enum fs_status copy_zone(struct flip_ctx *flip, struct err *err)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     struct snapshot_file *file = NULL;
     struct strbuf zone, note;
     char name[96], path[PATH_MAX], hash[SNAPSHOT_HASH_BYTES];
     int64_t bytes = 0;
-    (void)snprintf(name, sizeof(name), "zone.%.64s", flipping->changes.provider);
+    (void)snprintf(name, sizeof(name), "zone.%.64s", flip->changes.provider);
     snapshot_place(ctx, name, path);
     strbuf_init(&zone, alloc_heap());
     strbuf_init(&note, alloc_heap());
-    enum fs_status status = provider_snapshot(flipping->provider, &zone, err);
+    enum fs_status status = provider_snapshot(flip->provider, &zone, err);
     if (status == ST_OK) {
         status = snapshot_file_make(&file, path, 2 * (int64_t)zone.length, err);
     }
@@ -506,19 +519,19 @@ static enum fs_status copy_zone(struct flipping *flipping, struct err *err)
     return status;
 }
 
-/* What a person needs who has to bring it back by hand, once a run. Users do not wait for it: the journal has the
- * old values of all that changes. */
-static void save_zone(struct flipping *flipping)
+/* Back up the zone once per run, for a manual restore. A failure does not stop the flip: the
+ * journal has the old values of every changed record. */
+static void save_zone(struct flip_ctx *flip)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     struct err err = {0};
     if (step_own_value(ctx, ZONE) == NULL && step_own_value(ctx, NO_ZONE) == NULL &&
-        copy_zone(flipping, &err) != ST_OK) {
-        keep_text(ctx, NO_ZONE, err.text);
+        copy_zone(flip, &err) != ST_OK) {
+        journal_string(ctx, NO_ZONE, err.text);
     }
 }
 
-/* The reply in the words of every other request. */
+/* Convert the provider's reply to an api_reply. */
 static void take_reply(const struct provider_reply *from, struct api_reply *out)
 {
     out->outcome = from->outcome == PROVIDER_OK        ? OUTCOME_OK
@@ -533,11 +546,11 @@ static void take_reply(const struct provider_reply *from, struct api_reply *out)
 
 static enum fs_status swap(void *context, struct api_reply *reply, struct err *err)
 {
-    struct flipping *flipping = context;
+    struct flip_ctx *flip = context;
     struct provider_reply answer = {0};
     int64_t begin_ns = clock_mono_ns();
-    enum fs_status status = provider_swap(flipping->provider, flipping->changes.rows,
-                                          flipping->open, flipping->note, &answer, err);
+    enum fs_status status = provider_swap(flip->provider, flip->changes.rows,
+                                          flip->open, flip->note, &answer, err);
     if (status != ST_OK) {
         reply->outcome = OUTCOME_REFUSED;
         reply->is_unsent = true;
@@ -546,53 +559,55 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     }
     take_reply(&answer, reply);
     reply->took_ns = clock_mono_ns() - begin_ns;
-    flipping->ctx->flip.needs_result =
+    flip->ctx->flip.needs_result =
         answer.outcome == PROVIDER_OK || answer.outcome == PROVIDER_UNKNOWN;
-    flipping->retry_ns = answer.outcome == PROVIDER_REFUSED ? answer.retry_ns : 0;
+    flip->retry_ns = answer.outcome == PROVIDER_REFUSED ? answer.retry_ns : 0;
     if (answer.change[0] != '\0') {
-        keep_text(flipping->ctx, CHANGE, answer.change);
+        journal_string(flip->ctx, CHANGE, answer.change);
     }
     return ST_OK;
 }
 
-/* For who looks at the record later: "farshore 20261123T031244Z-flip-9f3a epoch=17 by anna". */
-static void write_note(struct flipping *flipping)
+/* The comment on the record: "farshore 20261123T031244Z-flip-9f3a epoch=17 by anna". */
+static void write_note(struct flip_ctx *flip)
 {
-    const struct step_ctx *ctx = flipping->ctx;
+    const struct step_ctx *ctx = flip->ctx;
     const char *who = ctx->options->operator_;
     char run[JOURNAL_RUN_BYTES];
     name_run(ctx, run);
-    (void)snprintf(flipping->note, sizeof(flipping->note), "farshore %s epoch=%" PRIu64 "%s%.64s",
+    (void)snprintf(flip->note, sizeof(flip->note), "farshore %s epoch=%" PRIu64 "%s%.64s",
                    run, lock_epoch(ctx->right.lock), who != NULL ? " by " : "",
                    who != NULL ? who : "");
 }
 
-/* One request through the gate; a provider's limits are waited for, as nothing was changed. */
-static enum fs_status send_it(struct flipping *flipping, struct api_reply *reply, struct err *err)
+/* Send the change through the gate. A rate-limited request changed nothing, so it is retried. */
+static enum fs_status send_change(struct flip_ctx *flip, struct api_reply *reply,
+                                  struct err *err)
 {
-    struct step_ctx *ctx = flipping->ctx;
+    struct step_ctx *ctx = flip->ctx;
     int64_t until_ns = clock_mono_ns() + LIMITS_MOST_NS;
     struct strbuf request;
     strbuf_init(&request, alloc_heap());
-    write_note(flipping);
-    enum fs_status status = provider_print(flipping->provider, flipping->changes.rows,
-                                           flipping->open, flipping->note, &request, err);
+    write_note(flip);
+    enum fs_status status = provider_print(flip->provider, flip->changes.rows,
+                                           flip->open, flip->note, &request, err);
     const struct api_passing passing = {.region = ctx->step->region,
-                                        .subject = flipping->changes.provider,
+                                        .subject = flip->changes.provider,
                                         .body = request.text,
                                         .send = swap,
-                                        .context = flipping};
+                                        .context = flip};
     while (status == ST_OK) {
         *reply = (struct api_reply){0};
         status = api_pass(&ctx->right, &passing, reply, err);
-        if (status != ST_OK || flipping->retry_ns == 0) {
+        if (status != ST_OK || flip->retry_ns == 0) {
             break;
         }
-        status = wait_for_it(flipping, until_ns, reply->text, err);
-        status = status == ST_OK ? judge_again(ctx, err) : status;
+        status = await_rate_limit(flip, until_ns, reply->text, err);
+        status = status == ST_OK ? recheck_guards(ctx, err) : status;
     }
     strbuf_destroy(&request);
-    /* Who said no has changed nothing: a run that did nothing else may be made anew. */
+    /* A refusal changed nothing. Returning an error keeps the step unsent, so a run with no other
+     * change can start over. */
     return status == ST_OK && reply->outcome == OUTCOME_REFUSED
                ? err_set(err, reply->is_unsent ? ST_TIMEOUT : ST_REFUSED, "%s", reply->text)
                : status;
@@ -600,21 +615,21 @@ static enum fs_status send_it(struct flipping *flipping, struct api_reply *reply
 
 static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct flipping flipping;
-    enum fs_status status = begin(ctx, &flipping, err);
+    struct flip_ctx flip;
+    enum fs_status status = begin(ctx, &flip, err);
     if (status != ST_OK) {
         return status;
     }
-    switch (read_records(&flipping)) {
-    case FOUND_AFTER: /* its servers are not through with it: that is only looked at */
+    switch (read_records(&flip)) {
+    case FOUND_AFTER: /* still propagating: send nothing, and keep polling */
         reply->outcome = OUTCOME_UNKNOWN;
         reply->is_unsent = true;
         break;
     case FOUND_BEFORE:
-        save_zone(&flipping);
-        remember_sets(&flipping);
-        status = ctx->flip.has_waited ? judge_again(ctx, err) : ST_OK;
-        status = status == ST_OK ? send_it(&flipping, reply, err) : status;
+        save_zone(&flip);
+        remember_sets(&flip);
+        status = ctx->flip.has_waited ? recheck_guards(ctx, err) : ST_OK;
+        status = status == ST_OK ? send_change(&flip, reply, err) : status;
         break;
     case FOUND_OTHER:
         status = err_set(err, ST_REFUSED, "%s; nothing was sent", ctx->text);
@@ -623,19 +638,19 @@ static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply
         status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
         break;
     }
-    ctx->flip =
-        (struct step_flip){.led_ns = ctx->flip.led_ns, .needs_result = ctx->flip.needs_result};
-    end(&flipping);
+    ctx->flip = (struct step_flip){.written_ns = ctx->flip.written_ns,
+                                   .needs_result = ctx->flip.needs_result};
+    end(&flip);
     return status;
 }
 
 const struct step_ops step_ops_flip = {
-    .check = look_flipped,
+    .check = check_flipped,
     .execute = execute_flip,
     .timeout_ns = 20 * NS_PER_S,
 };
 
-/* ---- for people ---- */
+/* ---- printing ---- */
 
 enum fs_status flip_print(const struct plan_step *step, const struct run_provider *providers,
                           size_t count, struct strbuf *out, struct err *err)

@@ -1,9 +1,9 @@
 /*
- * step_follow.c - one of farshore's own streams on its way to the region that stands by.
+ * step_follow.c - FOLLOW: move one of farshore's own streams to the standby region.
  *
- * Facts: servers copy it to its new ones first; then they lead it, and the old ones leave. All the while
- *        direct gets are answered; writes are not for up to a second (seen on 2.9.10 and 2.15.3), and a
- *        lock outlives 15 s.
+ * Facts: the servers copy the stream to its new replicas, hand over the leadership, and remove the
+ *        old ones. Direct gets work throughout. Writes fail for up to a second (seen on 2.9.10 and
+ *        2.15.3), well within the lock's 15 s.
  * See:   core/plan_step.h; src/core/plan/plan_follow.c
  */
 #include <stdio.h>
@@ -14,7 +14,7 @@
 
 #define NAME_BYTES 256
 
-/* "" when there is none. */
+/* out is "" if the value is missing. */
 static void read_text(struct json_span info, const char *path, char out[NAME_BYTES])
 {
     if (!json_get_text(info, path, out, NAME_BYTES)) {
@@ -22,7 +22,7 @@ static void read_text(struct json_span info, const char *path, char out[NAME_BYT
     }
 }
 
-/* Followers that have all; -1: one has not. */
+/* The number of followers; -1 if one of them is not current. */
 static int count_current(struct json_span info)
 {
     int count = 0;
@@ -35,7 +35,7 @@ static int count_current(struct json_span info)
     return count;
 }
 
-static enum step_check judge(struct step_ctx *ctx, struct json_span info)
+static enum step_check evaluate_placement(struct step_ctx *ctx, struct json_span info)
 {
     const struct plan_step *step = ctx->step;
     char region[NAME_BYTES], leader[NAME_BYTES];
@@ -62,12 +62,12 @@ static enum step_check judge(struct step_ctx *ctx, struct json_span info)
     return is_whole ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum step_check look_followed(struct step_ctx *ctx)
+static enum step_check check_followed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
-        checked = judge(ctx, json_span_buf(&reply.body));
+        checked = evaluate_placement(ctx, json_span_buf(&reply.body));
     } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
         checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the stream does not exist: nothing to move");
@@ -81,9 +81,10 @@ static enum fs_status move_stream(struct step_ctx *ctx, struct api_reply *reply,
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-/* Clients write elsewhere by now: it may take as long as an election on a busy server. */
+/* The timeout is long because clients no longer wait for this step, and elections on a busy server
+ * are slow. */
 const struct step_ops step_ops_follow = {
-    .check = look_followed,
+    .check = check_followed,
     .execute = move_stream,
     .timeout_ns = 180 * NS_PER_S,
 };

@@ -1,13 +1,14 @@
 /*
- * step_history.c - has a successor all that its origin had before it was taken over?
+ * step_history.c - check that a promoted stream has everything its origin had before the promotion.
  *
- * Why:   the mirror of a part alone may have been promoted, and nothing in the stream says so afterwards. On the
- *        way home its origin is deleted, and with it what nobody else has.
- * How:   both count their messages up to where the successor left off. What its own limits dropped
- *        since is not missed. Of a bucket, where new messages replace old ones, the subjects are counted; of
- *        a log with a limit for each subject both, and each new message may have pushed out one.
- * Facts: the successor takes writes while it is counted: whichever way tells more of it is right, for
- *        neither tells too much.
+ * Why:   a partial mirror may have been promoted, and the stream does not show that afterwards. A
+ *        failback deletes the origin, and with it any messages that exist only there.
+ * How:   count both streams' messages up to the last replicated sequence, ignoring what the
+ *        successor's own limits have dropped. For a bucket, where new messages replace old ones,
+ *        count subjects instead. For a log with a per-subject limit, count both, and allow each new
+ *        message to have pushed out one.
+ * Facts: the successor accepts writes while it is counted. Both counting methods can only
+ *        undercount, so the higher result is used.
  * See:   step_remove.c; docs/OPERATIONS.md "Switchover"
  */
 #include <inttypes.h>
@@ -20,19 +21,19 @@
 #include "farshore/base/duration.h"
 #include "step.h"
 
-#define TRIES 20 /* one drops its oldest a moment after the other */
-#define AGAIN_NS (250 * NS_PER_MS)
+#define TRIES 20 /* the two streams expire messages at slightly different times */
+#define RETRY_NS (250 * NS_PER_MS)
 
 struct history {
     struct stream_state state;
     uint64_t subjects;
     bool is_full;      /* its limits drop the oldest messages */
-    bool keeps_newest; /* of each subject */
-    bool has_limit;    /* for each subject: a new message may push out an old one */
-    bool is_objects;   /* whose parts go when they are written anew */
+    bool keeps_newest; /* a bucket or rollup stream */
+    bool has_limit;    /* max_msgs_per_subject: a new message may push out an old one */
+    bool is_objects;   /* an object store, which purges replaced chunks */
 };
 
-/* Is the oldest message about as old as it may get? */
+/* True if the oldest message is within 10 % of max_age. */
 static bool is_aging(struct json_span info)
 {
     int64_t age_ns = (int64_t)json_u64(info, "config.max_age");
@@ -48,7 +49,7 @@ static void read_limits(struct json_span info, struct history *out)
     uint64_t most_bytes = json_u64(config, "max_bytes");
     out->is_full =
         (most > 0 && out->state.messages >= most) ||
-        (most_bytes > 0 && out->state.bytes >= most_bytes / 2) || /* a message may be large */
+        (most_bytes > 0 && out->state.bytes >= most_bytes / 2) || /* half: a message may be large */
         (out->state.messages > 0 && is_aging(info));
     out->keeps_newest =
         config_is_bucket(config.text, config.length) || json_is_true(config, "allow_rollup_hdrs");
@@ -56,8 +57,8 @@ static void read_limits(struct json_span info, struct history *out)
     out->is_objects = config_is_objects(config.text, config.length);
 }
 
-static enum fs_status ask(struct step_ctx *ctx, const char *stream, struct history *out,
-                          struct err *err)
+static enum fs_status query_history(struct step_ctx *ctx, const char *stream, struct history *out,
+                                    struct err *err)
 {
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
@@ -74,30 +75,33 @@ static enum fs_status ask(struct step_ctx *ctx, const char *stream, struct histo
     return status;
 }
 
-/* How many messages a stream has from the one to the other; fewer while new ones come in. */
-static enum fs_status count(struct step_ctx *ctx, const char *stream, uint64_t first, uint64_t last,
-                            uint64_t *out, struct err *err)
+/* Count a stream's messages from first to last with a consumer. Concurrent writes make the result
+ * too low. */
+static enum fs_status count_by_consumer(struct step_ctx *ctx, const char *stream, uint64_t first,
+                                        uint64_t last, uint64_t *out, struct err *err)
 {
     struct stream_range range = {
         .region = ctx->step->region, .stream = stream, .first = first, .last = last};
-    uint64_t all = 0, behind = 0;
+    uint64_t all = 0, later = 0;
     enum fs_status status = stream_reader_count(ctx->api, &range, &all, err);
     range.first = last + 1;
-    status = status == ST_OK ? stream_reader_count(ctx->api, &range, &behind, err) : status;
-    *out = all > behind ? all - behind : 0;
+    status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, err) : status;
+    *out = all > later ? all - later : 0;
     return status;
 }
 
-/* The same by what it told at one moment; fewer where single ones were deleted. */
-static uint64_t count_told(const struct stream_state *state, uint64_t first, uint64_t last)
+/*
+ * The same count from a stream state. Deleted messages outside the range make the result too low.
+ */
+static uint64_t count_by_state(const struct stream_state *state, uint64_t first, uint64_t last)
 {
     uint64_t others = (state->last_seq > last ? state->last_seq - last : 0) +
                       (first > state->first_seq ? first - state->first_seq : 0);
     return state->messages > others ? state->messages - others : 0;
 }
 
-static enum fs_status judge(const struct plan_step *step, const char *what, uint64_t found,
-                            uint64_t all, struct err *err)
+static enum fs_status require_count(const struct plan_step *step, const char *what, uint64_t found,
+                                    uint64_t all, struct err *err)
 {
     return found >= all ? ST_OK
                         : err_set(err, ST_REFUSED,
@@ -108,25 +112,24 @@ static enum fs_status judge(const struct plan_step *step, const char *what, uint
                                   step->expect, found, all, what, step->stream, step->stream);
 }
 
-/* Has the successor as many messages from first to last? */
+/* ST_REFUSED if the successor has fewer messages from first to last than the origin. */
 static enum fs_status compare_messages(struct step_ctx *ctx, const struct history *origin,
                                        const struct history *successor, uint64_t first,
                                        uint64_t last, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     uint64_t since = successor->state.last_seq > last ? successor->state.last_seq - last : 0;
-    uint64_t dropped =
-        successor->has_limit ? since : 0; /* at most: each new one pushed out an old one */
+    uint64_t dropped = successor->has_limit ? since : 0; /* an upper bound */
     uint64_t all = 0, found = 0;
-    enum fs_status status = count(ctx, step->stream, first, last, &all, err);
-    uint64_t reported = count_told(&origin->state, first, last);
-    all = reported > all ? reported : all; /* the replica that counts may be behind */
+    enum fs_status status = count_by_consumer(ctx, step->stream, first, last, &all, err);
+    uint64_t reported = count_by_state(&origin->state, first, last);
+    all = reported > all ? reported : all; /* the counting replica may lag */
     all = all > dropped ? all - dropped : 0;
-    found = count_told(&successor->state, first, last);
+    found = count_by_state(&successor->state, first, last);
     if (status == ST_OK && found < all) {
-        status = count(ctx, step->expect, first, last, &found, err);
+        status = count_by_consumer(ctx, step->expect, first, last, &found, err);
     }
-    return status == ST_OK ? judge(step, "messages", found, all, err) : status;
+    return status == ST_OK ? require_count(step, "messages", found, all, err) : status;
 }
 
 /* ST_REFUSED: the successor has fewer. */
@@ -134,8 +137,8 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
 {
     const struct plan_step *step = ctx->step;
     struct history origin = {0}, successor = {0};
-    enum fs_status status = ask(ctx, step->stream, &origin, err);
-    status = status == ST_OK ? ask(ctx, step->expect, &successor, err) : status;
+    enum fs_status status = query_history(ctx, step->stream, &origin, err);
+    status = status == ST_OK ? query_history(ctx, step->expect, &successor, err) : status;
     uint64_t first = origin.state.first_seq;
     if (successor.is_full && successor.state.first_seq > first) {
         first = successor.state.first_seq;
@@ -144,8 +147,8 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
         return status;
     }
     if (successor.keeps_newest || successor.has_limit) {
-        status = judge(step, "subjects", successor.subjects,
-                       successor.is_full ? 0 : origin.subjects, err);
+        status = require_count(step, "subjects", successor.subjects,
+                               successor.is_full ? 0 : origin.subjects, err);
     }
     return status == ST_OK && !successor.keeps_newest
                ? compare_messages(ctx, &origin, &successor, first, last, err)
@@ -154,7 +157,7 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
 
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     uint64_t last = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ)), "");
     enum fs_status status = last > 0 ? compare(ctx, last, err) : ST_OK;
     for (int i = 1; status == ST_REFUSED && i < TRIES; i++) {

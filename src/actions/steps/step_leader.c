@@ -1,12 +1,14 @@
 /*
- * step_leader.c - another leader: for a mirror that sleeps, and for the meta group.
+ * step_leader.c - step down the leader of a mirror that is in reconnect back-off, or of the meta
+ * group.
  *
- * Facts: a mirror's `active` is the time since it heard anything, heartbeats of each second included;
- *        its `lag` is the one of the last message, and stands still with a dead origin. A new leader
- *        begins with a fresh `active`, so that only messages, or none that are missing, prove it.
- *        The meta group elects whom its old leader names, mostly.
- * Rules: whether a nudge helped is looked at by a step of its own, behind all nudges.
- * See:   core/plan_step.h; docs/OPERATIONS.md "Nudge and leader"; tests/integration/actions/leaders.py
+ * Facts: a mirror's `active` is the time since its last message or heartbeat (one per second). Its
+ *        `lag` dates from the last message, and freezes when the origin dies. A new leader starts
+ *        with a fresh `active`, so only new messages, or none missing, prove the connection. The
+ *        meta group usually elects the server that its old leader names.
+ * Rules: a separate step, after all step-downs, checks whether a mirror has reconnected.
+ * See:   core/plan_step.h; docs/OPERATIONS.md "Nudge and leader";
+ *        tests/integration/actions/leaders.py
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,21 +20,21 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
-#define HEARD_NS (1500 * NS_PER_MS) /* heartbeats come each second */
-#define ELECTED_NS (3 * NS_PER_S)   /* another one's word counts by then */
-#define PATIENCE_NS (20 * NS_PER_S)
+#define CONTACT_NS (1500 * NS_PER_MS) /* heartbeats come each second */
+#define ELECTED_NS (3 * NS_PER_S)     /* after this, a leader elsewhere is the election's result */
+#define ELECTION_TIMEOUT_NS (20 * NS_PER_S)
 #define PAUSE_NS (50 * NS_PER_MS)
-#define NO_PEER 10005 /* the servers' code: none of that region can lead */
+#define NO_PEER 10005 /* err_code: no server of that region can lead */
 
 /* ---- a mirror ---- */
 
-struct hearing {
-    int64_t active_ns; /* since it heard its origin; -1 never */
-    bool is_partial;   /* it takes a part of the origin's messages */
+struct mirror_info {
+    int64_t active_ns; /* since its last contact with the origin; -1 never */
+    bool is_partial;   /* it filters the origin's subjects */
     struct stream_state state;
 };
 
-static bool read_hearing(struct json_span info, struct hearing *out)
+static bool read_mirror_info(struct json_span info, struct mirror_info *out)
 {
     out->is_partial =
         json_has(info, "mirror.filter_subject") || json_has(info, "mirror.subject_transforms");
@@ -40,20 +42,20 @@ static bool read_hearing(struct json_span info, struct hearing *out)
            stream_state_read(json_get(info, "state"), &out->state);
 }
 
-static enum step_check judge_hearing(struct step_ctx *ctx, const struct hearing *mirror,
-                                     uint64_t origin_seq)
+static enum step_check evaluate_mirror(struct step_ctx *ctx, const struct mirror_info *mirror,
+                                       uint64_t origin_seq)
 {
     const struct plan_step *step = ctx->step;
     uint64_t before = ctx->progress;
-    bool has_responded = mirror->active_ns >= 0 && mirror->active_ns < HEARD_NS;
+    bool has_responded = mirror->active_ns >= 0 && mirror->active_ns < CONTACT_NS;
     bool is_growing = before > 0 && mirror->state.last_seq > before;
     ctx->progress = mirror->state.last_seq;
     if (has_responded &&
         (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
-        uint64_t behind =
+        uint64_t lag =
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is connected to %s, lag %" PRIu64,
-                       step->stream, step->expect, mirror->is_partial ? 0 : behind);
+                       step->stream, step->expect, mirror->is_partial ? 0 : lag);
         return STEP_CHECK_YES;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not connected to %s yet", step->stream,
@@ -61,14 +63,14 @@ static enum step_check judge_hearing(struct step_ctx *ctx, const struct hearing 
     return STEP_CHECK_NO;
 }
 
-static enum step_check look_awake(struct step_ctx *ctx)
+static enum step_check check_connected(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
-    struct hearing mirror = {0};
+    struct mirror_info mirror = {0};
     struct api_reply reply = {0};
     if (ctx->is_answered) {
-        return STEP_CHECK_YES; /* what came of it is looked at behind the others */
+        return STEP_CHECK_YES; /* a later step checks the result */
     }
     if (plan_step_value(step, PLAN_ALWAYS) != NULL) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader has not stepped down");
@@ -80,11 +82,11 @@ static enum step_check look_awake(struct step_ctx *ctx)
         return STEP_CHECK_NO_RESPONSE;
     }
     enum step_check checked = step_query_stream(ctx, step->stream, &reply);
-    if (checked == STEP_CHECK_YES && !read_hearing(json_span_buf(&reply.body), &mirror)) {
+    if (checked == STEP_CHECK_YES && !read_mirror_info(json_span_buf(&reply.body), &mirror)) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not a mirror", step->stream);
         checked = STEP_CHECK_NO_RESPONSE;
     } else if (checked == STEP_CHECK_YES) {
-        checked = judge_hearing(ctx, &mirror, origin.last_seq);
+        checked = evaluate_mirror(ctx, &mirror, origin.last_seq);
     }
     api_reply_end(&reply);
     return checked;
@@ -93,7 +95,7 @@ static enum step_check look_awake(struct step_ctx *ctx)
 static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     if (ctx->step->is_read) {
-        reply->outcome = OUTCOME_UNKNOWN; /* nothing is sent: it is looked at until it is so */
+        reply->outcome = OUTCOME_UNKNOWN; /* send nothing, and keep polling */
         return ST_OK;
     }
     enum fs_status status = step_send(ctx, reply, err);
@@ -106,7 +108,7 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
 
 /* ---- the meta group ---- */
 
-static enum step_check look_led(struct step_ctx *ctx)
+static enum step_check check_meta_leader(struct step_ctx *ctx)
 {
     struct meta_leader leader = {0};
     if (!step_query_meta_leader(ctx, &leader)) {
@@ -118,16 +120,16 @@ static enum step_check look_led(struct step_ctx *ctx)
     return strcmp(leader.cluster, ctx->step->expect) == 0 ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-/* An election takes a moment, in which the old one may still speak. */
+/* Wait for the election's result. The old leader may still reply for a moment. */
 static enum step_check await_leader(struct step_ctx *ctx)
 {
     const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t begun_ns = clock_mono_ns();
     for (;;) {
-        enum step_check checked = look_led(ctx);
+        enum step_check checked = check_meta_leader(ctx);
         int64_t for_ns = clock_mono_ns() - begun_ns;
         if (checked == STEP_CHECK_YES || (checked == STEP_CHECK_NO && for_ns >= ELECTED_NS) ||
-            for_ns >= PATIENCE_NS) {
+            for_ns >= ELECTION_TIMEOUT_NS) {
             return checked;
         }
         (void)nanosleep(&pause, NULL);
@@ -136,10 +138,10 @@ static enum step_check await_leader(struct step_ctx *ctx)
 
 static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    int64_t until_ns = clock_mono_ns() + PATIENCE_NS;
+    int64_t until_ns = clock_mono_ns() + ELECTION_TIMEOUT_NS;
     for (;;) {
         enum fs_status status = step_send(ctx, reply, err);
-        /* A leader that is new itself may not have heard of all servers. */
+        /* A newly elected leader may not know all servers yet, so this error is retried. */
         bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == NO_PEER;
         bool is_refused = reply->outcome == OUTCOME_REFUSED && !has_no_peer;
         if (status != ST_OK || is_refused || await_leader(ctx) == STEP_CHECK_YES) {
@@ -158,13 +160,13 @@ static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply
 }
 
 const struct step_ops step_ops_wake = {
-    .check = look_awake,
+    .check = check_connected,
     .execute = execute_wake,
     .timeout_ns = 20 * NS_PER_S,
 };
 
 const struct step_ops step_ops_lead = {
-    .check = look_led,
+    .check = check_meta_leader,
     .execute = execute_lead,
     .timeout_ns = NS_PER_S,
 };

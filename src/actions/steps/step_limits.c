@@ -1,11 +1,13 @@
 /*
- * step_limits.c - the limits of an account and of a stream, CONFIGURE, which sets the latter last, and RETAIN.
+ * step_limits.c - account and stream limits; CONFIGURE, which sets a stream's final limits; and
+ * RETAIN.
  *
- * Facts: a stream with discard new may hold more than a lowered max_msgs or max_bytes, but a new replica or
- *        mirror of it refuses the excess. Servers check an account's usage only at each write.
- *        An update that raises max_bytes, also from unlimited, must fit into the meta leader's own store, which
- *        an arbiter lacks. So a copy is created with the room that it needs, and its limit is only lowered.
- * Rules: such a stream keeps a higher limit rather than lose a message, and the step says so.
+ * Facts: a stream with discard new may hold more than a lowered max_msgs or max_bytes, but a new
+ *        replica or mirror of it refuses the excess. Servers check an account's usage only at each
+ *        write. An update that raises max_bytes, also from unlimited, must fit into the meta
+ *        leader's own store, which an arbiter lacks. So a copy is created with the space that it
+ *        needs, and its limit is only lowered.
+ * Rules: such a stream keeps a higher limit rather than lose a message, and the step reports that.
  * See:   core/plan_step.h; tests/integration/keep_names/matrix.py
  */
 #include <inttypes.h>
@@ -23,7 +25,7 @@
 #define LIMITS 2
 #define SPARE_BYTES 65536
 #define CLEANUP_NS (5 * NS_PER_S)
-#define AGAIN_NS (50 * NS_PER_MS)
+#define POLL_NS (50 * NS_PER_MS)
 
 static const struct {
     const char *name, *config, *state;
@@ -35,7 +37,7 @@ static const struct {
 
 bool step_is_over_limit(const struct api_reply *reply)
 {
-    /* resources, streams, memory, storage, the size of one stream */
+    /* The limits on resources, streams, memory, storage, and one stream's size. */
     static const int64_t codes[] = {10002, 10027, 10028, 10047, 10122};
     bool is_over = false;
     for (size_t i = 0; i < ARRAY_COUNT(codes); i++) {
@@ -79,7 +81,7 @@ int64_t step_copy_room(const struct plan_step *step, struct json_span config, ui
     if (own == 0 || plan_step_value(step, PLAN_NEEDS_ROOM) == NULL || bytes > INT64_MAX / 2) {
         return 0;
     }
-    uint64_t room = bytes + bytes / 10 + SPARE_BYTES; /* publishers add to it meanwhile */
+    uint64_t room = bytes + bytes / 10 + SPARE_BYTES; /* headroom for ongoing writes */
     return room > own && (may_stall || bytes > own) ? (int64_t)room : 0;
 }
 
@@ -104,9 +106,9 @@ static bool must_keep_all(struct json_span config)
 
 /* How the limits of a config are adapted to the stream that gets it. */
 enum fit {
-    FIT_PRESENT, /* they stay as they are */
-    FIT_HELD,    /* those that the stream exceeds are raised to what it holds */
-    FIT_WRITING, /* the same while it takes writes: only its present limit is safe */
+    FIT_PRESENT, /* keep the stream's current limits */
+    FIT_HELD,    /* raise exceeded limits to what the stream holds */
+    FIT_WRITING, /* as FIT_HELD, but never below the current limit: clients are writing */
 };
 
 static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, enum fit fit,
@@ -153,7 +155,7 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 
 /* ---- CONFIGURE ---- */
 
-static enum step_check judge_config(struct step_ctx *ctx, struct json_span info)
+static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span info)
 {
     char retention[32] = "limits";
     struct json_span wanted = json_span_text(ctx->body), config = json_get(info, "config");
@@ -185,7 +187,8 @@ static enum step_check judge_config(struct step_ctx *ctx, struct json_span info)
 static enum step_check check_configured(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
-    return checked == STEP_CHECK_YES ? judge_config(ctx, json_span_buf(&ctx->seen.body)) : checked;
+    return checked == STEP_CHECK_YES ? evaluate_config(ctx, json_span_buf(&ctx->seen.body))
+                                     : checked;
 }
 
 static bool is_any_exceeded(struct json_span wanted, struct json_span info)
@@ -199,11 +202,12 @@ bool step_refuses_own_messages(struct json_span info)
     return json_is_text(config, "discard", "new") && is_any_exceeded(config, info);
 }
 
-/* The retention by interest removes the acknowledged messages, which the limits must not count. */
+/* Switch to interest retention under the current limits first, so that acknowledged messages are
+ * removed before the new limits apply. */
 static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply *reply,
                                           struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, POLL_NS};
     enum fs_status status =
         send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_PRESENT, reply, err);
     int64_t until_ns = clock_mono_ns() + CLEANUP_NS;

@@ -1,10 +1,11 @@
 /*
- * step_mirror.c - an old origin is made again, as the mirror of the stream that took its place.
+ * step_mirror.c - MIRROR: recreate an old origin as a mirror of the promoted stream.
  *
- * Facts: servers before 2.12.14 and 2.14.4 that were away may take a stream that was deleted and made again for
- *        the old one with another configuration.
- * Rules: it is made when no server lists the old one any more; and one that begins too late is deleted and made
- *        again, for it is a copy. It is done when it has all.
+ * Facts: a server before 2.12.14 or 2.14.4 that was down may mistake a deleted and recreated stream
+ *        for the old one with a new config.
+ * Rules: the mirror is created once no server lists the old stream. A mirror that starts too late
+ *        is deleted and recreated, which is safe because it is only a copy. The step is done when
+ *        the mirror has caught up.
  * See:   step_remove.c; core/plan_step.h; tests/unit/actions/steps/test_mirror.c
  */
 #include <inttypes.h>
@@ -21,13 +22,13 @@
 #include "step.h"
 
 #define BAD_CONFIG 10052
-#define AGAIN_NS (500 * NS_PER_MS)
-#define TRIED_NS (60 * NS_PER_S)   /* a server that just started is known after a minute */
-#define LISTS_NS (300 * NS_PER_MS) /* for all servers to say what they have */
+#define RETRY_NS (500 * NS_PER_MS)
+#define RETRY_MOST_NS (60 * NS_PER_S) /* a server that just started is available after a minute */
+#define LISTS_NS (300 * NS_PER_MS)    /* for all servers' JSZ replies */
 #define GONE_NS (10 * NS_PER_S)
-#define BEGIN_NS (10 * NS_PER_S) /* until a mirror has its first message */
-#define DROP_NS (3 * NS_PER_S)   /* a successor that drops messages has dropped them by then */
-#define MADE_MOST 3
+#define BEGIN_NS (10 * NS_PER_S) /* wait for a mirror's first message */
+#define DROP_NS (3 * NS_PER_S)   /* for the promoted stream to expire the same messages */
+#define CREATES_MOST 3
 
 static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
@@ -38,14 +39,15 @@ static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, stru
                : step_fill_later(ctx, out, err);
 }
 
-/* Has it as many replicas as the request says? */
-static bool is_spread(const struct step_ctx *ctx, struct json_span info)
+/* True if the mirror has as many replicas as the request specifies. */
+static bool has_all_replicas(const struct step_ctx *ctx, struct json_span info)
 {
     return json_u64(info, "config.num_replicas") >=
            json_u64(json_span_text(ctx->body), "num_replicas");
 }
 
-/* Has its successor, which may drop old messages, none before this one any more? */
+/* True if the promoted stream has no message before first_seq, for example because it has dropped
+ * them. */
 static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
@@ -53,7 +55,7 @@ static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
            successor.first_seq >= first_seq;
 }
 
-/* Does its successor keep messages before this one? Who is silent says nothing. */
+/* True if the promoted stream has messages before first_seq; false if it does not reply. */
 static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
@@ -61,8 +63,9 @@ static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
            successor.first_seq < first_seq;
 }
 
-/* Its successor is asked first: that one goes on taking writes. */
-static enum step_check look_mirrored(struct step_ctx *ctx)
+/* Query the promoted stream first: it keeps accepting writes, so the mirror could never match a
+ * later state. */
+static enum step_check check_mirrored(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state successor = {0}, copy = {0};
@@ -82,19 +85,19 @@ static enum step_check look_mirrored(struct step_ctx *ctx)
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, successor.messages);
-        checked =
-            is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked = is_whole && has_all_replicas(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES
+                                                                                : STEP_CHECK_NO;
     }
     api_reply_end(&reply);
     return checked;
 }
 
 /*
- * Servers older than 2.9.12 may know a successor by a config from before its promotion: as a mirror of
- * the stream that is to mirror it (seen on 2.9.10, behind a region's return). Its own config, sent once
- * more, puts that right.
+ * A server before 2.9.12 may still have the promoted stream's old config, as a mirror of the stream
+ * being created, and report a cycle (seen on 2.9.10 after a region's return). Resending the current
+ * config fixes that.
  */
-static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
+static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
@@ -121,25 +124,27 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
-/* What was deleted a moment ago may still hold its name; and who just started is not known yet. */
+/* Retries, because a just-deleted stream may still hold its name, and a just-started server is not
+ * available yet. */
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
-    int64_t until_ns = clock_mono_ns() + TRIED_NS;
+    const struct timespec pause = {0, RETRY_NS};
+    int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
     enum fs_status status = step_send(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
         bool is_cycle = reply->code == BAD_CONFIG && strstr(reply->text, "cycle") != NULL;
         if (!is_cycle && reply->code != API_NAME_IN_USE && reply->code != API_NO_PEERS) {
             break;
         }
-        status = is_cycle ? tell_heir_again(ctx, err) : ST_OK;
+        status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
         (void)nanosleep(&pause, NULL);
         status = status == ST_OK ? step_send(ctx, reply, err) : status;
     }
     return status;
 }
 
-/* Has it the first message, or is there none? Each later one finds all replicas at the same place. */
+/* True if the mirror has its first message, or its origin is empty. Replicas can then be added
+ * safely. */
 static bool has_begun(struct step_ctx *ctx)
 {
     struct stream_state successor = {0}, copy = {0};
@@ -148,11 +153,11 @@ static bool has_begun(struct step_ctx *ctx)
            (copy.messages > 0 || successor.messages == 0);
 }
 
-/* The mirror has one replica: give it those of its plan. */
-static enum fs_status spread(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Scale the mirror from one replica to the planned number. */
+static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS / 5};
-    int64_t until_ns = clock_mono_ns() + TRIED_NS;
+    const struct timespec pause = {0, RETRY_NS / 5};
+    int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
     char subject[STEP_SUBJECT_BYTES];
     while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
@@ -168,7 +173,7 @@ static enum fs_status spread(struct step_ctx *ctx, struct api_reply *reply, stru
                : status;
 }
 
-/* ---- what the old one left ---- */
+/* ---- leftovers of the old stream ---- */
 
 struct listing {
     const struct plan_step *step;
@@ -183,7 +188,7 @@ static void take_listed(void *context, const struct listed_config *row)
         listing->is_listed || listed_is_stream(row, step->account_key, step->account, step->stream);
 }
 
-/* Does a server still list it? Who is silent has no say. */
+/* True if a server still lists the stream. Servers that do not reply are ignored. */
 static bool is_listed(struct step_ctx *ctx)
 {
     struct listing listing = {.step = ctx->step};
@@ -207,10 +212,10 @@ static void wait_gone(struct step_ctx *ctx)
     }
 }
 
-/* Does it begin behind messages that its successor keeps? */
+/* True if the mirror starts after messages that the promoted stream still has. */
 static bool has_gap(struct step_ctx *ctx)
 {
-    const struct timespec pause = {0, AGAIN_NS / 5};
+    const struct timespec pause = {0, RETRY_NS / 5};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + BEGIN_NS;
     while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
@@ -220,19 +225,17 @@ static bool has_gap(struct step_ctx *ctx)
         return false;
     }
     until_ns = clock_mono_ns() + DROP_NS;
-    bool is_late = keeps_older(ctx, copy.first_seq);
-    while (is_late && clock_mono_ns() < until_ns) {
+    bool starts_late = keeps_older(ctx, copy.first_seq);
+    while (starts_late && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
-        is_late = keeps_older(ctx, copy.first_seq);
+        starts_late = keeps_older(ctx, copy.first_seq);
     }
-    return is_late;
+    return starts_late;
 }
 
-/*
- * Only while it is a mirror, of which its successor has every message; and behind a proof of the quorum: a delete
- * that waits for one could come when the mirror has become the stream.
- */
-static bool drop(struct step_ctx *ctx, struct err *err)
+/* Delete the stream, but only while it is a mirror, and only after a quorum proof: a delete that
+ * waits for a quorum could apply after the mirror has been promoted. */
+static bool delete_mirror(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     char subject[STEP_SUBJECT_BYTES];
@@ -264,11 +267,12 @@ static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *repl
 }
 
 /*
- * Where the oldest messages have gone a mirror begins behind them. If more go before its first one arrives, servers
- * stop its other replicas for good (2.15.3: "expected sequence does not match store"): at first it has none.
+ * If its origin has dropped old messages, create the mirror with one replica first. Should more
+ * expire before its first message arrives, the servers stop its other replicas permanently (2.15.3:
+ * "expected sequence does not match store").
  */
-static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
-                                struct err *err)
+static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
+                                       struct err *err)
 {
     struct stream_state successor = {0};
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
@@ -277,8 +281,9 @@ static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_
         return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);
-    return status == ST_OK && (is_there || reply->outcome == OUTCOME_OK) ? spread(ctx, reply, err)
-                                                                         : status;
+    return status == ST_OK && (is_there || reply->outcome == OUTCOME_OK)
+               ? add_replicas(ctx, reply, err)
+               : status;
 }
 
 /*
@@ -299,9 +304,9 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
     bool is_there = step_query_stream(ctx, step->stream, &info) == STEP_CHECK_YES &&
                     json_is_text(json_span_buf(&info.body), "config.mirror.name", step->expect);
     api_reply_end(&info);
-    for (int made = 0; made < MADE_MOST; made++) {
+    for (int creates = 0; creates < CREATES_MOST; creates++) {
         if (is_there && has_gap(ctx)) {
-            if (!drop(ctx, err)) {
+            if (!delete_mirror(ctx, err)) {
                 return err_set(err, ST_REFUSED,
                                "%.100s lacks its first messages, and could not be deleted",
                                step->stream);
@@ -311,7 +316,7 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
         if (!is_there) {
             wait_gone(ctx);
         }
-        status = make_once(ctx, is_there, reply, err);
+        status = create_and_scale(ctx, is_there, reply, err);
         if (status != ST_OK ||
             (reply->outcome == OUTCOME_REFUSED && reply->code != API_NO_STREAM)) {
             break;
@@ -325,7 +330,7 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
 }
 
 const struct step_ops step_ops_mirror = {
-    .check = look_mirrored,
+    .check = check_mirrored,
     .execute = execute_mirror,
     .render = fill_mirror,
     .timeout_ns = 60 * NS_PER_S,

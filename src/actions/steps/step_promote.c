@@ -1,9 +1,9 @@
 /*
- * step_promote.c - a mirror that becomes a stream, and who takes the writes in the end.
+ * step_promote.c - promote a mirror to a stream, and verify which stream accepts the writes.
  *
- * Rules: what is sent is the config that the stream has right now, with the plan's few members. One
- *        that is hours old would bring back limits that somebody raised to save messages. The same
- *        holds for an origin that is fenced or gets its subjects back, where it lives.
+ * Rules: the request is the stream's current config with only the plan's changes applied. A config
+ *        from hours ago could undo limits that were raised to save messages. The same holds for a
+ *        fence or unfence of an origin that is up.
  * See:   core/plan_step.h
  */
 #include <stdio.h>
@@ -16,9 +16,9 @@
 #include "step.h"
 
 #define RESTORED_NS (20 * NS_PER_S)
-#define AGAIN_NS (200 * NS_PER_MS)
+#define RETRY_NS (200 * NS_PER_MS)
 
-/* Each of these subjects among those? Both are JSON arrays. */
+/* True if `array` contains every subject of `wanted`. Both are JSON arrays. */
 static bool has_all(struct json_span array, struct json_span wanted)
 {
     struct json_list list = json_list(wanted, "");
@@ -36,7 +36,7 @@ static bool has_leader(struct json_span info)
     return !json_has(info, "cluster") || json_get(info, "cluster.leader").length > strlen("\"\"");
 }
 
-/* The subjects that the step's request gives it. */
+/* The subjects in the step's request. */
 static struct json_span wanted_subjects(const struct step_ctx *ctx)
 {
     return json_get(json_span_text(ctx->body),
@@ -63,7 +63,8 @@ bool step_has_subjects(const struct step_ctx *ctx, struct json_span info)
     return !json_has(info, "config.mirror") && has_all(has, wants) && has_all(wants, has);
 }
 
-/* All that its snapshot had, but for what was too old? It may have taken writes since. */
+/* For a restore: true if the stream has everything from its snapshot, apart from expired messages.
+ * It may have newer ones. */
 static bool has_content(const struct step_ctx *ctx, struct json_span info)
 {
     struct stream_state had, has;
@@ -71,7 +72,8 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
         return true;
     }
     struct json_span saved = json_span_text(step_value(ctx, "state"));
-    /* A bucket has no limit for each key while it is copied. The restore applies it, and drops old revisions. */
+    /* A bucket has no per-key limit while it is copied. The restore applies that limit, which drops
+     * old revisions. */
     uint64_t subjects = json_u64(saved, "num_subjects");
     bool has_each_subject = json_u64(info, "config.max_msgs_per_subject") > 0 && subjects > 0 &&
                             json_u64(info, "state.num_subjects") >= subjects;
@@ -158,15 +160,15 @@ enum fs_status step_update(struct step_ctx *ctx,
     return status;
 }
 
-/* Keeps the answer, so that the request after it needs no second read of the config. */
-static enum step_check look_and_keep(struct step_ctx *ctx)
+/* Stores the STREAM.INFO, so that the promotion needs no second read of the config. */
+static enum step_check check_promotion(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
     return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->seen.body))
                                      : checked;
 }
 
-static void drop_seen(struct step_ctx *ctx)
+static void free_info(struct step_ctx *ctx)
 {
     api_reply_end(&ctx->seen);
 }
@@ -174,17 +176,19 @@ static void drop_seen(struct step_ctx *ctx)
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_get(json_span_buf(&ctx->seen.body), "config");
-    /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
+    /* This run created a reclaimed stream, so it gets the whole planned config, with the settings
+     * it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
                ? step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err)
            : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
                                : step_update(ctx, plan_renew, reply, err);
 }
 
-/* The stream's own leader confirms a restore. A busy meta leader may deny for a while that the stream exists. */
+/* The stream's own leader confirms a restore, so a busy meta leader may still report "no such
+ * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_GIVE ? RESTORED_NS : 0);
     enum fs_status status = ST_OK;
     do {
@@ -195,7 +199,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
              nanosleep(&pause, NULL) == 0);
-    drop_seen(ctx);
+    free_info(ctx);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
                           step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;
@@ -204,7 +208,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 
 #define PROMOTION_OPS                                                                              \
     {                                                                                              \
-        .check = look_and_keep, .execute = promote, .cleanup = drop_seen,                          \
+        .check = check_promotion, .execute = promote, .cleanup = free_info,                        \
         .timeout_ns = 20 * NS_PER_S, .is_one_request = true                                        \
     }
 
@@ -232,18 +236,20 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
-/* Where no write can be tried (that is waived by then, G16) its leader's word must do. */
-static enum step_check look_unprobed(struct step_ctx *ctx)
+/*
+ * If no write probe is possible (guard G16 was waived for that), rely on the leader's STREAM.INFO.
+ */
+static enum step_check check_unprobed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->expect, &reply);
     if (checked == STEP_CHECK_YES) {
         struct json_span info = json_span_buf(&reply.body);
-        bool is_well =
+        bool is_writable =
             json_has(info, "config") && !json_has(info, "config.mirror") && has_leader(info);
-        checked = is_well ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked = is_writable ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  is_well
+                  is_writable
                       ? "the stream has its subjects and a leader; a write probe is not possible"
                       : "the stream is a mirror, or has no leader");
     }
@@ -251,8 +257,8 @@ static enum step_check look_unprobed(struct step_ctx *ctx)
     return checked;
 }
 
-/* Who answers a write that is stored nowhere? */
-static enum step_check look_owner(struct step_ctx *ctx)
+/* Check with a write probe that the expected stream has the subject. */
+static enum step_check check_owner(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct err err = {0};
@@ -260,7 +266,7 @@ static enum step_check look_owner(struct step_ctx *ctx)
     char owner[STREAM_NAME_BYTES];
     enum step_check checked = STEP_CHECK_NO;
     if (step->subject == NULL) {
-        return look_unprobed(ctx);
+        return check_unprobed(ctx);
     }
     if (api_probe(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
@@ -277,4 +283,4 @@ static enum step_check look_owner(struct step_ctx *ctx)
     return checked;
 }
 
-const struct step_ops step_ops_verify = {.check = look_owner, .timeout_ns = 15 * NS_PER_S};
+const struct step_ops step_ops_verify = {.check = check_owner, .timeout_ns = 15 * NS_PER_S};

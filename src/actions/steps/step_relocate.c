@@ -28,20 +28,20 @@
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
 #define STALLED_NS (180 * NS_PER_S)
-#define LOSSES_MOST 120             /* of the leader, which take about 5 s each */
-#define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over once all is copied */
+#define LOSSES_MOST 120             /* leader losses, which take about 5 s each */
+#define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over after the copy */
 
 /* ---- where a stream is ---- */
 
 struct position {
-    char region[NAME_BYTES], leader[NAME_BYTES]; /* region: of the server that responded */
+    char region[NAME_BYTES], leader[NAME_BYTES]; /* region is that of the responding server */
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
     bool is_placed;                              /* the config names the step's region */
     bool is_moving, has_quorum, is_in_memory, is_over_limit;
     uint64_t replicas; /* as configured */
     bool keeps_newest; /* only a client can remove its newest message in the next hour */
     uint64_t last_seq;
-    uint64_t messages, bytes, missing; /* missing: from the replica that is furthest behind */
+    uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
 };
 
 static void read_text(struct json_span from, const char *path, char out[NAME_BYTES])
@@ -110,8 +110,9 @@ static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
 }
 
 /*
- * After a cancelled move, the returning servers of its target may join the stream's Raft group once more
- * and then leave it without a quorum (seen on 2.12.15). Any update repairs that, so no leader is awaited.
+ * After a cancelled move, the returning servers of its target may rejoin the stream's Raft group
+ * and then leave it without a quorum (seen on 2.12.15). Any update repairs that, so no leader is
+ * required here.
  */
 static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
 {
@@ -172,10 +173,10 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
 /* ---- waiting for the servers ---- */
 
 struct watch {
-    int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led: the last response of a leader */
-    int64_t waiting_ns;            /* since when an old replica leads although nothing is missing */
+    int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
+    int64_t waiting_ns;            /* since when an old replica has led with nothing left to copy */
     uint64_t first_copied, copied; /* messages */
-    unsigned losses;               /* of the leader */
+    unsigned losses;               /* times that the stream lost its leader */
     bool is_begun, has_leader;
     bool is_led_from_source; /* the last leader was an old replica */
 };
@@ -236,7 +237,8 @@ static void note_leader(struct watch *watch, bool has_leader)
     watch->has_leader = has_leader;
 }
 
-/* The stream has had no leader for too long. Always fails. */
+/* Called when the stream has had no leader for too long. Cancels the move if that is safe, and
+ * always returns an error. */
 static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
                                   const char *source, struct err *err)
 {
@@ -270,7 +272,8 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
                    watch->is_led_from_source ? "" : ", at the risk of its newest writes", subject);
 }
 
-/* An old replica that is elected again after it has handed over never does so a second time (2.12.15). */
+/* Step down an old replica that still leads after the copy: once re-elected, it never hands over a
+ * second time (2.12.15). */
 static void force_handover(struct step_ctx *ctx, struct watch *watch, const struct position *at)
 {
     char subject[STEP_SUBJECT_BYTES];
@@ -361,7 +364,7 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
     return ST_OK;
 }
 
-/* Start the move, unless the servers are already making it. */
+/* Start the move, unless it is already in progress or complete. */
 static enum fs_status start_move(struct step_ctx *ctx, const struct position *at,
                                  struct api_reply *reply, struct err *err)
 {
@@ -369,7 +372,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
-    if (at->is_over_limit) { /* the move would never end, and leave it without a leader */
+    if (at->is_over_limit) { /* the move would never end, and the stream would lose its leader */
         return err_set(err, ST_REFUSED,
                        "%.200s holds more than its max_msgs or max_bytes allows, and a new replica "
                        "would refuse the excess: raise the limit, then resume the run",
@@ -401,7 +404,8 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-/* On 2.10, the new replica of a stream with one replica can become the leader before it has copied anything. */
+/* Detect lost messages: on 2.10, the new replica of a one-replica stream can become leader before
+ * it has copied anything. */
 static enum fs_status check_kept(struct step_ctx *ctx, const struct position *before,
                                  struct err *err)
 {

@@ -1,12 +1,13 @@
 /*
- * step_remove.c - an origin that is deleted, so that it can be made again as the mirror of its successor.
+ * step_remove.c - REMOVE: delete an old origin, so that it can be recreated as a mirror.
  *
- * Why:   no server makes a mirror of a stream that takes writes.
- * Rules: it is deleted only while all of this holds, read right before: it is fenced; it holds what a
- *        step of this run found to be in its successor, and nothing more but what its server wrote by
- *        itself; that one has lost nothing since, has the history that it took over, takes the writes,
- *        and has each of its durable consumers but those that stay with the mirror; a snapshot that the
- *        run took is whole. Then the meta group proves its quorum.
+ * Why:   no server can turn a writable stream into a mirror.
+ * Rules: all of this is verified right before the delete:
+ * - The origin is fenced, and has gained only server-generated messages since this run compared it
+ *   with the promoted stream.
+ * - The promoted stream has lost nothing since, has the origin's history, and accepts writes.
+ * - It has each of the origin's durable consumers, except those that stay with the mirror.
+ * - Any snapshot that the run took is intact, and the meta group proves its quorum.
  * See:   core/plan_step.h; step_drain.c; step_mirror.c; docs/OPERATIONS.md "Switchover"
  */
 #include <inttypes.h>
@@ -20,11 +21,11 @@
 #include "step_snapshot.h"
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
-#define LISTS_MOST 3    /* of the consumers, while one of them does not respond */
+#define LISTS_MOST 3    /* tries to list the consumers while one does not respond */
 
 /* ---- REMOVE ---- */
 
-static enum step_check look_removed(struct step_ctx *ctx)
+static enum step_check check_removed(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
@@ -44,10 +45,8 @@ static enum step_check look_removed(struct step_ctx *ctx)
     return checked;
 }
 
-/*
- * The drain was another process's. A successor only takes the writes after a drain, so it is enough to
- * know that this one is that successor: it has the same first message, and goes at least as far.
- */
+/* Another process ran the drain. A stream is promoted only after a drain, so it is enough to
+ * identify it: it must have the same first message, and reach at least as far as the origin. */
 static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *found, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -68,7 +67,9 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
                          step->expect, step->stream, ctx->text);
 }
 
-/* What it held when a step of this run found all of it in its successor, which went up to heir_seq. */
+/*
+ * Read the origin's state and the promoted stream's last sequence, as of this run's drain or copy.
+ */
 static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
                                  uint64_t *successor_seq, struct err *err)
 {
@@ -88,7 +89,8 @@ static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *foun
     return ST_OK;
 }
 
-/* Is nothing in it that was not found elsewhere? found: what was; then what it has now. */
+/* Check that no client has written to the origin since `found`, and update `found` to its current
+ * state. */
 static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *found,
                                     struct err *err)
 {
@@ -105,7 +107,7 @@ static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *f
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->stream, ctx->text);
     }
     if (checked == STEP_CHECK_NO || now.last_seq < found->last_seq ||
-        now.messages > found->messages + by_server) { /* old ones may be dropped by age */
+        now.messages > found->messages + by_server) { /* fewer is fine: messages expire */
         return err_set(err, ST_REFUSED,
                        "%s has %" PRIu64 " messages up to %" PRIu64 ", and %" PRIu64
                        " up to %" PRIu64 " were compared: something was written to it since",
@@ -115,7 +117,7 @@ static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *f
     return ST_OK;
 }
 
-/* Has its successor what it had then? */
+/* Check that the promoted stream still reaches successor_seq. */
 static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -123,13 +125,13 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, st
     if (step_query_state(ctx, step->expect, &successor) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
-    if (successor.last_seq < successor_seq) { /* one in memory, whose servers began anew */
+    if (successor.last_seq < successor_seq) { /* e.g. a memory stream whose servers restarted */
         return err_set(err, ST_REFUSED,
                        "%s had messages up to %" PRIu64 ", but now only up to %" PRIu64
                        ": it lost messages that %s still has",
                        step->expect, successor_seq, successor.last_seq, step->stream);
     }
-    /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
+    /* A reclaimed stream may have been deleted, and another one created under its name. */
     enum step_check checked = plan_step_value(step, PLAN_INTERIM) != NULL && successor_seq > 0
                                   ? step_is_copied(ctx, successor_seq)
                                   : STEP_CHECK_YES;
@@ -152,8 +154,8 @@ static bool has_placeholder(struct json_span subjects)
     return false;
 }
 
-/* Does its successor take the writes? */
-static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
+/* Check that the promoted stream accepts writes. */
+static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
@@ -172,8 +174,8 @@ static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
 
 /* ---- its consumers ---- */
 
-static enum step_check ask_consumer(struct step_ctx *ctx, const char *stream, const char *name,
-                                    struct api_reply *reply)
+static enum step_check query_consumer(struct step_ctx *ctx, const char *stream, const char *name,
+                                      struct api_reply *reply)
 {
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
@@ -188,7 +190,7 @@ static enum step_check ask_consumer(struct step_ctx *ctx, const char *stream, co
 static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
     struct api_reply reply = {0};
-    bool is_it = ask_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
+    bool is_it = query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
                  json_has(json_span_buf(&reply.body), "config") &&
                  !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
     api_reply_end(&reply);
@@ -208,7 +210,7 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_check checked = ask_consumer(ctx, step->expect, name, &reply);
+    enum step_check checked = query_consumer(ctx, step->expect, name, &reply);
     api_reply_end(&reply);
     if (checked == STEP_CHECK_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
@@ -230,7 +232,9 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                    name, step->expect, step->region);
 }
 
-/* One that ends with its client is not checked. starts: where readers go on. */
+/*
+ * Check one consumer, unless it ends with its client. starts receives each reader's next sequence.
+ */
 static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
                                      struct json_out *starts, struct err *err)
 {
@@ -259,7 +263,7 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
     strbuf_init(&list, alloc_heap());
     strbuf_init(&starts, alloc_heap());
     struct json_out out = json_out_object(&starts);
-    bool is_named = false; /* then their names are enough: are they there? */
+    bool is_named = false; /* allow consumers that are listed only by name */
     enum fs_status status =
         api_list_consumers(ctx->api, step->region, step->stream, &list, &is_named, err);
     struct json_list rows = json_list(json_span_buf(&list), "");
@@ -289,7 +293,7 @@ static enum fs_status check_consumers(struct step_ctx *ctx, struct err *err)
                : err_set(err, status == ST_AGAIN ? ST_REFUSED : status, "%s", last.text);
 }
 
-/* Where the run saved it first: is all of that on this disk? */
+/* If the run took a snapshot of the stream, verify that it is intact on this disk. */
 static enum fs_status check_snapshot(const struct step_ctx *ctx, struct err *err)
 {
     struct snapshot_note note;
@@ -315,7 +319,7 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
                                 : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
                                           "%s: %.300s", ctx->step->stream, ctx->text);
     status = status == ST_OK ? check_snapshot(ctx, err) : status;
-    status = status == ST_OK ? check_heir(ctx, err) : status;
+    status = status == ST_OK ? check_writable(ctx, err) : status;
     status = status == ST_OK ? step_check_history(ctx, err) : status;
     status = status == ST_OK ? check_consumers(ctx, err) : status;
     status = status == ST_OK ? read_found(ctx, &found, &successor_seq, err) : status;
@@ -325,13 +329,13 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
-    status = check_content(ctx, &found, err); /* last of all: as near to its end as can be */
+    status = check_content(ctx, &found, err); /* again, as close to the delete as possible */
     status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
     return status == ST_OK ? step_send(ctx, reply, err) : status;
 }
 
 const struct step_ops step_ops_remove = {
-    .check = look_removed,
+    .check = check_removed,
     .execute = execute_remove,
     .timeout_ns = 20 * NS_PER_S,
 };

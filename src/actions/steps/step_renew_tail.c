@@ -40,7 +40,7 @@ static enum step_check check_renewed(struct step_ctx *ctx)
     return checked;
 }
 
-/* The outcome is OK when there is none. */
+/* Delete the step's stream. The outcome is also OK if it does not exist. */
 static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;

@@ -1,11 +1,12 @@
 /*
- * step_rescue.c - a meta group that lost its quorum with a region gets a smaller one for five minutes.
+ * step_rescue.c - RESCUE: lower the meta group's quorum for five minutes after it lost a region.
  *
- * Facts: servers from 2.15 on take it, each for itself, and refuse it as long as they believe in a
- *        leader: 5 s after a crash of the leader, 17 s where it survived. One of them leads within a
- *        second then. It ends after five minutes, and is refused while a leader is there.
- * Rules: a leader that names itself is none while it hears fewer peers than it needs.
- * See:   core/plan_step.h; run.c asks again where it lapsed
+ * Facts: servers from 2.15 on accept the request individually. They refuse it while they still know
+ *        a leader: for 5 s after the leader crashed, or 17 s if it survived. A new leader is then
+ *        elected within a second. A rescue expires after five minutes, and cannot be renewed while
+ *        there is a leader.
+ * Rules: a server that claims to lead counts only if it is in contact with a quorum of peers.
+ * See:   core/plan_step.h; run_step.c renews an expired rescue
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,17 +17,17 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
-#define GATHER_NS (400 * NS_PER_MS) /* for the words of all servers */
-#define ALIVE_NS (3 * NS_PER_S)     /* the leader hears a peer each second */
-#define FORGOTTEN_NS NS_PER_MINUTE  /* every old leader is forgotten by then */
+#define GATHER_NS (400 * NS_PER_MS) /* for all servers' replies */
+#define ALIVE_NS (3 * NS_PER_S)     /* peers contact the leader every second */
+#define FORGOTTEN_NS NS_PER_MINUTE  /* by then, servers have forgotten any old leader */
 #define PAUSE_NS (600 * NS_PER_MS)
-#define RESCUED_NS (300 * NS_PER_S) /* how long servers keep it */
-#define LAPSE_NS (20 * NS_PER_S)    /* longer than any request of a step is waited for */
-#define AGAIN_NS (100 * NS_PER_MS)
+#define RESCUED_NS (300 * NS_PER_S) /* lifetime of a rescue */
+#define LAPSE_NS (20 * NS_PER_S)    /* longer than any step's request timeout */
+#define POLL_NS (100 * NS_PER_MS)
 
-#define HEARD "the meta group has a leader with a quorum"
+#define HAS_QUORUM_TEXT "the meta group has a leader with a quorum"
 
-/* Peers that the leader heard lately; `active` 0 is never. */
+/* The number of peers that contacted the leader recently. An `active` of 0 means never. */
 static int64_t count_alive(struct json_span meta)
 {
     int64_t alive = 0;
@@ -37,8 +38,8 @@ static int64_t count_alive(struct json_span meta)
     return alive;
 }
 
-/* Is it the leader's own word, and does it hear enough? */
-static bool leads(struct json_span answer)
+/* True if this JSZ reply is from the meta leader, and it is in contact with a quorum. */
+static bool is_leader_with_quorum(struct json_span answer)
 {
     struct json_span name = json_get(answer, "server.name");
     struct json_span meta = json_get(answer, "data.meta_cluster");
@@ -50,18 +51,18 @@ static bool leads(struct json_span answer)
     return is_leader && size > 0 && 1 + count_alive(meta) >= (needed > 0 ? needed : size / 2 + 1);
 }
 
-static bool is_said(const struct api_reply *reply)
+static bool has_leader_reply(const struct api_reply *reply)
 {
     const char *end = NULL;
     for (const char *at = reply->body.text; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-        if (leads(json_span(at, (size_t)(end - at)))) {
+        if (is_leader_with_quorum(json_span(at, (size_t)(end - at)))) {
             return true;
         }
     }
     return false;
 }
 
-/* It comes in a moment; without a leader nobody answers this. */
+/* Only the leader replies to leader_only, and it does so quickly. */
 bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
 {
     struct api_reply reply = {0};
@@ -72,7 +73,7 @@ bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
                                         .wait_ns = GATHER_NS};
     enum fs_status status = api_read(ctx->api, &request, &reply, NULL);
     struct json_span answer = json_span_buf(&reply.body);
-    bool is_there = status == ST_OK && answer.length > 0 && leads(answer);
+    bool is_there = status == ST_OK && answer.length > 0 && is_leader_with_quorum(answer);
     if (is_there) {
         *out = (struct meta_leader){0};
         (void)json_get_text(answer, "server.name", out->name, sizeof(out->name));
@@ -82,7 +83,7 @@ bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
     return is_there;
 }
 
-static enum step_check look_quorum(struct step_ctx *ctx)
+static enum step_check check_quorum(struct step_ctx *ctx)
 {
     struct err err = {0};
     struct api_reply reply = {0};
@@ -94,7 +95,7 @@ static enum step_check look_quorum(struct step_ctx *ctx)
                                         .wait_ns = GATHER_NS};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
     if (step_query_meta_leader(ctx, &leader)) {
-        text_copy(ctx->text, sizeof(ctx->text), HEARD);
+        text_copy(ctx->text, sizeof(ctx->text), HAS_QUORUM_TEXT);
         return STEP_CHECK_YES;
     }
     if (api_read(ctx->api, &request, &reply, &err) != ST_OK) {
@@ -102,15 +103,16 @@ static enum step_check look_quorum(struct step_ctx *ctx)
     } else if (reply.body.length == 0) {
         text_copy(ctx->text, sizeof(ctx->text), reply.text);
     } else {
-        checked = is_said(&reply) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        checked = has_leader_reply(&reply) ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  checked == STEP_CHECK_YES ? HEARD : "the meta group has no leader with a quorum");
+                  checked == STEP_CHECK_YES ? HAS_QUORUM_TEXT
+                                            : "the meta group has no leader with a quorum");
     }
     api_reply_end(&reply);
     return checked;
 }
 
-static enum fs_status make_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t until_ns = clock_mono_ns() + FORGOTTEN_NS;
@@ -127,7 +129,7 @@ static enum fs_status make_rescue(struct step_ctx *ctx, struct api_reply *reply,
         if (is_over) {
             return status;
         }
-        if (look_quorum(ctx) == STEP_CHECK_YES) { /* all by itself */
+        if (check_quorum(ctx) == STEP_CHECK_YES) { /* recovered without a rescue */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
@@ -136,26 +138,28 @@ static enum fs_status make_rescue(struct step_ctx *ctx, struct api_reply *reply,
 }
 
 const struct step_ops step_ops_rescue = {
-    .check = look_quorum,
-    .execute = make_rescue,
+    .check = check_quorum,
+    .execute = execute_rescue,
     .timeout_ns = 20 * NS_PER_S,
 };
 
-/* ---- the steps behind it ---- */
+/* ---- for the steps after a rescue ---- */
 
-/* What would be sent now may be in the air when it lapses, and executed much later: wait for its end. */
+/*
+ * Close to the expiry, wait for it: a request in flight at that moment could be applied much later.
+ */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 {
-    const struct timespec pause = {0, (long)AGAIN_NS};
+    const struct timespec pause = {0, (long)POLL_NS};
     int64_t end_ns = rescued_ns + RESCUED_NS;
     bool is_near = rescued_ns != 0 && clock_mono_ns() >= end_ns - LAPSE_NS;
     if (rescued_ns != 0 && !is_near && !is_unsure) {
         return false;
     }
-    enum step_check checked = look_quorum(ctx);
+    enum step_check checked = check_quorum(ctx);
     while (is_near && checked != STEP_CHECK_NO && clock_mono_ns() < end_ns + LAPSE_NS) {
         (void)nanosleep(&pause, NULL);
-        checked = look_quorum(ctx);
+        checked = check_quorum(ctx);
     }
     return checked == STEP_CHECK_NO;
 }
@@ -176,7 +180,7 @@ int64_t step_rescue_again(struct step_ctx *ctx)
     strbuf_init(&body, alloc_heap());
     if (step_fill(ctx, &body, NULL) == ST_OK) {
         ctx->body = body.text;
-        (void)make_rescue(ctx, &reply, NULL);
+        (void)execute_rescue(ctx, &reply, NULL);
         api_reply_end(&reply);
     }
     strbuf_destroy(&body);

@@ -1,14 +1,14 @@
 /*
- * step_restore.c - below 2.12 a mirror becomes a stream by being deleted and restored.
+ * step_restore.c - below 2.12, promote a mirror by deleting it and restoring its snapshot.
  *
- * Why:   between the two the region has no copy but the one on this disk.
- * How:   DELETE and RESTORE each leave right behind a write of the meta group that changes nothing
- *        and was acknowledged. A restore that broke off is dropped by its server after 5 s without a
- *        part, but in a cluster the name stays taken for ever: by nothing, or by an empty stream that
- *        its replicas make some seconds later (seen on 2.9.10 and 2.11.17). It is deleted.
- * Rules: nothing is deleted whose snapshot was not read back whole; the restore is only ended, which
- *        makes the stream, when all that was sent has the hash of the journal. What a restore left is
- *        deleted only where nobody can have written to it: it has the subject of a restored stream.
+ * Why:   between DELETE and RESTORE, the snapshot on this disk is the region's only copy.
+ * How:   each of the two directly follows an acknowledged no-op write of the meta group. A server
+ *        drops a restore after 5 s without a chunk, but in a cluster the name stays taken
+ *        permanently: by no stream, or by an empty one that its replicas create seconds later (seen
+ *        on 2.9.10 and 2.11.17). That leftover is deleted.
+ * Rules: a stream is deleted only after its snapshot was read back intact. A restore is completed
+ *        only if the bytes sent match the journal's hash. A leftover is deleted only if no client
+ *        can have written to it, because it has a restored stream's placeholder subject.
  * See:   step_snapshot.c; docs/OPERATIONS.md "Snapshots"
  */
 #include <inttypes.h>
@@ -27,17 +27,17 @@
 #include "step_snapshot.h"
 
 #define NAME_TAKEN 10130
-#define FLYING_MOST 8                 /* parts that wait for their acknowledgement */
-#define PART_WAIT_NS (4 * NS_PER_S)   /* the server drops the restore after 5 s */
-#define AGAIN_NS (500 * NS_PER_MS)    /* between two tries */
-#define TRIED_NS (45 * NS_PER_S)      /* no try begins later than that */
-#define DROPPED_NS (10 * NS_PER_S)    /* a restore that nobody goes on with is over by then, */
-#define STORED_BYTES_PER_S 20000000   /* or had all its parts, and is being written */
-#define BEGIN_WAIT_NS (10 * NS_PER_S) /* a group of servers has to form first */
-#define END_WAIT_NS (60 * NS_PER_S)   /* and more for big ones: */
+#define IN_FLIGHT_MOST 8            /* unacknowledged chunks */
+#define PART_WAIT_NS (4 * NS_PER_S) /* the server drops the restore after 5 s */
+#define RETRY_NS (500 * NS_PER_MS)
+#define RETRY_MOST_NS (45 * NS_PER_S) /* no attempt starts after this */
+#define DROPPED_NS (10 * NS_PER_S)    /* by then a server has dropped an abandoned restore */
+#define STORED_BYTES_PER_S 20000000   /* assumed disk speed, if it had all chunks */
+#define BEGIN_WAIT_NS (10 * NS_PER_S) /* the stream's Raft group has to form first */
+#define END_WAIT_NS (60 * NS_PER_S)   /* plus the size divided by BYTES_PER_S */
 #define BYTES_PER_S 5000000
 
-/* ---- what both need ---- */
+/* ---- the quorum proof ---- */
 
 static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -63,7 +63,7 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
     right.step = proof->id;
     status = status == ST_OK ? api_change(ctx->api, &right, &request, reply, err) : status;
     if (status == ST_OK && reply->outcome != OUTCOME_OK) {
-        reply->is_unsent = true; /* of what was to follow */
+        reply->is_unsent = true; /* the request after the proof is not sent */
         reply->outcome = OUTCOME_REFUSED;
         (void)err_set(err, ST_REFUSED, "%s", reply->text);
         (void)snprintf(
@@ -90,7 +90,7 @@ enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct 
 
 /* ---- DELETE ---- */
 
-static enum step_check look_deleted(struct step_ctx *ctx)
+static enum step_check check_deleted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
@@ -119,7 +119,7 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
 
 /* ---- RESTORE ---- */
 
-/* One acknowledgement; what is no empty one is an error in words or JSON. */
+/* Wait for one chunk's ack. A non-empty ack is an error, as text or JSON. */
 static enum fs_status take_answer(struct bulk *bulk, struct err *err)
 {
     struct nats_event *part = NULL;
@@ -139,7 +139,7 @@ static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
                                  struct err *err)
 {
     struct snapshot_file *file = NULL;
-    size_t flying = 0;
+    size_t in_flight = 0;
     char *room = malloc(SNAPSHOT_READ_BYTES);
     enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                          : snapshot_file_open(&file, note->path, err);
@@ -151,13 +151,13 @@ static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
             break;
         }
         status = bulk_send(bulk, &ctx->right, subject, room, count, err);
-        flying++;
-        if (status == ST_OK && flying == FLYING_MOST) {
+        in_flight++;
+        if (status == ST_OK && in_flight == IN_FLIGHT_MOST) {
             status = take_answer(bulk, err);
-            flying--;
+            in_flight--;
         }
     }
-    for (; status == ST_OK && flying > 0; flying--) {
+    for (; status == ST_OK && in_flight > 0; in_flight--) {
         status = take_answer(bulk, err);
     }
     status = status == ST_OK ? snapshot_file_check(file, note->hash, err) : status;
@@ -166,26 +166,26 @@ static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
     return status;
 }
 
-/* Where the parts go; false when the answer names no place. */
-static bool read_place(const struct api_reply *reply, char out[NATS_SUBJECT_BYTES])
+/* The subject to send the chunks to. False if the reply names none. */
+static bool read_chunk_subject(const struct api_reply *reply, char out[NATS_SUBJECT_BYTES])
 {
     return json_get_text(json_span_buf(&reply->body), "deliver_subject", out, NATS_SUBJECT_BYTES) &&
            out[0] != '\0';
 }
 
-/* One try. is_again: nothing came of it, and another one may. */
+/* One restore attempt. *is_again is set if it failed in a way that a retry may fix. */
 static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *note,
                               struct api_reply *reply, bool *is_again, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    char place[NATS_SUBJECT_BYTES];
+    char chunk_subject[NATS_SUBJECT_BYTES];
     struct bulk *bulk = NULL;
     const struct api_request begin = {.region = step->region,
                                       .subject = step->subject,
                                       .body = ctx->body,
                                       .wait_ns = BEGIN_WAIT_NS};
     const struct api_request end = {.region = step->region,
-                                    .subject = place,
+                                    .subject = chunk_subject,
                                     .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
     *is_again = false;
     enum fs_status status = bulk_open_writer(ctx->api, step->region, 1, &bulk, err);
@@ -198,8 +198,8 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     }
     ctx->was_sent = true;
     status =
-        read_place(reply, place)
-            ? send_parts(ctx, bulk, note, place, err)
+        read_chunk_subject(reply, chunk_subject)
+            ? send_parts(ctx, bulk, note, chunk_subject, err)
             : err_set(err, ST_CORRUPT, "the server returned no subject to send the snapshot to");
     *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
     if (status == ST_OK) {
@@ -209,8 +209,8 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     return status;
 }
 
-/* Does the name belong to what a restore left behind, and to nothing else? */
-static bool is_left(struct step_ctx *ctx)
+/* True if the name is held only by the leftover of an aborted restore. */
+static bool is_leftover(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
@@ -222,9 +222,9 @@ static bool is_left(struct step_ctx *ctx)
     return is_it;
 }
 
-/* Free the name: all that could be in it is in the snapshot, too. */
-static enum fs_status clear(struct step_ctx *ctx, const struct snapshot_note *note,
-                            struct api_reply *reply, struct err *err)
+/* Delete the leftover to free the name. Anything in it is also in the snapshot. */
+static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapshot_note *note,
+                                      struct api_reply *reply, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", ctx->step->stream);
@@ -244,7 +244,7 @@ int64_t restore_dropped_ns(int64_t bytes)
 static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     struct snapshot_note note;
     bool is_again = true;
     enum fs_status status = snapshot_find(ctx, &note, err);
@@ -252,7 +252,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         return status;
     }
     int64_t dropped_ns = restore_dropped_ns(note.bytes);
-    int64_t until_ns = clock_mono_ns() + TRIED_NS + dropped_ns;
+    int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS + dropped_ns;
     int64_t free_ns = clock_mono_ns() + dropped_ns;
     while (is_again) {
         is_again = false;
@@ -266,23 +266,24 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         bool is_taken = reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
         (void)nanosleep(&pause, NULL);
-        if (step_check_promoted(ctx) == STEP_CHECK_YES) { /* by an earlier process */
+        if (step_check_promoted(ctx) == STEP_CHECK_YES) { /* restored by an earlier process */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
-        if (is_taken && clock_mono_ns() >= free_ns && is_left(ctx)) {
-            (void)clear(ctx, &note, reply, NULL);
+        if (is_taken && clock_mono_ns() >= free_ns && is_leftover(ctx)) {
+            (void)delete_leftover(ctx, &note, reply, NULL);
         }
     }
     return status;
 }
 
-/* With the config that the mirror had right before it was deleted. */
+/* Render the restore with the config that the mirror had right before it was deleted. */
 static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const char *fresh = step_value(ctx, STEP_CONFIG);
     struct strbuf body, config;
-    /* Before the mirror was deleted; or a reclaimed stream, which gets its origin's. */
+    /* Use the planned config if the mirror is not deleted yet, or for a reclaimed stream, which
+     * gets its origin's. */
     if (fresh == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         return step_fill(ctx, out, err);
     }
@@ -308,7 +309,7 @@ static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, str
 const struct step_ops step_ops_prove = {.execute = step_prove, .render = step_fill_later};
 
 const struct step_ops step_ops_delete = {
-    .check = look_deleted,
+    .check = check_deleted,
     .execute = execute_delete,
     .timeout_ns = 20 * NS_PER_S,
 };

@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
-static enum step_check look_setup(struct step_ctx *ctx)
+static enum step_check check_setup(struct step_ctx *ctx)
 {
     struct own_stream_report reports[OWN_STREAM_COUNT];
     const struct own_streams_options options = {
@@ -36,4 +36,4 @@ static enum step_check look_setup(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-const struct step_ops step_ops_setup = {.check = look_setup};
+const struct step_ops step_ops_setup = {.check = check_setup};

@@ -1,11 +1,11 @@
 /*
- * step_snapshot.c - a mirror's snapshot onto this disk: whole, counted, hashed, and kept.
+ * step_snapshot.c - SNAPSHOT: save a stream to this disk, and verify that the file is complete.
  *
- * How:   the server sends parts, each with its size and number in the subject that acknowledges it,
- *        and an empty one at the end. The mirror is read before and after: what it holds must be what
- *        the snapshot says.
- *        A server that fails on the way says so in the archive alone (snapshot_content.h).
- * Rules: the journal gets its hash only when the disk has all of it. Nothing here removes a snapshot.
+ * How:   the server sends chunks, each with its size and number in its ack subject, and an empty
+ *        one at the end. Afterwards the stream's state must still match the snapshot's. A server
+ *        that fails midway reports that only inside the archive (snapshot_content.h).
+ * Rules: the hash is journaled only after the whole file is on disk. Nothing here removes a
+ *        snapshot.
  * See:   bulk.h; snapshot_file.h; docs/OPERATIONS.md "Snapshots"
  */
 #include "step_snapshot.h"
@@ -29,10 +29,10 @@
 
 #define PART_WAIT_NS (15 * INT64_C(1000000000)) /* a server reads its disk first */
 #define STATUS_END 204
-#define ROOM_TIMES 2
+#define FREE_SPACE_FACTOR 2
 #define NAME_END_BYTES 28 /* one more "%XX", a hash, ".tar.s2" and the NUL */
 
-/* ---- what the journal says of it ---- */
+/* ---- the journal's record ---- */
 
 static void find_host(char out[SNAPSHOT_WORD_BYTES])
 {
@@ -41,7 +41,7 @@ static void find_host(char out[SNAPSHOT_WORD_BYTES])
     (void)text_clean(out, SNAPSHOT_WORD_BYTES, host, strlen(host));
 }
 
-/* RUN/STEP.tar.s2 beside RUN.jsonl. A step's id may hold what no file's name may. */
+/* The journal RUN.jsonl has the folder RUN/. */
 void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_MAX])
 {
     const char *journal = journal_path(ctx->right.journal);
@@ -106,7 +106,7 @@ enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err
     return status;
 }
 
-static enum step_check look_snapshot(struct step_ctx *ctx)
+static enum step_check check_snapshot(struct step_ctx *ctx)
 {
     struct snapshot_note note = {0};
     struct err err = {0};
@@ -123,7 +123,8 @@ static enum step_check look_snapshot(struct step_ctx *ctx)
 
 /* ---- taking it ---- */
 
-/* "$JS.SNAPSHOT.ACK.STREAM.ID.SIZE.NUMBER" of a part; the last one may have none. */
+/* Check a chunk's size and number against its ack subject,
+ * "$JS.SNAPSHOT.ACK.STREAM.ID.SIZE.NUMBER". The last chunk may have no ack subject. */
 static bool is_next(const struct nats_event *part, uint64_t number)
 {
     const char *last = strrchr(part->reply, '.');
@@ -173,9 +174,9 @@ static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, 
     return status;
 }
 
-/* Ask for it; the reply's state is kept. */
-static enum fs_status ask(const struct step_ctx *ctx, struct bulk *bulk, struct api_reply *reply,
-                          struct err *err)
+/* Request the snapshot. The reply has the stream's state. */
+static enum fs_status request_snapshot(const struct step_ctx *ctx, struct bulk *bulk,
+                                       struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct strbuf inbox, body;
@@ -196,7 +197,7 @@ static enum fs_status ask(const struct step_ctx *ctx, struct bulk *bulk, struct 
     return status;
 }
 
-/* Sequences of deleted messages may be a long list, and nobody asks for them. */
+/* Copy the reply's state without its lists, which may be long and are never used. */
 static enum fs_status short_state(const struct api_reply *reply, struct strbuf *out,
                                   struct err *err)
 {
@@ -206,8 +207,9 @@ static enum fs_status short_state(const struct api_reply *reply, struct strbuf *
                             : err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
 }
 
-static enum fs_status keep(struct step_ctx *ctx, struct snapshot_file *file, const char *name,
-                           const char *state, uint64_t parts, struct err *err)
+static enum fs_status record_snapshot(struct step_ctx *ctx, struct snapshot_file *file,
+                                      const char *name, const char *state, uint64_t parts,
+                                      struct err *err)
 {
     char hash[SNAPSHOT_HASH_BYTES];
     char host[SNAPSHOT_WORD_BYTES];
@@ -233,9 +235,9 @@ static enum fs_status keep(struct step_ctx *ctx, struct snapshot_file *file, con
     return status;
 }
 
-/* Behind the answer: its parts, then the mirror once more. */
-static enum fs_status take(struct step_ctx *ctx, struct bulk *bulk, const struct api_reply *reply,
-                           struct err *err)
+/* After the reply: receive the chunks, recheck the stream's state, and journal the snapshot. */
+static enum fs_status receive_snapshot(struct step_ctx *ctx, struct bulk *bulk,
+                                       const struct api_reply *reply, struct err *err)
 {
     char name[SNAPSHOT_FILE_BYTES];
     char path[PATH_MAX];
@@ -251,19 +253,20 @@ static enum fs_status take(struct step_ctx *ctx, struct bulk *bulk, const struct
         status = err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
     }
     if (status == ST_OK) {
-        status = snapshot_file_make(&file, path, (int64_t)(ROOM_TIMES * held.bytes), err);
+        status = snapshot_file_make(&file, path, (int64_t)(FREE_SPACE_FACTOR * held.bytes), err);
     }
     status = status == ST_OK ? take_parts(bulk, file, &parts, err) : status;
     status = status == ST_OK ? snapshot_compare(ctx, state.text, err) : status;
-    status = status == ST_OK ? keep(ctx, file, name, state.text, parts, err) : status;
+    status = status == ST_OK ? record_snapshot(ctx, file, name, state.text, parts, err) : status;
     snapshot_file_close(file);
     strbuf_destroy(&state);
     return status;
 }
 
 /*
- * Is what it holds now in the snapshot? Old ones may have been dropped since: by age, and with a TTL any. Behind a
- * fence a server's own writing goes on; from an origin that is thought dead it is a sign of life.
+ * True if the snapshot has everything that the stream holds now. Messages may have expired since:
+ * the oldest by age, or any by TTL. New server-generated messages are fine after a fence; without
+ * one, any new message shows that the supposedly dead origin is alive.
  */
 static bool is_saved(struct step_ctx *ctx, struct json_span config, const struct stream_state *then,
                      const struct stream_state *now)
@@ -315,13 +318,13 @@ static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *repl
 {
     struct bulk *bulk = NULL;
     enum fs_status status = bulk_open(ctx->api, ctx->step->region, &bulk, err);
-    status = status == ST_OK ? ask(ctx, bulk, reply, err) : status;
+    status = status == ST_OK ? request_snapshot(ctx, bulk, reply, err) : status;
     bool may_follow = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
-        status = take(ctx, bulk, reply, err);
+        status = receive_snapshot(ctx, bulk, reply, err);
         may_follow = status != ST_OK;
     } else if (status == ST_OK) {
-        reply->outcome = OUTCOME_REFUSED; /* nothing changed, whatever came of it */
+        reply->outcome = OUTCOME_REFUSED; /* a snapshot changes nothing, so it is never UNKNOWN */
     }
     if (may_follow) {
         bulk_retire_inbox(bulk);
@@ -331,7 +334,7 @@ static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *repl
 }
 
 const struct step_ops step_ops_snapshot = {
-    .check = look_snapshot,
+    .check = check_snapshot,
     .execute = take_snapshot,
     .render = step_fill_later,
     .timeout_ns = NS_PER_S,

@@ -1,12 +1,13 @@
 /*
- * step_source.c - a stream that copied a mirror: whether it has all, and where consumers go on in it.
+ * step_source.c - SOURCE: check that a stream has copied a mirror, and map consumer positions into
+ * it.
  *
- * Why:   it numbers all messages anew. Each copy says in a header which number it had:
+ * Why:   a sourcing stream renumbers its messages. Each copy has its old sequence in a header:
  *        `Nats-Stream-Source: MIRROR 4711 ...`.
- * How:   copies stand in the order of their old numbers, so that a search by halves finds the first
- *        one behind what a consumer had acknowledged.
- * Rules: the search ends at the last copy that was there before the stream took writes. A message that
- *        says nothing of where it came from stops it: nothing is guessed.
+ * How:   copies are in the order of their old sequences, so a binary search finds the first one
+ *        after a consumer's ack floor.
+ * Rules: the search ends at the last copy from before the stream accepted writes. A message without
+ *        that header fails the search; nothing is guessed.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Plans"
  */
 #include <inttypes.h>
@@ -23,7 +24,7 @@
 
 /* ---- the copy ---- */
 
-static enum step_check look_copied(struct step_ctx *ctx)
+static enum step_check check_copied(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state copy = {0}, mirror = {0};
@@ -50,7 +51,7 @@ static enum step_check look_copied(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-/* ---- where a consumer goes on ---- */
+/* ---- consumer positions ---- */
 
 static int value_of_digit(char c)
 {
@@ -59,7 +60,7 @@ static int value_of_digit(char c)
     return at != NULL ? (int)(at - digits) : -1;
 }
 
-/* Base64 up to its end or the first strange character; what does not fit is left out. */
+/* Decode base64 up to the first other character. The output is truncated to fit. */
 static void decode(const char *text, size_t length, char *out, size_t out_bytes)
 {
     unsigned bits = 0;
@@ -83,7 +84,7 @@ uint64_t step_source_of(const char *headers, size_t length)
     uint64_t number = 0;
     decode(headers, length, text, sizeof(text));
     for (const char *at = strstr(text, HEADER); at != NULL; at = strstr(at + 1, HEADER)) {
-        last = at + strlen(HEADER); /* the newest stands last: it may have been copied before */
+        last = at + strlen(HEADER); /* use the last: the message may have been sourced before */
     }
     last = last != NULL ? strpbrk(last, " \r\n") : NULL;
     if (last == NULL || *last != ' ') {
@@ -94,10 +95,10 @@ uint64_t step_source_of(const char *headers, size_t length)
 }
 
 struct copied {
-    uint64_t seq, source; /* its number now, and then */
+    uint64_t seq, source; /* its new and its old sequence */
 };
 
-/* The first message from a number on; seq 0: none is there. */
+/* The first message at or after `from`; out->seq is 0 if there is none. */
 static enum fs_status find_next(struct step_ctx *ctx, uint64_t from, struct copied *out,
                                 struct err *err)
 {
@@ -146,4 +147,4 @@ enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out
     return ST_OK;
 }
 
-const struct step_ops step_ops_source = {.check = look_copied, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_source = {.check = check_copied, .timeout_ns = 20 * NS_PER_S};

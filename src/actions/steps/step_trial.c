@@ -21,9 +21,9 @@
 #include "farshore/core/move.h"
 #include "step.h"
 
-#define AGAIN_NS (250 * NS_PER_MS)
-#define LIMIT_NS (5 * NS_PER_S)     /* the trials of other streams release their reservations */
-#define NO_PEERS_NS (30 * NS_PER_S) /* a new meta leader has heard from every server */
+#define RETRY_NS (250 * NS_PER_MS)
+#define LIMIT_NS (5 * NS_PER_S)     /* for other streams' trials to release reservations */
+#define NO_PEERS_NS (30 * NS_PER_S) /* for a new meta leader to learn of every server */
 #define ANSWER_NS (10 * NS_PER_S)
 #define REPEATS 2 /* after a request without a response */
 #define TOO_MANY_STREAMS 10027
@@ -32,11 +32,11 @@ struct trial {
     struct step_ctx *ctx;
     char name[STREAM_NAME_BYTES];
     int64_t replicas, bytes;
-    int64_t freed_bytes; /* reservation of the origin's that its deletion frees for each replica */
-    int64_t reduced_bytes; /* that it reserves instead of its size; 0: its size */
+    int64_t freed_bytes;   /* per replica: the reservation that deleting the origin frees */
+    int64_t reduced_bytes; /* a smaller max_bytes that was accepted; 0 if none was needed */
     bool frees_stream;     /* the origin counts against the same limits as its replacement */
     bool exists;           /* the servers have confirmed its creation */
-    bool is_computed; /* only the origin's own reservation kept the servers from accepting it */
+    bool is_computed; /* refused only because of the origin's own reservation, so it will fit */
     struct api_reply *reply;
     struct err *err;
 };
@@ -96,7 +96,8 @@ static enum fs_status send_config(const struct trial *trial, const char *verb,
 static enum fs_status try_once(struct trial *trial, const char *verb, struct json_span config,
                                bool is_sized)
 {
-    /* After a smaller reservation, an update to the full one would be judged by the meta leader's store. */
+    /* Keep the smaller reservation: an update that raises max_bytes must fit into the meta leader's
+     * store. */
     if (trial->reduced_bytes > 0 && strcmp(verb, "UPDATE") == 0) {
         return send_config(trial, verb, config, trial->reduced_bytes);
     }
@@ -116,11 +117,12 @@ static enum fs_status try_once(struct trial *trial, const char *verb, struct jso
     return status;
 }
 
-/* stage: for people. ST_OK: the servers accepted it, or is_computed. */
+/* stage names the config in the error message. ST_OK: the servers accepted it, or is_computed is
+ * set. */
 static enum fs_status try_config(struct trial *trial, const char *verb, const char *member,
                                  const char *stage)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     const struct api_reply *reply = trial->reply;
     struct json_span config = json_get(json_span_text(trial->ctx->body), member);
     for (int64_t begun_ns = clock_mono_ns();; (void)nanosleep(&pause, NULL)) {
@@ -129,7 +131,7 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
         if (status != ST_OK || reply->outcome == OUTCOME_OK || trial->is_computed) {
             return status;
         }
-        /* Before 2.12 a meta leader answers before it has applied the request that came before. */
+        /* Before 2.12, a meta leader may reply before it has applied the previous request. */
         bool is_early = reply->code == API_NO_STREAM || reply->code == API_NAME_IN_USE;
         int64_t wait_ns = reply->code == API_NO_PEERS || is_early ? NO_PEERS_NS
                           : step_is_over_limit(reply)             ? LIMIT_NS
@@ -141,10 +143,10 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
     }
 }
 
-/* Also what an interrupted run has left. */
+/* Delete the trial stream, including one that an interrupted run left. */
 static enum fs_status delete_stream(struct trial *trial)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     const struct api_reply *reply = trial->reply;
     if (!trial->exists &&
         step_query_stream(trial->ctx, trial->name, trial->reply) == STEP_CHECK_NO &&
@@ -212,7 +214,8 @@ static enum fs_status prove(struct trial *trial)
     return status;
 }
 
-/* The origin stays, so the promoted mirror is the stream for now. */
+/* The trial failed, so the origin is kept. Create its consumers on the promoted mirror, which
+ * serves for now. */
 static enum fs_status fall_back(struct step_ctx *ctx, const struct err *cause, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -239,8 +242,7 @@ static enum fs_status execute_trial(struct step_ctx *ctx, struct api_reply *repl
                           .err = &cause};
     move_trial_name(step->stream, trial.name);
     enum fs_status status = prove(&trial);
-    for (int again = 0; status == ST_TIMEOUT && again < REPEATS;
-         again++) { /* it changes nothing that lasts */
+    for (int again = 0; status == ST_TIMEOUT && again < REPEATS; again++) { /* safe to repeat */
         err_reset(&cause);
         status = prove(&trial);
     }

@@ -1,8 +1,8 @@
 /*
- * step_values.c - what steps read on their way, and templates that are filled with it.
+ * step_values.c - the values that steps record, and the templates that are filled with them.
  *
- * Rules: a value is its stream's alone: a plan of many streams has many snapshots, and each of them
- *        a {state}. What was read last counts.
+ * Rules: a value belongs to one stream: in a plan with many snapshots, each stream has its own
+ *        {state}. The latest value of a name wins.
  * See:   step.h; core/plan_step.h
  */
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 
 struct step_value {
     struct step_value *next;
-    const struct plan_step *step; /* that read it */
+    const struct plan_step *step; /* that recorded it */
     char *json;
     char name[];
 };
@@ -97,7 +97,7 @@ enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *e
     size_t count = 0;
     for (const struct step_value *value = *ctx->values; value != NULL && count < VALUES_MOST;
          value = value->next) {
-        if (is_of(value, step)) { /* newer ones come first, and the first counts */
+        if (is_of(value, step)) { /* the list is newest first, and the first match wins */
             more[count++] = (struct plan_value){value->name, value->json};
         }
     }

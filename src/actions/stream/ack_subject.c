@@ -1,8 +1,8 @@
 /*
- * ack_subject.c - "$JS.ACK.STREAM.CONSUMER.DELIVERED.SEQ.CONSUMED.TIME.PENDING" in numbers.
+ * ack_subject.c - parse "$JS.ACK.STREAM.CONSUMER.DELIVERED.SEQ.CONSUMED.TIME.PENDING".
  *
- * Facts: servers may put a domain and an account's hash behind ACK, and then one more token at the
- *        end; so a subject of 9 tokens is the short form, and one of 11 or more the long one.
+ * Facts: servers may insert a domain and an account hash after ACK, and then add a token at the
+ *        end. The short form has 9 tokens, and the long form 11 or more.
  * See:   stream_reader.c; tests/fuzz/fuzz_actions_ack_subject.c
  */
 #include "ack_subject.h"
@@ -15,7 +15,7 @@
 #define TOKENS_MOST 16
 #define SHORT_TOKENS 9
 #define LONG_TOKENS 11
-#define SHORT_SEQ 5 /* where the numbers begin */
+#define SHORT_SEQ 5 /* index of the SEQ token */
 #define LONG_SEQ 7
 
 struct token {

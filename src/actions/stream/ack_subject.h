@@ -1,5 +1,5 @@
 /*
- * ack_subject.h - what a consumer's message says of itself in the subject that would acknowledge it.
+ * ack_subject.h - the metadata in the ack subject of a delivered message.
  */
 #ifndef FARSHORE_ACTIONS_ACK_SUBJECT_H
 #define FARSHORE_ACTIONS_ACK_SUBJECT_H
@@ -9,15 +9,15 @@
 #include <stdint.h>
 
 struct ack_subject {
-    const char *consumer; /* in the subject, so many bytes */
+    const char *consumer; /* points into the subject; not NUL-terminated */
     size_t consumer_bytes;
-    uint64_t seq;      /* in its stream */
-    uint64_t consumed; /* its number among those of this consumer, from 1 */
+    uint64_t seq;      /* stream sequence */
+    uint64_t consumed; /* consumer sequence, from 1 */
     int64_t at_ns;     /* UTC, when the stream stored it */
-    uint64_t pending;  /* that come behind it */
+    uint64_t pending;  /* messages pending after this one */
 };
 
-/* False: it is no such subject. */
+/* False if it is not an ack subject. */
 bool ack_subject_read(const char *subject, struct ack_subject *out);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * bucket.c - buckets by their subjects; others by how few messages they keep of one.
+ * bucket.c - recognise a bucket by its subjects, or by a small per-subject limit.
  *
- * See: bucket.h; docs/OPERATIONS.md "Reconcile"
+ * See:   bucket.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "bucket.h"
 
@@ -10,7 +10,7 @@
 
 #include "farshore/core/json_decode.h"
 
-#define HISTORY_MOST 64 /* of a key: clients make no bucket with more */
+#define HISTORY_MOST 64 /* the largest KV history that clients allow */
 
 static bool begins_with(const char *config, size_t length, const char *subjects)
 {

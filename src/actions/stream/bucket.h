@@ -1,8 +1,8 @@
 /*
- * bucket.h - does a stream hold values, or events?
+ * bucket.h - does a stream hold values (a bucket) or events (a log)?
  *
- * A bucket's clients read the last message of a subject: an old one behind it would be the value. A log may
- * have a limit for each subject, too, and still wants all of them.
+ * A bucket's clients read the last message of a subject, so appending an old message would change
+ * the value. A log may also have a per-subject limit, but still needs every message.
  */
 #ifndef FARSHORE_ACTIONS_BUCKET_H
 #define FARSHORE_ACTIONS_BUCKET_H
@@ -10,9 +10,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* config: a stream's, as servers tell it. */
+/* config is a stream config in JSON. */
 bool config_is_bucket(const char *config, size_t length);
-/* Of an object store. */
+/* True for an object store. */
 bool config_is_objects(const char *config, size_t length);
 
 #endif

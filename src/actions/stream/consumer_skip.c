@@ -1,7 +1,8 @@
 /*
  * consumer_skip.c - move a pull consumer forward by fetching its messages and acknowledging them.
  *
- * Rules: one pull request at a time, for no more than are left: what is fetched counts as delivered.
+ * Rules: send one pull request at a time, and never for more messages than remain, because a
+ *        fetched message counts as delivered.
  * See:   consumer_skip.h
  */
 #include "consumer_skip.h"
@@ -18,8 +19,8 @@
 #include "farshore/base/duration.h"
 
 #define BATCH 500
-#define QUIET_NS (10 * NS_PER_S) /* longer than an election of its leader */
-#define MOST_NS (120 * NS_PER_S) /* its clients wait meanwhile */
+#define QUIET_NS (10 * NS_PER_S) /* longer than a consumer leader election */
+#define MOST_NS (120 * NS_PER_S) /* overall limit, as the consumer's clients are waiting */
 
 static bool is_of(const struct consumer_skip *skip, const struct ack_subject *ack)
 {

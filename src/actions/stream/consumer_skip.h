@@ -14,8 +14,8 @@
 
 struct consumer_skip {
     const char *region, *stream, *consumer;
-    uint64_t count;     /* of its next messages */
-    uint64_t last_seq;  /* none of them should be later; a later one is never acknowledged */
+    uint64_t count;     /* messages to skip */
+    uint64_t last_seq;  /* a message after this sequence is never acknowledged */
     uint64_t max_batch; /* of its config; 0 no limit */
     bool needs_acks;
 };

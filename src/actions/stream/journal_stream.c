@@ -1,8 +1,8 @@
 /*
  * journal_stream.c - see journal_stream.h.
  *
- * Facts: STREAM.MSG.GET is answered by the stream's leader, so it is never behind, but it needs a meta
- *        leader. A direct get needs none, and is answered by any replica.
+ * Facts: the stream's leader answers STREAM.MSG.GET, so the reply is never stale, but it needs a
+ *        meta leader. A direct get needs none, and any replica may answer it.
  */
 #include "journal_stream.h"
 

@@ -15,14 +15,14 @@
 
 #define SUBJECT_BYTES 320
 #define PAUSE_NS (50 * NS_PER_MS)
-#define SETTLE_NS (700 * NS_PER_MS) /* what arrives this long after an election proves the link */
+#define SETTLE_NS (700 * NS_PER_MS) /* contact this long after an election proves the link */
 #define SILENT_NS (3 * NS_PER_S)
 #define MOST_NS (30 * NS_PER_S)
 
 struct link {
     bool is_elected;    /* it has several replicas, and a leader */
-    bool is_current;    /* each of them could take over */
-    int64_t contact_ns; /* monotonic, at the earliest; 0 never */
+    bool is_current;    /* every replica is current */
+    int64_t contact_ns; /* lower bound of its last contact; monotonic, 0 never */
 };
 
 static struct link read_link(struct api *api, const char *region, const char *mirror)

@@ -1,15 +1,16 @@
 /*
- * s2_block.c - literals, and copies of what came before.
+ * s2_block.c - decode S2's literals and back-references.
  *
- * Facts: two bits say what a code is; the other six its length, or where that stands. A copy that names no
- *        distance repeats the last one's: that is what S2 has and Snappy has not.
+ * Facts: a code's low two bits are its type; the other six hold its length, or the size of a length
+ *        field. A copy with distance 0 repeats the previous distance, which is S2's extension to
+ *        Snappy.
  * See:   snapshot_content.c; tests/fuzz/fuzz_actions_snapshot_content.c
  */
 #include "s2_block.h"
 
 #include <string.h>
 
-struct decoding {
+struct decoder {
     const uint8_t *in;
     size_t at, length;
     uint8_t *out;
@@ -17,66 +18,66 @@ struct decoding {
     size_t distance; /* of the last copy */
 };
 
-/* The next bytes as a number, the lowest first. */
-static bool take_number(struct decoding *decoding, size_t bytes, size_t *out)
+/* Read a little-endian number of this many bytes. */
+static bool take_number(struct decoder *decoder, size_t bytes, size_t *out)
 {
-    if (decoding->length - decoding->at < bytes) {
+    if (decoder->length - decoder->at < bytes) {
         return false;
     }
     *out = 0;
     for (size_t i = 0; i < bytes; i++) {
-        *out |= (size_t)decoding->in[decoding->at++] << (8 * i);
+        *out |= (size_t)decoder->in[decoder->at++] << (8 * i);
     }
     return true;
 }
 
-static bool put_literal(struct decoding *decoding, unsigned code)
+static bool put_literal(struct decoder *decoder, unsigned code)
 {
     size_t length = code;
-    if (code >= 60 && !take_number(decoding, code - 59, &length)) {
+    if (code >= 60 && !take_number(decoder, code - 59, &length)) {
         return false;
     }
     length++;
-    if (length > decoding->length - decoding->at || length > decoding->most - decoding->done) {
+    if (length > decoder->length - decoder->at || length > decoder->most - decoder->done) {
         return false;
     }
-    memcpy(decoding->out + decoding->done, decoding->in + decoding->at, length);
-    decoding->at += length;
-    decoding->done += length;
+    memcpy(decoder->out + decoder->done, decoder->in + decoder->at, length);
+    decoder->at += length;
+    decoder->done += length;
     return true;
 }
 
-static bool put_copy(struct decoding *decoding, size_t length)
+static bool put_copy(struct decoder *decoder, size_t length)
 {
-    if (decoding->distance == 0 || decoding->distance > decoding->done ||
-        length > decoding->most - decoding->done) {
+    if (decoder->distance == 0 || decoder->distance > decoder->done ||
+        length > decoder->most - decoder->done) {
         return false;
     }
-    uint8_t *to = decoding->out + decoding->done;
-    for (size_t i = 0; i < length; i++) { /* it may overlap itself */
-        to[i] = to[i - decoding->distance];
+    uint8_t *to = decoder->out + decoder->done;
+    for (size_t i = 0; i < length; i++) { /* source and target may overlap */
+        to[i] = to[i - decoder->distance];
     }
-    decoding->done += length;
+    decoder->done += length;
     return true;
 }
 
-static bool put_short_copy(struct decoding *decoding, unsigned code)
+static bool put_short_copy(struct decoder *decoder, unsigned code)
 {
     static const size_t beyond[] = {0, 4, 256, 65536};
     size_t distance = 0, length = code & 7, more = 0;
-    if (!take_number(decoding, 1, &distance)) {
+    if (!take_number(decoder, 1, &distance)) {
         return false;
     }
     distance |= (size_t)(code >> 3) << 8;
     if (distance != 0) {
-        decoding->distance = distance;
+        decoder->distance = distance;
     } else if (length > 4) {
         more = length - 4;
-        if (!take_number(decoding, more, &length)) {
+        if (!take_number(decoder, more, &length)) {
             return false;
         }
     }
-    return put_copy(decoding, length + beyond[more] + 4);
+    return put_copy(decoder, length + beyond[more] + 4);
 }
 
 bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_t *begin)
@@ -95,19 +96,19 @@ bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_
 
 bool s2_block_decode(const uint8_t *in, size_t length, uint8_t *out, size_t out_length)
 {
-    struct decoding decoding = {.in = in, .length = length, .out = out, .most = out_length};
+    struct decoder decoder = {.in = in, .length = length, .out = out, .most = out_length};
     bool is_good = true;
-    while (is_good && decoding.at < length) {
-        unsigned kind = in[decoding.at] & 3, code = in[decoding.at] >> 2;
-        decoding.at++;
+    while (is_good && decoder.at < length) {
+        unsigned kind = in[decoder.at] & 3, code = in[decoder.at] >> 2;
+        decoder.at++;
         if (kind == 0) {
-            is_good = put_literal(&decoding, code);
+            is_good = put_literal(&decoder, code);
         } else if (kind == 1) {
-            is_good = put_short_copy(&decoding, code);
+            is_good = put_short_copy(&decoder, code);
         } else {
-            is_good = take_number(&decoding, kind == 2 ? 2 : 4, &decoding.distance) &&
-                      put_copy(&decoding, (size_t)code + 1);
+            is_good = take_number(&decoder, kind == 2 ? 2 : 4, &decoder.distance) &&
+                      put_copy(&decoder, (size_t)code + 1);
         }
     }
-    return is_good && decoding.done == out_length;
+    return is_good && decoder.done == out_length;
 }

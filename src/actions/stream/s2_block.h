@@ -1,5 +1,5 @@
 /*
- * s2_block.h - undo what servers squeeze a snapshot with, block by block.
+ * s2_block.h - decompress one block of S2, the format in which servers send snapshots.
  */
 #ifndef FARSHORE_ACTIONS_S2_BLOCK_H
 #define FARSHORE_ACTIONS_S2_BLOCK_H
@@ -8,12 +8,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define S2_BLOCK_MOST ((size_t)4 << 20) /* of one block, unsqueezed */
+#define S2_BLOCK_MOST ((size_t)4 << 20) /* decompressed size of one block */
 
-/* How long a block will be, and where its codes begin. False: no block says that. */
+/* Read a block's decompressed length and the offset of its first code. False if the header is
+ * invalid. */
 bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_t *begin);
 
-/* From `begin` on. False: it is damaged. */
+/* Decode the codes that follow the header. False if they are corrupt. */
 bool s2_block_decode(const uint8_t *in, size_t length, uint8_t *out, size_t out_length);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * snapshot_content.c - go through a snapshot's files while it comes.
+ * snapshot_content.c - scan a snapshot's archive while it is received.
  *
- * How:   S2 frames of at most 4 MB, in them a tar archive: blocks of 512 bytes, a header before each file, a
- *        block of zeros at the end. Only names and sizes are looked at.
- * Facts: the server's excuse is the file errors.txt, the last one (2.9.10 to 2.14). Archives of 2.15 begin with
- *        "NATSARC1", and say by their last part's status how they ended.
+ * How:   S2 frames of at most 4 MB hold a tar archive: 512-byte blocks, a header before each file,
+ *        and a block of zeros at the end. Only names and sizes are examined.
+ * Facts: from 2.9.10 to 2.14, a server reports a failure in a last file, errors.txt. Archives of
+ *        2.15 begin with "NATSARC1", and report a failure in the status of their last chunk.
  * See:   s2_block.h; step_snapshot.c; tests/unit/actions/stream/test_snapshot_content.c
  */
 #include "snapshot_content.h"
@@ -17,29 +17,29 @@
 #include "s2_block.h"
 
 #define TAR_BLOCK 512
-#define TAR_SIZE 124 /* where it stands in a header, and its bytes */
+#define TAR_SIZE 124 /* offset of the size field in a header */
 #define TAR_SIZE_BYTES 12
 #define TAR_TYPE 156
 #define TAR_MAGIC 257
 #define FRAME_HEAD 4
-#define SUM_BYTES 4 /* before a frame's data */
-#define EXCUSE_BYTES 256
+#define SUM_BYTES 4 /* the checksum before a frame's data */
+#define ERROR_BYTES 256
 
 struct snapshot_content {
     uint8_t head[FRAME_HEAD];
     size_t head_count;
-    uint8_t *frame; /* what came of the present one */
+    uint8_t *frame; /* the bytes of the current frame so far */
     size_t frame_count, frame_length, frame_room;
     uint8_t *block;
     size_t block_room;
 
-    uint8_t file[TAR_BLOCK]; /* the next header, as far as it came */
+    uint8_t file[TAR_BLOCK]; /* the bytes of the next tar header so far */
     size_t file_count;
-    uint64_t left; /* of the present file, with what fills its last block */
-    bool is_other; /* of 2.15 */
-    bool is_over, is_excuse;
-    char excuse[EXCUSE_BYTES];
-    size_t excuse_count;
+    uint64_t left;   /* remaining bytes of the current file, with padding */
+    bool is_natsarc; /* the archive format of 2.15, which is not scanned */
+    bool is_over, is_error_file;
+    char error[ERROR_BYTES];
+    size_t error_count;
 };
 
 struct snapshot_content *snapshot_content_new(void)
@@ -64,7 +64,7 @@ static enum fs_status begin_file(struct snapshot_content *content, struct err *e
     uint64_t size = 0;
     content->file_count = 0;
     if (memcmp(head, "NATSARC1", 8) == 0) {
-        content->is_other = true;
+        content->is_natsarc = true;
         return ST_OK;
     }
     if (head[0] == '\0') {
@@ -79,18 +79,18 @@ static enum fs_status begin_file(struct snapshot_content *content, struct err *e
         size = digit >= '0' && digit <= '7' ? size * 8 + (digit - '0') : size;
     }
     content->left = (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
-    content->is_excuse = strncmp((const char *)head, "errors.txt", 100) == 0 &&
-                         (head[TAR_TYPE] == '0' || head[TAR_TYPE] == '\0');
+    content->is_error_file = strncmp((const char *)head, "errors.txt", 100) == 0 &&
+                             (head[TAR_TYPE] == '0' || head[TAR_TYPE] == '\0');
     return ST_OK;
 }
 
 static void pass_over(struct snapshot_content *content, const uint8_t *bytes, size_t count)
 {
-    size_t room = sizeof(content->excuse) - 1 - content->excuse_count;
-    if (content->is_excuse && room > 0) {
+    size_t room = sizeof(content->error) - 1 - content->error_count;
+    if (content->is_error_file && room > 0) {
         size_t kept = count < room ? count : room;
-        memcpy(content->excuse + content->excuse_count, bytes, kept);
-        content->excuse_count += kept;
+        memcpy(content->error + content->error_count, bytes, kept);
+        content->error_count += kept;
     }
     content->left -= count;
 }
@@ -100,7 +100,7 @@ static enum fs_status take_files(struct snapshot_content *content, const uint8_t
 {
     enum fs_status status = ST_OK;
     for (size_t at = 0;
-         status == ST_OK && at < length && !content->is_over && !content->is_other;) {
+         status == ST_OK && at < length && !content->is_over && !content->is_natsarc;) {
         size_t count = length - at;
         if (content->left > 0) {
             count = count < content->left ? count : (size_t)content->left;
@@ -119,7 +119,7 @@ static enum fs_status take_files(struct snapshot_content *content, const uint8_t
 
 /* ---- frames ---- */
 
-static bool make_room(uint8_t **bytes, size_t *room, size_t length)
+static bool reserve(uint8_t **bytes, size_t *room, size_t length)
 {
     if (length > *room) {
         uint8_t *grown = realloc(*bytes, length);
@@ -139,7 +139,7 @@ static enum fs_status take_block(struct snapshot_content *content, struct err *e
     if (!s2_block_length(codes, count, &length, &begin)) {
         return err_set(err, ST_CORRUPT, "the snapshot is damaged");
     }
-    if (!make_room(&content->block, &content->block_room, length + 1)) {
+    if (!reserve(&content->block, &content->block_room, length + 1)) {
         return err_set(err, ST_NO_MEMORY, "out of memory while reading a snapshot");
     }
     return s2_block_decode(codes + begin, count - begin, content->block, length)
@@ -147,13 +147,13 @@ static enum fs_status take_block(struct snapshot_content *content, struct err *e
                : err_set(err, ST_CORRUPT, "the snapshot is damaged");
 }
 
-/* All of a frame is there. */
+/* Process a frame that is complete. */
 static enum fs_status take_frame(struct snapshot_content *content, struct err *err)
 {
     uint8_t kind = content->head[0];
     content->head_count = 0;
     content->frame_count = 0;
-    if (kind >= 0x80) { /* the begin, or something that may be passed over */
+    if (kind >= 0x80) { /* the stream identifier, or a skippable frame */
         return ST_OK;
     }
     if (kind > 1 || content->frame_length < SUM_BYTES) {
@@ -176,7 +176,7 @@ enum fs_status snapshot_content_put(struct snapshot_content *content, const char
             if (content->head_count < FRAME_HEAD) {
                 continue;
             }
-            if (!make_room(&content->frame, &content->frame_room, content->frame_length + 1)) {
+            if (!reserve(&content->frame, &content->frame_room, content->frame_length + 1)) {
                 return err_set(err, ST_NO_MEMORY, "out of memory while reading a snapshot");
             }
         }
@@ -192,13 +192,13 @@ enum fs_status snapshot_content_put(struct snapshot_content *content, const char
 
 enum fs_status snapshot_content_end(const struct snapshot_content *content, struct err *err)
 {
-    char excuse[EXCUSE_BYTES];
-    if (content->is_excuse) {
-        (void)text_clean(excuse, sizeof(excuse), content->excuse, strlen(content->excuse));
-        return err_set(err, ST_TIMEOUT, "the server aborted the snapshot: %s", excuse);
+    char error[ERROR_BYTES];
+    if (content->is_error_file) {
+        (void)text_clean(error, sizeof(error), content->error, strlen(content->error));
+        return err_set(err, ST_TIMEOUT, "the server aborted the snapshot: %s", error);
     }
-    bool is_other = content->is_other ||
-                    (content->file_count >= 8 && memcmp(content->file, "NATSARC1", 8) == 0);
-    return content->is_over || is_other ? ST_OK
-                                        : err_set(err, ST_CORRUPT, "the snapshot is truncated");
+    bool is_natsarc = content->is_natsarc ||
+                      (content->file_count >= 8 && memcmp(content->file, "NATSARC1", 8) == 0);
+    return content->is_over || is_natsarc ? ST_OK
+                                          : err_set(err, ST_CORRUPT, "the snapshot is truncated");
 }

@@ -1,8 +1,8 @@
 /*
- * snapshot_content.h - is a snapshot whole, or did the server give it up on the way?
+ * snapshot_content.h - detect a snapshot that the server aborted midway.
  *
- * Servers up to 2.14 end one that failed like any other, with a last file that says why. Restored, it is a stream
- * that lacks messages, and nothing tells.
+ * Servers up to 2.14 end a failed snapshot like a good one, except for a last file with the error.
+ * Restoring it would silently give a stream that lacks messages.
  *
  * Thread  one run's.
  */
@@ -18,11 +18,14 @@ struct snapshot_content;
 struct snapshot_content *snapshot_content_new(void); /* NULL: no memory */
 void snapshot_content_free(struct snapshot_content *content);
 
-/* The next bytes, as the server sent them. ST_CORRUPT: no server could read that; ST_NO_MEMORY. */
+/*
+ * Feed the next bytes as received. Returns ST_OK; ST_CORRUPT if they are malformed; ST_NO_MEMORY.
+ */
 enum fs_status snapshot_content_put(struct snapshot_content *content, const char *bytes,
                                     size_t length, struct err *err);
 
-/* That was all. ST_TIMEOUT: the server gave it up, and may take another one; ST_CORRUPT: there is no end. */
+/* Call it after the last byte. ST_TIMEOUT: the server aborted, and a retry may work. ST_CORRUPT:
+ * the archive is truncated. */
 enum fs_status snapshot_content_end(const struct snapshot_content *content, struct err *err);
 
 #endif

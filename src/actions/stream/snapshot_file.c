@@ -1,8 +1,9 @@
 /*
- * snapshot_file.c - write a snapshot so that it outlives this machine's next moment; read it back.
+ * snapshot_file.c - write a snapshot so that it survives a crash, and read it back.
  *
- * Why:   between DELETE and RESTORE this file is the only copy that the standby's region has.
- * Rules: no name without the whole of it on the disk; never overwritten in place.
+ * Why:   between DELETE and RESTORE, this file is the only copy that the standby region has.
+ * Rules: a file gets its final name only when it is complete on disk, and is never overwritten in
+ *        place.
  * See:   snapshot_file.h; step_snapshot.c
  */
 #include "snapshot_file.h"
@@ -22,8 +23,8 @@
 #include "farshore/base/text.h"
 
 struct snapshot_file {
-    int fd;                  /* of one that is read */
-    struct file_draft draft; /* of one that is written */
+    int fd;                  /* when reading */
+    struct file_draft draft; /* when writing */
     int64_t bytes;
     EVP_MD_CTX *hash;
     char path[PATH_MAX];
@@ -137,7 +138,7 @@ enum fs_status snapshot_file_keep(struct snapshot_file *file, char hash[SNAPSHOT
                              file->draft.is_pending ? file->draft.temp_path : file->path);
     }
     *bytes = file->bytes;
-    /* The folder may be as new as the file. */
+    /* The folder may be new too, so sync its parent. */
     char above[FILE_PATH_BYTES];
     path_parent(above, file->path);
     path_parent(above, above);

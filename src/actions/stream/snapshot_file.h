@@ -1,7 +1,7 @@
 /*
- * snapshot_file.h - a snapshot on this disk, with the hash that the journal keeps of it.
+ * snapshot_file.h - a snapshot file on this disk, and its SHA-256 for the journal.
  *
- * Being written it is called NAME.part; its own name it gets once all of it is on the disk.
+ * The file is written as NAME.part, and renamed once all of it is on disk.
  *
  * Thread  one at a time.
  * Source  docs/OPERATIONS.md "Snapshots"
@@ -19,28 +19,28 @@
 struct snapshot_file;
 
 /*
- * Begin a new one; its folder is made where it is missing. One that stands there is replaced in the
- * end.
+ * Start a new file, creating its folder if needed. An existing file is replaced at
+ * snapshot_file_keep().
  *
- * room_bytes  that must be free. Returns ST_OK; ST_FULL when they are not; ST_IO; ST_NO_MEMORY.
+ * Returns  ST_OK; ST_FULL if less than room_bytes is free; ST_IO; ST_NO_MEMORY.
  */
 enum fs_status snapshot_file_make(struct snapshot_file **out, const char *path, int64_t room_bytes,
                                   struct err *err);
 enum fs_status snapshot_file_put(struct snapshot_file *file, const char *bytes, size_t length,
                                  struct err *err);
-/* All of it was put: wait until the disk has it, and give it its name. */
+/* After the last write: sync the file, rename it, and return its hash and size. */
 enum fs_status snapshot_file_keep(struct snapshot_file *file, char hash[SNAPSHOT_HASH_BYTES],
                                   int64_t *bytes, struct err *err);
 
-/* Read one; ST_NOT_FOUND, ST_IO, ST_NO_MEMORY. */
+/* Open a file for reading. Returns ST_OK, ST_NOT_FOUND, ST_IO or ST_NO_MEMORY. */
 enum fs_status snapshot_file_open(struct snapshot_file **out, const char *path, struct err *err);
-/* The next bytes, none at the end. */
+/* Read the next bytes; *count is 0 at the end. */
 enum fs_status snapshot_file_get(struct snapshot_file *file, char *out, size_t most, size_t *count,
                                  struct err *err);
-/* The hash of all that was read; ST_CORRUPT when it is another one. */
+/* ST_CORRUPT unless the bytes read so far have this hash. */
 enum fs_status snapshot_file_check(struct snapshot_file *file, const char *hash, struct err *err);
 
-/* Ends either; one that was not kept is removed. NULL is fine. */
+/* Close a reader or writer. A new file without snapshot_file_keep() is removed. NULL is fine. */
 void snapshot_file_close(struct snapshot_file *file);
 
 #endif

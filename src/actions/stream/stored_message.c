@@ -1,7 +1,7 @@
 /*
- * stored_message.c - ask a stream's leader for its next message.
+ * stored_message.c - get one message of a stream from the stream's leader.
  *
- * Facts: a consumer may be at any replica; STREAM.MSG.GET is answered by the leader alone.
+ * Facts: a consumer may run on any replica, but only the leader answers STREAM.MSG.GET.
  * See:   stored_message.h
  */
 #include "stored_message.h"
@@ -62,7 +62,7 @@ static bool put_base64(struct json_span value, struct strbuf *out)
            (value.text[0] == '"' && nats_secret_decode(out, value.text + 1, value.length - 2));
 }
 
-/* "NATS/1.0\r\nName: value\r\n\r\n" as "Name\0value\0". */
+/* Convert "NATS/1.0\r\nName: value\r\n\r\n" to "Name\0value\0". */
 static bool put_headers(const struct strbuf *block, struct strbuf *out)
 {
     const char *line = block->length > 0 ? strstr(block->text, "\r\n") : NULL;

@@ -1,5 +1,5 @@
 /*
- * stream_end.h - where a stream stood when its region went away, by its messages' own times.
+ * stream_end.h - find a stream's last message before its region's outage, by message timestamps.
  */
 #ifndef FARSHORE_SRC_ACTIONS_STREAM_END_H
 #define FARSHORE_SRC_ACTIONS_STREAM_END_H
@@ -8,21 +8,22 @@
 #include "farshore/core/event.h"
 
 struct stream_end_query {
-    const char *region; /* by whose connection */
+    const char *region; /* whose connection to use */
     const char *account, *account_key, *stream;
-    uint64_t last_seq;              /* of it */
-    int64_t away_ns;                /* UTC: a moment while it was away */
-    bool (*is_over)(void *context); /* asked before each question: true ends it */
+    uint64_t last_seq;              /* of the stream, now */
+    int64_t away_ns;                /* a UTC time during the outage */
+    bool (*is_over)(void *context); /* polled before each request; true stops the search */
     void *context;
 };
 
 /*
- * Look for the first message since that moment, of a stream that has one: some 20 questions.
+ * Find the last message before away_ns and the first after it, in about 20 requests. The stream
+ * must have a message after that time.
  *
- * out      borrows the texts of ask.
- * Returns  ST_OK; ST_TIMEOUT: its leader did not tell, or does not have it yet.
+ * out      borrows the strings of query.
+ * Returns  ST_OK; ST_TIMEOUT if the leader does not respond, or does not have that message yet.
  */
-enum fs_status stream_end_find(struct api *api, const struct stream_end_query *ask,
+enum fs_status stream_end_find(struct api *api, const struct stream_end_query *query,
                                struct evt_stream_end *out, struct err *err);
 
 #endif

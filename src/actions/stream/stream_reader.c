@@ -1,12 +1,12 @@
 /*
- * stream_reader.c - a stream's messages in order, by a consumer that lives as long as it is asked.
+ * stream_reader.c - read a stream's messages in order through an ephemeral pull consumer.
  *
- * How:   requests for many messages each, the next one before the last is used up. The subject that
- *        would acknowledge a message has its number, its time, and how many follow.
- * Rules: nothing may be missing: the consumer numbers what it sends, and a gap ends the reading.
- *        Where the stream's end was deleted nothing says so but silence, and the leader.
- * Facts: servers put such a consumer at any replica of the stream. One that is behind has an end too early; and
- *        where it lacks even the first message, servers before 2.11 begin with those that come next.
+ * How:   the next pull request is sent before the previous one is used up. A message's ack subject
+ *        has its sequence, its time and the pending count.
+ * Rules: no message may be missed, so a gap in the consumer sequence is an error. If the range's
+ *        last messages were deleted, delivery just stops, and the leader must confirm the end.
+ * Facts: servers place such a consumer on any replica. A lagging one ends too early, and if it
+ *        lacks even the first message, servers before 2.11 start with whatever arrives next.
  * See:   bulk.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "stream_reader.h"
@@ -28,11 +28,11 @@
 #include "farshore/core/json_out.h"
 #include "stored_message.h"
 
-#define PULL 1500 /* two at a time; a connection holds ten times as many for their callback */
-#define PULL_BYTES ((size_t)8 << 20) /* what one request may bring; more for a larger message */
-#define QUIET_NS NS_PER_S            /* nothing came: was that all? */
+#define PULL 1500 /* per request; two are in flight, and a connection buffers ten times that */
+#define PULL_BYTES ((size_t)8 << 20) /* per request; doubled for a larger message */
+#define QUIET_NS NS_PER_S            /* after this much silence, check for the end */
 #define QUIET_MOST 8
-#define AGAIN_NS (20 * NS_PER_MS)
+#define RETRY_NS (20 * NS_PER_MS)
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
 #define INACTIVE_NS (30 * NS_PER_S)
@@ -43,23 +43,23 @@
 struct stream_reader {
     struct api *api;
     struct bulk *bulk;
-    struct nats_event *part; /* that the last message points into */
+    struct nats_event *part; /* backs the last returned message */
     char *stream;
     char region[REGION_BYTES];
     char name[NAME_BYTES]; /* the consumer's */
-    uint64_t first;        /* what comes before is passed over */
-    uint64_t seq, last;    /* the newest that came; the end */
+    uint64_t first;        /* earlier messages are skipped */
+    uint64_t seq, last;    /* the last sequence received, and the range's end */
     uint64_t consumed, pending;
-    size_t wanted;            /* that were asked for and did not come yet */
+    size_t wanted;            /* messages requested but not received yet */
     size_t batch, pull_bytes; /* of one request */
-    unsigned quiet;           /* times that nothing came, in a row */
+    unsigned quiet;           /* consecutive timeouts or status messages */
     bool is_bare, is_queue;
-    struct strbuf fetched; /* of a queue: what the last message points into */
+    struct strbuf fetched; /* with is_queue: backs the last returned message */
 };
 
 /* ---- the consumer ---- */
 
-/* What a stream or an account may not allow. */
+/* Consumer settings that a stream or account may restrict. */
 struct reader_limits {
     int64_t replicas, inactive_ns;
 };
@@ -136,8 +136,9 @@ static enum fs_status send_create(const struct stream_reader *reader,
 }
 
 /*
- * After a refusal with this code, take the limit from the stream's config. An account with tiers may have
- * none for one replica, but has one for the stream's. Returns whether there is something new to try.
+ * After a refusal with this code, take the limit from the stream's config. A tiered account may
+ * have no tier for one replica, but has one for the stream's count. True if there is something new
+ * to try.
  */
 static bool fit_limits(const struct stream_reader *reader, int64_t code,
                        struct reader_limits *limits)
@@ -157,8 +158,8 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
     return limits->replicas > before.replicas || limits->inactive_ns < before.inactive_ns;
 }
 
-static enum fs_status make_consumer(struct stream_reader *reader, const struct stream_range *range,
-                                    struct err *err)
+static enum fs_status create_consumer(struct stream_reader *reader,
+                                      const struct stream_range *range, struct err *err)
 {
     struct reader_limits limits = {.replicas = 1, .inactive_ns = INACTIVE_NS};
     struct api_reply reply = {0};
@@ -226,7 +227,7 @@ enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
     enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && range->first <= range->last && !range->is_queue) {
         status = bulk_open_reader(api, range->region, &reader->bulk, err);
-        status = status == ST_OK ? make_consumer(reader, range, err) : status;
+        status = status == ST_OK ? create_consumer(reader, range, err) : status;
     }
     if (status != ST_OK) {
         stream_reader_close(reader);
@@ -241,7 +242,7 @@ enum fs_status stream_reader_count(struct api *api, const struct stream_range *r
 {
     struct stream_reader *reader = new_reader(api, range);
     enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                           : make_consumer(reader, range, err);
+                                           : create_consumer(reader, range, err);
     *out = reader != NULL && status == ST_OK ? reader->pending : 0;
     stream_reader_close(reader);
     return status;
@@ -264,7 +265,7 @@ void stream_reader_close(struct stream_reader *reader)
 
 /* ---- messages ---- */
 
-/* While one request is being answered the next one is on its way. */
+/* Keep two pull requests in flight. */
 static enum fs_status pull(struct stream_reader *reader, struct err *err)
 {
     char body[128];
@@ -284,28 +285,28 @@ static enum fs_status pull(struct stream_reader *reader, struct err *err)
     return status;
 }
 
-/* Of a request that the server ended: messages that it still owed. */
+/* The number of undelivered messages of a pull request that the server ended. */
 static size_t read_owed(const struct nats_event *part)
 {
-    const struct stream_message word = {.headers = part->headers,
-                                        .header_bytes = part->header_bytes};
+    const struct stream_message status = {.headers = part->headers,
+                                          .header_bytes = part->header_bytes};
     const char *text = part->header_bytes != SIZE_MAX
-                           ? stream_message_header(&word, "Nats-Pending-Messages")
+                           ? stream_message_header(&status, "Nats-Pending-Messages")
                            : NULL;
     uint64_t owed = 0;
     return text != NULL && number_parse_u64(text, strlen(text), &owed) ? (size_t)owed : 0;
 }
 
-/* The server ended a request: its time was over, or the next message is larger than it allowed. It may also be
- * the last word of an earlier reader's consumer. */
-static enum fs_status take_word(struct stream_reader *reader, const struct nats_event *part,
-                                struct err *err)
+/* Handle a status message: a pull request expired, or the next message exceeds its max_bytes. It
+ * may also be a late status of an earlier reader's consumer. */
+static enum fs_status take_status(struct stream_reader *reader, const struct nats_event *part,
+                                  struct err *err)
 {
-    const struct timespec pause = {0, AGAIN_NS};
+    const struct timespec pause = {0, RETRY_NS};
     size_t owed = read_owed(part);
     reader->wanted -= owed < reader->wanted ? owed : reader->wanted;
     if (part->status == 409 && reader->pull_bytes < ((size_t)1 << 30)) {
-        reader->pull_bytes *= reader->quiet > 0 ? 2 : 1; /* nothing came since the last one */
+        reader->pull_bytes *= reader->quiet > 0 ? 2 : 1; /* no message since the last status */
     }
     if (++reader->quiet > QUIET_MOST * 8) {
         return err_set(err, ST_TIMEOUT,
@@ -316,7 +317,7 @@ static enum fs_status take_word(struct stream_reader *reader, const struct nats_
     return ST_OK;
 }
 
-/* Has the stream's leader nothing behind the last that came, up to the end? */
+/* True if the stream's leader has no further message within the range. */
 static bool is_end(const struct stream_reader *reader)
 {
     uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
@@ -328,7 +329,7 @@ static bool is_end(const struct stream_reader *reader)
     return status == ST_END || (status == ST_OK && message.seq > reader->last);
 }
 
-/* Nothing came for a while. ST_END: there is nothing more. */
+/* Handle a timeout. ST_END if the range is complete. */
 static enum fs_status take_silence(struct stream_reader *reader, struct err *err)
 {
     reader->wanted = 0;
@@ -347,7 +348,7 @@ static bool is_ours(const struct stream_reader *reader, const struct ack_subject
            memcmp(ack->consumer, reader->name, ack->consumer_bytes) == 0;
 }
 
-/* ST_AGAIN: it is none of those that were asked for. */
+/* ST_AGAIN: the message precedes the range. */
 static enum fs_status take_message(struct stream_reader *reader, const struct ack_subject *ack,
                                    struct stream_message *out, struct err *err)
 {
@@ -420,7 +421,7 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
                 return ST_OK;
             }
         } else if (status == ST_OK) {
-            status = take_word(reader, reader->part, err);
+            status = take_status(reader, reader->part, err);
         }
     }
     return status;

@@ -1,11 +1,11 @@
 /*
- * stream_reader.h - all messages of a stream from one to another, in order, however many.
+ * stream_reader.h - read a range of a stream's messages in order, however large.
  *
- * A consumer of its own reads them, which acknowledges nothing and which the servers forget by
- * themselves. Several hundred messages are on their way at a time, so that a long way costs little.
+ * An ephemeral consumer without acks delivers them. Hundreds of messages are in flight at a time,
+ * so a long round trip costs little.
  *
- * Rules  a stream that deletes what was read needs is_queue.
- * Thread one run's; one reader a region at a time.
+ * Rules   a stream that deletes consumed messages needs is_queue.
+ * Thread  one run's; one reader per region at a time.
  */
 #ifndef FARSHORE_ACTIONS_STREAM_READER_H
 #define FARSHORE_ACTIONS_STREAM_READER_H
@@ -18,14 +18,13 @@
 #include "farshore/core/json_decode.h"
 
 struct stream_range {
-    const char *region; /* by whose connection */
+    const char *region; /* whose connection to use */
     const char *stream;
-    uint64_t first, last; /* both are read; a message that is not there is passed over */
-    int64_t after_ns;     /* not 0: begin with what was stored about then, or later */
-    bool is_bare;         /* without payloads */
-    bool is_queue;        /* one STREAM.MSG.GET for each message, instead of a consumer */
-    struct json_span
-        filters_of; /* a consumer's config: only the subjects that it filters; or none */
+    uint64_t first, last;        /* inclusive; deleted messages are skipped */
+    int64_t after_ns;            /* if not 0, start at about this time instead */
+    bool is_bare;                /* without payloads */
+    bool is_queue;               /* one STREAM.MSG.GET for each message, instead of a consumer */
+    struct json_span filters_of; /* optional consumer config whose subject filters apply */
 };
 
 /* Borrowed until the next call. */
@@ -41,15 +40,15 @@ struct stream_message {
 
 struct stream_reader;
 
-/* Returns  ST_OK; ST_REFUSED, err says why; ST_TIMEOUT: nobody answers; ST_NO_MEMORY. */
+/*
+ * Returns ST_OK; ST_REFUSED, with the reason in err; ST_TIMEOUT without a response; ST_NO_MEMORY.
+ */
 enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
                                   const struct stream_range *range, struct err *err);
 void stream_reader_close(struct stream_reader *reader);
 
-/*
- * Returns  ST_OK; ST_END behind the last; ST_CORRUPT for a message whose headers nobody can read; ST_IO
- *          and ST_TIMEOUT when the way broke: begin again behind the last message.
- */
+/* Returns ST_OK; ST_END after the last message; ST_CORRUPT for malformed headers; ST_IO or
+ * ST_TIMEOUT if delivery broke, and then the caller can reopen after the last message it got. */
 enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_message *out,
                                   struct err *err);
 
