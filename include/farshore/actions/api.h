@@ -100,7 +100,7 @@ bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES]);
 /*
  * Test whether the login may publish to a subject, by a request that no server can act on.
  *
- * subject  a `*` stands for any name.
+ * subject  a `*` matches any name.
  * Returns  false, and nothing is sent, if there is no such request for the subject. Else see
  *          reply->is_denied; a reply's outcome is UNKNOWN when no server responded.
  */

@@ -14,21 +14,32 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/plan_custom.h"
 
+struct step_custom {
+    struct custom_call *call; /* NULL until it is opened */
+    bool has_run;             /* in this process */
+};
+
+static struct step_custom *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
+
 static enum fs_status open_call(struct step_ctx *ctx, struct err *err)
 {
     const struct run_custom *custom = ctx->options->custom;
     if (custom == NULL) {
         return err_set(err, ST_UNSUPPORTED, "this run has no configuration of custom steps");
     }
-    return ctx->custom != NULL ? ST_OK
-                               : custom->open(custom->context, ctx->step, &ctx->custom, err);
+    return state_of(ctx)->call != NULL
+               ? ST_OK
+               : custom->open(custom->context, ctx->step, &state_of(ctx)->call, err);
 }
 
 static void close_call(struct step_ctx *ctx)
 {
-    if (ctx->custom != NULL) {
-        ctx->options->custom->close(ctx->custom);
-        ctx->custom = NULL;
+    if (state_of(ctx)->call != NULL) {
+        ctx->options->custom->close(state_of(ctx)->call);
+        state_of(ctx)->call = NULL;
     }
 }
 
@@ -79,7 +90,7 @@ static void describe_unsettled(struct step_ctx *ctx, const char *attempt, const 
 
 static enum step_check check_custom(struct step_ctx *ctx)
 {
-    enum custom_decision decision = ctx->has_run ? CUSTOM_UNDECIDED : decision_of(ctx);
+    enum custom_decision decision = state_of(ctx)->has_run ? CUSTOM_UNDECIDED : decision_of(ctx);
     char verdict[ERR_TEXT_BYTES] = "the step has no verify command";
     struct err err = {0};
     if (decision != CUSTOM_UNDECIDED) {
@@ -89,16 +100,18 @@ static enum step_check check_custom(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
-    enum step_check checked = ctx->custom->verify != NULL ? custom_call_verify(ctx->custom, verdict)
-                                                          : STEP_CHECK_NO_RESPONSE;
+    enum step_check checked = state_of(ctx)->call->verify != NULL
+                                  ? custom_call_verify(state_of(ctx)->call, verdict)
+                                  : STEP_CHECK_NO_RESPONSE;
     if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text), verdict);
         return STEP_CHECK_YES;
     }
-    if (!ctx->has_run && (checked == STEP_CHECK_NO || !ctx->was_sent)) {
+    if (!state_of(ctx)->has_run && (checked == STEP_CHECK_NO || !ctx->was_sent)) {
         return STEP_CHECK_NO;
     }
-    describe_unsettled(ctx, ctx->has_run ? ctx->text : "an earlier attempt may have run", verdict);
+    describe_unsettled(ctx, state_of(ctx)->has_run ? ctx->text : "an earlier attempt may have run",
+                       verdict);
     return STEP_CHECK_NO_RESPONSE;
 }
 
@@ -109,9 +122,9 @@ static enum fs_status send_call(void *context, struct api_reply *reply, struct e
     if (ctx->on_status != NULL) {
         ctx->on_status(ctx->listener, ctx->step->title);
     }
-    custom_call_run(ctx->custom, reply);
+    custom_call_run(state_of(ctx)->call, reply);
     reply->is_confirmed = reply->outcome == OUTCOME_OK;
-    ctx->has_run = true;
+    state_of(ctx)->has_run = true;
     return ST_OK;
 }
 
@@ -137,7 +150,7 @@ static enum fs_status execute_custom(struct step_ctx *ctx, struct api_reply *rep
     {                                                                                              \
         .check = check_custom, .execute = execute_custom, .render = step_fill_later,               \
         .cleanup = close_call, .is_one_request = true, .is_never_retried = true,                   \
-        .is_checked_once = true                                                                    \
+        .is_checked_once = true, .state_bytes = sizeof(struct step_custom)                         \
     }
 
 const struct step_ops step_ops_command = CUSTOM_OPS;

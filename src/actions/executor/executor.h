@@ -125,7 +125,6 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
 /* Render a step's body, filling in the values that earlier steps read. */
 enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);
 struct step_ctx executor_step_ctx(struct executor *exec, size_t index);
-void run_clean_up(struct step_ctx *ctx);
 bool run_is_stopping(const struct executor *exec);
 
 /* Withdraw the announcements of dead servers, if there are any. */

@@ -278,11 +278,11 @@ static bool was_promoted(struct executor *exec, size_t fence, size_t stopped)
     }
     strbuf_init(&body, alloc_heap());
     struct step_ctx ctx = executor_step_ctx(exec, stopped);
-    if (run_fill(&ctx, &body, NULL) == ST_OK) {
+    if (step_begin(&ctx, NULL) == ST_OK && run_fill(&ctx, &body, NULL) == ST_OK) {
         ctx.body = body.text;
         is_made = run_find(&ctx, step_ops_of(step->kind), NS_PER_S, true) == STEP_CHECK_YES;
     }
-    run_clean_up(&ctx);
+    step_end(&ctx);
     strbuf_destroy(&body);
     return is_made;
 }
@@ -353,10 +353,13 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     struct step_ctx ctx = ctx_of_copy(exec, fence, &back);
     ctx.body = back.body;
     const struct plan_step *drain = find_drain(options, fence, stopped);
-    enum step_check checked = run_find(&ctx, ops, NS_PER_S, true);
+    struct err err = {0};
+    bool has_state = step_begin(&ctx, &err) == ST_OK;
+    text_copy(ctx.text, sizeof(ctx.text), err.text);
+    enum step_check checked = has_state ? run_find(&ctx, ops, NS_PER_S, true) : STEP_CHECK_NO;
     /* A fence without a reply may still be in flight, so send the unfence anyway: the later update
      * wins. */
-    if (checked != STEP_CHECK_YES || fence == stopped) {
+    if (has_state && (checked != STEP_CHECK_YES || fence == stopped)) {
         bool is_sent = false;
         invalidate_drain(exec, drain);
         checked = send_unfence(&ctx, ops, &is_sent);
@@ -364,6 +367,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
             revalidate_drain(exec, drain);
         }
     }
+    step_end(&ctx);
     if (checked != STEP_CHECK_YES) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; WRITES TO %.100s ARE FAILING: cannot restore its subjects (%.200s)",

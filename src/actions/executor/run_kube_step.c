@@ -51,7 +51,8 @@ static struct run_turn retry(const struct executor *exec, struct run_task *task,
     struct run_kube_attempt *attempt = task->attempt;
     const struct run_options *options = exec->options;
     int64_t now_ns = clock_mono_ns(), pause_ns = next_pause(attempt);
-    bool is_brief = task->node->is_optional && attempt->ctx.kube->setback != KUBE_SETBACK_NONE;
+    bool is_brief =
+        task->node->is_optional && step_kube_of(&attempt->ctx)->setback != KUBE_SETBACK_NONE;
     int64_t max_wait_ns = is_brief ? options->kubernetes.timeout_ns : options->max_wait_ns;
     attempt->trouble_ns = attempt->trouble_ns != 0 ? attempt->trouble_ns : now_ns;
     if (least_ns > max_wait_ns - (now_ns - attempt->trouble_ns)) {
@@ -63,7 +64,7 @@ static struct run_turn retry(const struct executor *exec, struct run_task *task,
 static struct run_turn handle_setback(const struct executor *exec, struct run_task *task)
 {
     struct run_kube_attempt *attempt = task->attempt;
-    const struct step_kube *kube = attempt->ctx.kube;
+    const struct step_kube *kube = step_kube_of(&attempt->ctx);
     struct run_turn turn = end_with(TASK_FAILED);
     switch (kube->setback) {
     case KUBE_SETBACK_CONFLICT:
@@ -102,7 +103,7 @@ static struct run_turn send_request(struct executor *exec, struct run_task *task
     struct run_turn turn = continue_after(0);
     enum fs_status status = step_ops_of(ctx->step->kind)->execute(ctx, &reply, &err);
     bool has_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    attempt->is_judged = ctx->kube->is_accepted;
+    attempt->is_judged = step_kube_of(ctx)->is_accepted;
     if (status != ST_OK) {
         turn = handle_refusal(exec, task, status, &err);
     } else if (reply.outcome != OUTCOME_OK) {
@@ -120,7 +121,7 @@ static struct run_turn send_request(struct executor *exec, struct run_task *task
 
 static struct run_turn await_goal(struct run_kube_attempt *attempt, bool has_progressed)
 {
-    int64_t now_ns = clock_mono_ns(), timeout_ns = attempt->ctx.kube->step.timeout_ns;
+    int64_t now_ns = clock_mono_ns(), timeout_ns = step_kube_of(&attempt->ctx)->step.timeout_ns;
     attempt->trouble_ns = 0;
     attempt->wait_ns = attempt->wait_ns == 0 || has_progressed ? now_ns : attempt->wait_ns;
     if (now_ns - attempt->wait_ns < timeout_ns) {
@@ -150,13 +151,13 @@ static struct run_turn advance(struct executor *exec, struct run_task *task)
     if (checked != STEP_CHECK_NO) {
         return checked == STEP_CHECK_YES ? end_with(TASK_DONE) : handle_setback(exec, task);
     }
-    if (ctx->kube->goal.state != KUBE_GOAL_NEEDS_REQUEST) {
-        return ctx->kube->goal.state == KUBE_GOAL_PENDING
+    if (step_kube_of(ctx)->goal.state != KUBE_GOAL_NEEDS_REQUEST) {
+        return step_kube_of(ctx)->goal.state == KUBE_GOAL_PENDING
                    ? await_goal(attempt, ctx->progress > progress)
                    : end_with(TASK_FAILED);
     }
-    if (ctx->kube->is_accepted) {
-        ctx->kube->goal.state = KUBE_GOAL_FAILED;
+    if (step_kube_of(ctx)->is_accepted) {
+        step_kube_of(ctx)->goal.state = KUBE_GOAL_FAILED;
         prefix_text(ctx, "the change was accepted, and then undone by a controller or a user");
         return end_with(TASK_FAILED);
     }
@@ -184,7 +185,7 @@ static void report_progress(const struct executor *exec, const struct run_task *
 /* A step that was sent has an unknown outcome, unless the cluster shows that it failed. */
 static enum outcome outcome_of(const struct step_ctx *ctx, enum run_task_state state)
 {
-    const struct step_kube *kube = ctx->kube;
+    const struct step_kube *kube = step_kube_of(ctx);
     bool has_failed = kube != NULL && kube->goal.state == KUBE_GOAL_FAILED;
     return state == TASK_DONE             ? OUTCOME_OK
            : ctx->was_sent && !has_failed ? OUTCOME_UNKNOWN
@@ -209,7 +210,7 @@ static void finish(struct executor *exec, struct run_task *task, struct run_turn
         run_describe_failure(ctx, &outcome, &err, reason);
         task->reason = strdup(reason);
     }
-    run_clean_up(ctx);
+    step_end(ctx);
     free(task->attempt);
     task->attempt = NULL;
 }
@@ -217,7 +218,12 @@ static void finish(struct executor *exec, struct run_task *task, struct run_turn
 static bool begin(struct run_task *task)
 {
     struct step_ctx *ctx = &task->attempt->ctx;
-    bool is_first_turn = ctx->kube == NULL;
+    struct err err = {0};
+    bool is_first_turn = ctx->state == NULL;
+    if (step_begin(ctx, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return false;
+    }
     if (!step_kube_begin(ctx)) {
         return false;
     }

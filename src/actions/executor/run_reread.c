@@ -27,7 +27,7 @@ static bool reread_step(struct executor *exec, size_t index)
     ctx.was_sent = true;
     run_notify_step(exec, index, NULL);
     strbuf_init(&body, alloc_heap());
-    if (run_fill(&ctx, &body, &err) != ST_OK) {
+    if (step_begin(&ctx, &err) != ST_OK || run_fill(&ctx, &body, &err) != ST_OK) {
         text_copy(ctx.text, sizeof(ctx.text), err.text);
     } else {
         ctx.body = body.text;
@@ -37,7 +37,7 @@ static bool reread_step(struct executor *exec, size_t index)
         outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     strbuf_destroy(&body);
-    run_clean_up(&ctx);
+    step_end(&ctx);
     outcome.took_ns = clock_mono_ns() - begin_ns;
     bool is_kept = journal_outcome(exec->options->journal, ctx.step->id, &outcome, &err) == ST_OK;
     run_notify_step(exec, index, &outcome);

@@ -19,9 +19,10 @@
 #include "farshore/core/step_subjects.h"
 
 #define RECLAIM_NS (20 * NS_PER_S)
-#define POLL_NS (50 * NS_PER_MS)          /* longest pause between two checks */
-#define QUERY_FIRST_NS (500 * NS_PER_MS)  /* first query timeout; it is short, because 2.11 */
-#define QUERY_MOST_NS (2 * NS_PER_S)      /* does not reply for a stream that was just deleted */
+#define POLL_NS (50 * NS_PER_MS) /* longest pause between two checks */
+/* Query timeouts start short and double: 2.11 does not reply for a stream that was just deleted. */
+#define QUERY_FIRST_NS (500 * NS_PER_MS)
+#define QUERY_MOST_NS (2 * NS_PER_S)
 #define CODE_PEERS_OFFLINE 10118          /* err_code: all peers of the stream are offline */
 #define REOPEN_PAUSE_NS (100 * NS_PER_MS) /* time for an announcement to propagate */
 #define REOPEN_TRIES 10
@@ -394,7 +395,8 @@ static void try_step(struct attempt *attempt)
     ctx->is_retryable = false;
     strbuf_init(&body, alloc_heap());
     attempt->is_guarded = check_guards(attempt, &err) != ST_OK;
-    if (attempt->is_guarded || run_fill(ctx, &body, &err) != ST_OK) {
+    if (attempt->is_guarded || step_begin(ctx, &err) != ST_OK ||
+        run_fill(ctx, &body, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else {
         ctx->body = body.text;
@@ -429,14 +431,6 @@ static void try_with_retries(struct attempt *attempt)
             return;
         }
         pause_before_retry();
-    }
-}
-
-void run_clean_up(struct step_ctx *ctx)
-{
-    const struct step_ops *ops = step_ops_of(ctx->step->kind);
-    if (ops->cleanup != NULL) {
-        ops->cleanup(ctx);
     }
 }
 
@@ -499,7 +493,7 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
         run_withdraw(exec); /* only the steps before this one needed the announcements */
     }
     try_with_retries(&attempt);
-    run_clean_up(ctx);
+    step_end(ctx);
     if (was_interrupted(&attempt)) {
         char seen[ERR_TEXT_BYTES];
         text_copy(seen, sizeof(seen), ctx->text);

@@ -9,7 +9,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "actions/client/api_impl.h"
@@ -29,7 +28,7 @@ bool step_kube_begin(struct step_ctx *ctx)
     const struct run_kubernetes *kubernetes = &ctx->options->kubernetes;
     const struct run_cluster *cluster = NULL;
     struct kube_step step;
-    if (ctx->kube != NULL) {
+    if (step_kube_of(ctx)->client != NULL) {
         return true;
     }
     for (size_t i = 0; i < kubernetes->cluster_count; i++) {
@@ -47,15 +46,10 @@ bool step_kube_begin(struct step_ctx *ctx)
                                        : "kubernetes.clusters has no entry for the region");
         return false;
     }
-    ctx->kube = malloc(sizeof(*ctx->kube));
-    if (ctx->kube == NULL) {
-        text_copy(ctx->text, sizeof(ctx->text), "out of memory");
-        return false;
-    }
-    *ctx->kube = (struct step_kube){.step = step, .client = cluster->client};
-    if (!json_get_text(json_span_text(step_own_value(ctx, TOKEN_VALUE)), "", ctx->kube->token,
-                       sizeof(ctx->kube->token))) {
-        text_copy(ctx->kube->token, sizeof(ctx->kube->token), kubernetes->run);
+    *step_kube_of(ctx) = (struct step_kube){.step = step, .client = cluster->client};
+    if (!json_get_text(json_span_text(step_own_value(ctx, TOKEN_VALUE)), "",
+                       step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token))) {
+        text_copy(step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token), kubernetes->run);
     }
     return true;
 }
@@ -64,14 +58,8 @@ bool step_kube_begin(struct step_ctx *ctx)
  * new token. */
 void step_kube_renew_token(struct step_ctx *ctx)
 {
-    (void)snprintf(ctx->kube->token, sizeof(ctx->kube->token), "%.64s.%" PRId64,
+    (void)snprintf(step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token), "%.64s.%" PRId64,
                    ctx->options->kubernetes.run, clock_wall_ns());
-}
-
-static void clean_up(struct step_ctx *ctx)
-{
-    free(ctx->kube);
-    ctx->kube = NULL;
 }
 
 /* ---- responses ---- */
@@ -124,14 +112,14 @@ static void get(const struct step_ctx *ctx, const char *path, struct kube_respon
                                          .path = path,
                                          .timeout_ns = ctx->options->kubernetes.timeout_ns,
                                          .is_stopping = ctx->is_stopping};
-    (void)kube_call(ctx->kube->client, &request, response);
+    (void)kube_call(step_kube_of(ctx)->client, &request, response);
 }
 
 /* ---- reading ---- */
 
 static void update_cause(struct step_ctx *ctx, struct json_span workload)
 {
-    struct step_kube *kube = ctx->kube;
+    struct step_kube *kube = step_kube_of(ctx);
     struct kube_response response = {0};
     struct strbuf path;
     strbuf_init(&path, alloc_heap());
@@ -151,7 +139,7 @@ static void update_cause(struct step_ctx *ctx, struct json_span workload)
 
 static void explain_wait(struct step_ctx *ctx, struct json_span workload)
 {
-    struct step_kube *kube = ctx->kube;
+    struct step_kube *kube = step_kube_of(ctx);
     size_t length = strlen(ctx->text);
     if (kube->pods_due_ns == 0) {
         kube->pods_due_ns = clock_mono_ns() + PODS_FIRST_NS;
@@ -167,7 +155,7 @@ static void explain_wait(struct step_ctx *ctx, struct json_span workload)
 
 static enum step_check evaluate(struct step_ctx *ctx, const struct kube_response *response)
 {
-    struct step_kube *kube = ctx->kube;
+    struct step_kube *kube = step_kube_of(ctx);
     char marker[KUBE_VERSION_BYTES];
     bool has_marker = json_get_text(json_span_text(step_own_value(ctx, MARKER_VALUE)), "", marker,
                                     sizeof(marker));
@@ -215,12 +203,12 @@ static void get_object(const struct step_ctx *ctx, const struct kube_step *step,
 /* Plans name the API version v1, which External Secrets serves only since 0.16. */
 static void try_beta_version(struct step_ctx *ctx, struct kube_response *response)
 {
-    struct kube_step beta = ctx->kube->step;
+    struct kube_step beta = step_kube_of(ctx)->step;
     struct kube_response second = {0};
     text_copy(beta.api, sizeof(beta.api), "external-secrets.io/v1beta1");
     get_object(ctx, &beta, &second);
     if (second.outcome == KUBE_OK) {
-        ctx->kube->step = beta;
+        step_kube_of(ctx)->step = beta;
     }
     if (second.status != 404 || second.reason[0] != '\0') {
         kube_response_end(response);
@@ -236,9 +224,9 @@ static enum step_check check(struct step_ctx *ctx)
     if (!step_kube_begin(ctx)) {
         return STEP_CHECK_NO_RESPONSE;
     }
-    ctx->kube->setback = KUBE_SETBACK_NONE;
-    ctx->kube->retry_after_ns = 0;
-    get_object(ctx, &ctx->kube->step, &response);
+    step_kube_of(ctx)->setback = KUBE_SETBACK_NONE;
+    step_kube_of(ctx)->retry_after_ns = 0;
+    get_object(ctx, &step_kube_of(ctx)->step, &response);
     if (response.status == 404 && ctx->step->kind == DO_KUBE_REFRESH) {
         try_beta_version(ctx, &response);
     }
@@ -291,7 +279,7 @@ static enum fs_status journal_text(struct step_ctx *ctx, const char *name, const
 /* The patch is conditional, so this is the marker at the moment when the request takes effect. */
 static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
 {
-    const struct step_kube *kube = ctx->kube;
+    const struct step_kube *kube = step_kube_of(ctx);
     enum fs_status status = journal_text(ctx, MARKER_VALUE, kube->goal.marker, err);
     return status == ST_OK && !text_equal(kube->token, ctx->options->kubernetes.run)
                ? journal_text(ctx, TOKEN_VALUE, kube->token, err)
@@ -300,7 +288,7 @@ static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
 
 static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct step_kube *kube = ctx->kube;
+    struct step_kube *kube = step_kube_of(ctx);
     const struct kube_goal *goal = &kube->goal;
     const struct kube_step_input input = {.resource_version = goal->resource_version,
                                           .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
@@ -338,7 +326,7 @@ static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, str
     const struct step_ops step_ops_##id = {.check = check,                                         \
                                            .execute = (send),                                      \
                                            .render = step_fill_later,                              \
-                                           .cleanup = clean_up,                                    \
+                                           .state_bytes = sizeof(struct step_kube),                \
                                            .is_interruptible = true}
 
 KUBE_OPS(kube_freeze, execute);

@@ -21,7 +21,7 @@ enum kube_setback {
 
 struct step_kube {
     struct kube_step step;
-    struct kube_client *client;
+    struct kube_client *client;     /* NULL until step_kube_begin() succeeds */
     char token[KUBE_VERSION_BYTES]; /* as in struct kube_history */
     struct kube_goal goal;          /* of the last read that succeeded */
     enum kube_setback setback;
@@ -31,9 +31,12 @@ struct step_kube {
     char cause[KUBE_CAUSE_BYTES]; /* why they are not Ready */
 };
 
-/*
- * Initialize the step's state unless that is done. False: ctx->text says why the step cannot run.
- */
+static inline struct step_kube *step_kube_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
+
+/* Call it after step_begin(). Finds the step's client; on false, ctx->text has the error. */
 bool step_kube_begin(struct step_ctx *ctx);
 
 /* After step_kube_begin(): let a refresh that is done send a new request, with a token of its own. */

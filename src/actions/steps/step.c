@@ -6,6 +6,7 @@
 #include "step.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -29,6 +30,26 @@ const struct step_ops *step_ops_of(enum plan_kind kind)
 {
     FS_ASSERT(kind < PLAN_KINDS);
     return all_ops[kind];
+}
+
+enum fs_status step_begin(struct step_ctx *ctx, struct err *err)
+{
+    size_t bytes = step_ops_of(ctx->step->kind)->state_bytes;
+    if (bytes == 0 || ctx->state != NULL) {
+        return ST_OK;
+    }
+    ctx->state = calloc(1, bytes);
+    return ctx->state != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+}
+
+void step_end(struct step_ctx *ctx)
+{
+    const struct step_ops *ops = step_ops_of(ctx->step->kind);
+    if (ctx->state != NULL && ops->cleanup != NULL) {
+        ops->cleanup(ctx);
+    }
+    free(ctx->state);
+    ctx->state = NULL;
 }
 
 static bool is_seen(void *context)

@@ -28,65 +28,23 @@ enum step_check {
 struct step_value;
 
 struct run_options;
-struct step_kube;
-struct custom_call;
-
-/* What two reads of a fenced origin and its mirror must agree on. */
-struct step_drain {
-    bool is_shown;    /* each replica of the origin shows the fence */
-    int64_t since_ns; /* when the mirror had all up to last_seq first; 0 never */
-    uint64_t last_seq;
-    uint64_t goal;         /* the origin's last message at the first look behind the fence */
-    uint64_t mirror_first; /* where the mirror began at the first look; 0: there was none */
-};
-
-/* What a clone's progress is measured from. */
-struct step_clone {
-    int64_t begun_ns, reported_ns; /* 0: it was not looked at yet */
-    uint64_t goal;                 /* its origin's last message at the look before */
-    uint64_t first_bytes;
-    int64_t max_bytes;    /* that it is created with; 0 as planned */
-    double first_missing; /* bytes */
-};
-
-/* What a flip knows of its provider, which is polled far less often than the step is checked. */
-struct step_flip {
-    enum step_check checked;   /* of the last poll; YES: the provider has propagated the change */
-    int64_t poll_ns, pause_ns; /* the next poll, and the pause before it; 0: at once */
-    int64_t read_ns;           /* when the records were read last */
-    int64_t led_ns;            /* when the provider first had the new values; 0 not yet */
-    bool is_written;           /* it had them at the last read */
-    bool needs_result;         /* this process sent the change, and has not read it back yet */
-    bool has_waited;           /* for a read, since the guards were evaluated */
-};
 
 /* One step while it runs. */
 struct step_ctx {
     struct api *api;
     struct api_right right; /* for api_change() */
+    const struct run_options *options;
     const struct plan_step *step;
     const struct plan_step *proof; /* the lane's last DO_PROVE up to here; NULL if none */
     struct step_value **values;
-    const char *body;             /* the rendered request body; "" if none */
-    atomic_bool *rereads_origins; /* run-wide: fences use their origin's current config */
-    bool was_sent;                /* a request was sent, possibly before the run was resumed */
-    bool is_answered;      /* a nudge: the leader has stepped down; a config: a limit was raised */
-    struct api_reply seen; /* a promotion: STREAM.INFO of the look before its request */
-    bool was_checked;      /* a fence: once at least */
-    bool has_leader;       /* and the stream's own leader answered then */
-    int64_t query_wait_ns; /* timeout of step_query(); 0 for the default */
-    struct step_drain drain; /* of DO_DRAIN */
-    struct step_clone clone;
-    uint64_t progress;         /* check() raises it to restart the step's timeout */
-    bool is_retryable;         /* it failed for lack of a response, leader or connection */
-    char text[ERR_TEXT_BYTES]; /* the last observation, for the operator */
-    struct step_flip flip;
-    struct step_kube *kube;     /* actions/kube/step_kube.h */
-    struct custom_call *custom; /* of a command or HTTP step; NULL: not made yet */
-    bool has_run;               /* that call, by this process */
-    const struct run_options *options;
-    struct copying *copying;        /* a copy: what was compared so far */
-    bool has_saved_refused;         /* a copy: this process has saved the rest to a file */
+    void *state;                    /* private to the step's kind; see step_begin() */
+    const char *body;               /* the rendered request body; "" if none */
+    atomic_bool *rereads_origins;   /* run-wide: fences use their origin's current config */
+    bool was_sent;                  /* a request was sent, possibly before a resume */
+    bool is_retryable;              /* it failed for lack of a response, leader or connection */
+    int64_t query_wait_ns;          /* timeout of step_query(); 0 for the default */
+    uint64_t progress;              /* check() raises it to restart the step's timeout */
+    char text[ERR_TEXT_BYTES];      /* the last observation, for the operator */
     const atomic_bool *is_stopping; /* if set, stop at a resumable point; may be NULL */
     void (*on_status)(void *listener, const char *text); /* progress of a long step */
     void *listener;
@@ -102,8 +60,9 @@ struct step_ops {
     enum fs_status (*execute)(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
     /* Fill in the template of the step's body. NULL: step_fill(). */
     enum fs_status (*render)(struct step_ctx *ctx, struct strbuf *out, struct err *err);
-    /* Free what the other operations stored in ctx. NULL: nothing. */
+    /* Free what ctx->state points to, but not the state itself. May be NULL. */
     void (*cleanup)(struct step_ctx *ctx);
+    size_t state_bytes;    /* size of ctx->state; 0 if the kind has none */
     int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
     bool is_one_request;   /* a reply with is_confirmed needs no further check() */
     bool is_checked_once;  /* check() does its own waiting, and is not polled */
@@ -116,6 +75,11 @@ STEP_KIND_LIST
 #undef STEP_KIND
 
 const struct step_ops *step_ops_of(enum plan_kind kind);
+
+/* Allocate the kind's zeroed state, unless ctx has it. Call it before check() or execute(). */
+enum fs_status step_begin(struct step_ctx *ctx, struct err *err);
+/* Run the kind's cleanup(), and free its state. Safe without a successful step_begin(). */
+void step_end(struct step_ctx *ctx);
 
 /* ---- step_values.c ---- */
 
@@ -229,11 +193,6 @@ enum step_check step_check_promoted(struct step_ctx *ctx);
 /* ---- step_copy.c and step_mirror.c ---- */
 
 #define STEP_REFUSED "refused" /* the value of a COPY that has saved messages to a file */
-/*
- * Copy the messages that only the step's stream has to the stream `expect`, until none is missing.
- */
-enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err);
-void step_end_copying(struct step_ctx *ctx);
 /* STREAM.PURGE of a tail mirror that was reconciled, up to last_seq; with 0, all of it. */
 enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t last_seq,
                                struct api_reply *reply, struct err *err);

@@ -31,6 +31,19 @@
 #define LIMIT_NS (15 * NS_PER_S) /* other streams' trials briefly hold reservations */
 #define POLL_NS (20 * NS_PER_MS)
 
+struct step_clone {
+    int64_t begun_ns, reported_ns; /* first check and last progress report; 0 before the first */
+    uint64_t goal;                 /* the origin's last sequence at the previous check */
+    uint64_t first_bytes;          /* held at the first check */
+    double first_missing;          /* bytes missing at the first check */
+    int64_t max_bytes;             /* overrides the planned limit unless 0 */
+};
+
+static struct step_clone *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
+
 /* ---- the first sequence ---- */
 
 static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
@@ -72,8 +85,8 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
     if (is_single) {
         edits[count++] = (struct edit){"num_replicas", "1"};
     }
-    if (ctx->clone.max_bytes != 0) {
-        number_print_i64(max_bytes, ctx->clone.max_bytes);
+    if (state_of(ctx)->max_bytes != 0) {
+        number_print_i64(max_bytes, state_of(ctx)->max_bytes);
         edits[count++] = (struct edit){"max_bytes", max_bytes};
     }
     enum fs_status status =
@@ -87,7 +100,7 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
 static void report_progress(struct step_ctx *ctx, const struct stream_state *origin,
                             const struct stream_state *clone)
 {
-    struct step_clone *seen = &ctx->clone;
+    struct step_clone *seen = state_of(ctx);
     char done[NUMBER_TEXT_BYTES], left[DURATION_TEXT_BYTES] = "an unknown time";
     int64_t now_ns = clock_mono_ns();
     uint64_t lag = origin->last_seq > clone->last_seq ? origin->last_seq - clone->last_seq : 0;
@@ -170,14 +183,14 @@ static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span inf
     if (step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
     }
-    uint64_t goal = ctx->clone.begun_ns != 0 ? ctx->clone.goal : origin.last_seq;
-    ctx->clone.goal = origin.last_seq;
+    uint64_t goal = state_of(ctx)->begun_ns != 0 ? state_of(ctx)->goal : origin.last_seq;
+    state_of(ctx)->goal = origin.last_seq;
     ctx->progress = clone->last_seq < goal ? clone->last_seq : ctx->progress;
     report_progress(ctx, &origin, clone);
     /* A new mirror skips to its first sequence once it is connected. */
     uint64_t start = json_u64(info, "config.mirror.opt_start_seq");
     start = origin.first_seq > start ? origin.first_seq : start;
-    if (clone->last_seq + 1 < start && clock_mono_ns() - ctx->clone.begun_ns < SKIP_NS) {
+    if (clone->last_seq + 1 < start && clock_mono_ns() - state_of(ctx)->begun_ns < SKIP_NS) {
         return STEP_CHECK_NO;
     }
     enum step_check checked = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
@@ -339,8 +352,8 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
-    ctx->clone.max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
-                                          first_seq <= origin.first_seq ? origin.bytes : 0);
+    state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
+                                              first_seq <= origin.first_seq ? origin.bytes : 0);
     if ((first_seq > 1 || origin.first_seq > 1) &&
         json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
         enum fs_status status = send_create(ctx, first_seq, true, reply, err);
@@ -383,7 +396,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
                          step->stream);
     } else if (json_u64(config, "num_replicas") <
                json_u64(json_span_text(step->body), "num_replicas")) {
-        (void)json_get_i64(config, "max_bytes", &ctx->clone.max_bytes);
+        (void)json_get_i64(config, "max_bytes", &state_of(ctx)->max_bytes);
         status = grow(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
     } else {
         reply->outcome = OUTCOME_OK;
@@ -399,4 +412,5 @@ const struct step_ops step_ops_clone = {
     .render = step_fill_later,
     .timeout_ns = 60 * NS_PER_S,
     .is_interruptible = true,
+    .state_bytes = sizeof(struct step_clone),
 };

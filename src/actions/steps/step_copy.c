@@ -19,7 +19,13 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/tail_mirror.h"
+#include "step_copy.h"
 #include "step_snapshot.h"
+
+static struct step_copy *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
 
 /* ---- checking ---- */
 
@@ -41,7 +47,7 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
     number_print_grouped(all, (int64_t)counts->all);
     number_print_grouped(missing, (int64_t)counts->missing);
     number_print_grouped(copied, (int64_t)state->copied);
-    if (ctx->has_saved_refused) {
+    if (state_of(ctx)->has_saved_refused) {
         char path[PATH_MAX] = "";
         struct json_span saved = json_span_text(step_own_value(ctx, STEP_REFUSED));
         (void)json_get_text(saved, "path", path, sizeof(path));
@@ -81,14 +87,14 @@ static void append_history_gap(struct step_ctx *ctx)
 
 static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
 {
-    if (ctx->copying == NULL) {
-        ctx->copying =
+    if (state_of(ctx)->copying == NULL) {
+        state_of(ctx)->copying =
             copying_for_step(ctx->step, &(struct copying_options){.api = ctx->api,
                                                                   .is_stopping = ctx->is_stopping,
                                                                   .on_status = ctx->on_status,
                                                                   .context = ctx->listener});
     }
-    return ctx->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    return state_of(ctx)->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
 }
 
 static bool reads_tail_mirror(const struct step_ctx *ctx)
@@ -102,7 +108,7 @@ static bool is_tail_renewed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     struct json_span config = {0};
-    bool is_so = reads_tail_mirror(ctx) && ctx->copying == NULL &&
+    bool is_so = reads_tail_mirror(ctx) && state_of(ctx)->copying == NULL &&
                  step_query_config(ctx, &reply, &config, NULL) == ST_OK &&
                  json_has(config, "sources") && !tail_mirror_is_held(config, NULL);
     api_reply_end(&reply);
@@ -119,16 +125,16 @@ static enum step_check check_copied(struct step_ctx *ctx)
         return STEP_CHECK_YES;
     }
     enum fs_status status = begin_copying(ctx, &err);
-    status = status == ST_OK ? copying_compare(ctx->copying, &err) : status;
-    if (ctx->copying != NULL) {
-        copying_state(ctx->copying, &state);
+    status = status == ST_OK ? copying_compare(state_of(ctx)->copying, &err) : status;
+    if (state_of(ctx)->copying != NULL) {
+        copying_state(state_of(ctx)->copying, &state);
         /* Clients keep writing to the successor, so reads count as progress only if the comparison
          * did not finish. */
         ctx->progress = state.copied + (status == ST_OK ? 0 : state.read);
     }
     if (status == ST_OK) {
         describe_copy(ctx, &state);
-        if ((state.counts.missing > 0 && !ctx->has_saved_refused) ||
+        if ((state.counts.missing > 0 && !state_of(ctx)->has_saved_refused) ||
             (reads_tail_mirror(ctx) && state.held.messages > 0)) {
             return STEP_CHECK_NO;
         }
@@ -157,17 +163,17 @@ static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *n
     enum fs_status status = ST_OK;
     do {
         before = *now;
-        status = copying_compare(ctx->copying, err);
+        status = copying_compare(state_of(ctx)->copying, err);
         if (status == ST_OK) {
-            status = copying_send(ctx->copying, &ctx->right, err);
+            status = copying_send(state_of(ctx)->copying, &ctx->right, err);
         }
-        copying_state(ctx->copying, now);
+        copying_state(state_of(ctx)->copying, now);
         ctx->was_sent = ctx->was_sent || now->copied > 0;
     } while (status == ST_OK && now->counts.missing > 0 &&
              now->copied + now->renamed > before.copied + before.renamed);
     if (status == ST_OK &&
         now->counts.missing > 0) { /* they may have expired meanwhile, so compare from scratch */
-        copying_forget(ctx->copying);
+        copying_forget(state_of(ctx)->copying);
     }
     return status;
 }
@@ -230,7 +236,7 @@ static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
     status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
     snapshot_file_close(file);
     status = status == ST_OK ? record_saved(ctx, path, messages, err) : status;
-    ctx->has_saved_refused = status == ST_OK;
+    state_of(ctx)->has_saved_refused = status == ST_OK;
     return status;
 }
 
@@ -244,7 +250,7 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
         plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
         status = save_refused(ctx, err);
     }
-    bool is_settled = state.counts.missing == 0 || ctx->has_saved_refused;
+    bool is_settled = state.counts.missing == 0 || state_of(ctx)->has_saved_refused;
     reply->outcome = status == ST_OK ? OUTCOME_OK : OUTCOME_REFUSED;
     return status == ST_OK && reads_tail_mirror(ctx) && is_settled && state.held.messages > 0
                ? step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err)
@@ -253,8 +259,8 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
 
 void step_end_copying(struct step_ctx *ctx)
 {
-    copying_free(ctx->copying);
-    ctx->copying = NULL;
+    copying_free(state_of(ctx)->copying);
+    state_of(ctx)->copying = NULL;
 }
 
 const struct step_ops step_ops_copy = {
@@ -262,4 +268,5 @@ const struct step_ops step_ops_copy = {
     .execute = copy_tail,
     .timeout_ns = 10 * NS_PER_S,
     .cleanup = step_end_copying,
+    .state_bytes = sizeof(struct step_copy),
 };

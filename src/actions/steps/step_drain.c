@@ -25,12 +25,17 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
-#include "step.h"
+#include "step_drain.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* between the two reads */
 #define ANSWER_NS NS_PER_S
 #define REPLICAS_MOST 16
 #define NAME_BYTES 256
+
+static struct step_drain *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
 
 /* ---- one server's config ---- */
 
@@ -301,7 +306,7 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     /*
      * The count is valid only if the origin's first sequence has not passed the mirror's meanwhile.
      */
-    return origin->state.first_seq >= ctx->drain.mirror_first &&
+    return origin->state.first_seq >= state_of(ctx)->mirror_first &&
            has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
            query_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
            again.state.first_seq <= mirror->state.first_seq;
@@ -315,7 +320,7 @@ static enum step_check check_fence(struct step_ctx *ctx)
         checked = step_query_replicas(ctx, json_span_buf(&reply.body));
     }
     api_reply_end(&reply);
-    ctx->drain.is_shown = checked == STEP_CHECK_YES;
+    state_of(ctx)->is_shown = checked == STEP_CHECK_YES;
     return checked;
 }
 
@@ -329,7 +334,7 @@ static bool is_early(const struct step_drain *drain)
  * written to the origin since. */
 static bool is_unchanged(struct step_ctx *ctx, const struct stream_state *origin)
 {
-    struct step_drain *drain = &ctx->drain;
+    struct step_drain *drain = state_of(ctx);
     uint64_t count = 0;
     bool is_still =
         drain->since_ns != 0 &&
@@ -391,7 +396,7 @@ static enum step_check check_drained(struct step_ctx *ctx)
     if (plan_step_value(step, PLAN_BEFORE) != NULL) {
         return check_before_fence(ctx);
     }
-    struct step_drain *drain = &ctx->drain;
+    struct step_drain *drain = state_of(ctx);
     struct held origin = {0}, mirror = {0};
     struct err err = {0};
     enum step_check checked = drain->is_shown ? STEP_CHECK_YES : check_fence(ctx);
@@ -441,4 +446,5 @@ const struct step_ops step_ops_drain = {
     .check = check_drained,
     .timeout_ns = 5 * NS_PER_S,
     .is_never_retried = true,
+    .state_bytes = sizeof(struct step_drain),
 };

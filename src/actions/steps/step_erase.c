@@ -17,7 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
-#include "step.h"
+#include "step_copy.h"
 
 #define PING_NS (250 * NS_PER_MS)
 
@@ -40,14 +40,15 @@ const struct step_ops step_ops_hold = {
 
 static enum step_check check_erased(struct step_ctx *ctx)
 {
+    const struct step_copy *copy = ctx->state;
     struct copying_state state = {0};
     char copied[NUMBER_TEXT_BYTES];
     enum step_check checked = step_query_listed(ctx, NULL);
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return checked;
     }
-    if (checked == STEP_CHECK_NO && ctx->copying != NULL) {
-        copying_state(ctx->copying, &state);
+    if (checked == STEP_CHECK_NO && copy->copying != NULL) {
+        copying_state(copy->copying, &state);
         number_print_grouped(copied, (int64_t)state.copied);
         (void)snprintf(
             ctx->text, sizeof(ctx->text),
@@ -178,4 +179,5 @@ const struct step_ops step_ops_erase = {
     .cleanup = step_end_copying,
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
+    .state_bytes = sizeof(struct step_copy),
 };

@@ -13,6 +13,11 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
+struct step_fence {
+    bool was_checked; /* check_subjects() has run before */
+    bool has_leader;  /* the stream's own leader responded to the last query */
+};
+
 /* Does the step's stream have this subject? */
 static enum step_check check_subject(struct step_ctx *ctx, struct json_span subject)
 {
@@ -89,19 +94,20 @@ static enum step_check check_fenced(struct step_ctx *ctx)
 
 static enum step_check check_subjects(struct step_ctx *ctx)
 {
+    struct step_fence *fence = ctx->state;
     char text[ERR_TEXT_BYTES];
     enum step_check checked =
         ctx->step->kind == DO_FENCE ? check_fenced(ctx) : step_check_assigned(ctx);
     /* A query of a dead leader would time out, so query only at the first check, or if the leader
      * has responded before. */
-    bool should_query = checked == STEP_CHECK_YES && (ctx->has_leader || !ctx->was_checked);
-    ctx->was_checked = true;
+    bool should_query = checked == STEP_CHECK_YES && (fence->has_leader || !fence->was_checked);
+    fence->was_checked = true;
     if (!should_query) {
         return checked;
     }
     text_copy(text, sizeof(text), ctx->text);
     checked = check_leader(ctx);
-    ctx->has_leader = checked != STEP_CHECK_NO_RESPONSE;
+    fence->has_leader = checked != STEP_CHECK_NO_RESPONSE;
     if (checked != STEP_CHECK_NO) {
         text_copy(ctx->text, sizeof(ctx->text), text);
     }
@@ -134,12 +140,14 @@ const struct step_ops step_ops_fence = {
     .execute = set_subjects,
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
+    .state_bytes = sizeof(struct step_fence),
 };
 
 const struct step_ops step_ops_unfence = {
     .check = check_subjects,
     .execute = set_subjects,
     .timeout_ns = 20 * NS_PER_S,
+    .state_bytes = sizeof(struct step_fence),
 };
 
 /* ---- steps that the executor performs itself: only it knows whether a fence was refused ---- */

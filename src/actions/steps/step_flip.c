@@ -47,6 +47,18 @@
 #define GUARD_RETRY_NS (250 * NS_PER_MS)    /* between guard evaluations */
 #define SPREAD_MOST_NS (2 * NS_PER_MINUTE)  /* for propagation to all provider servers */
 
+/* The state between checks. The provider is polled far less often than the step is checked. */
+struct step_flip {
+    enum step_check checked;   /* result of the last poll; YES once the change has propagated */
+    int64_t poll_ns, pause_ns; /* the next poll, and the pause before it; 0: at once */
+    int64_t read_ns;           /* when the records were last read */
+    int64_t written_ns;        /* when the provider first had the new values; 0 not yet */
+    bool is_written;           /* it had them at the last read */
+    bool needs_result;         /* this process sent the change; read it back next */
+    bool has_waited;           /* a read was slow, so the guards must be evaluated again */
+};
+
+/* The data of one check or execution. */
 struct flip_ctx {
     struct step_ctx *ctx;
     struct flip_changes changes;
@@ -58,6 +70,11 @@ struct flip_ctx {
     char note[NOTE_BYTES];
     int64_t retry_ns; /* the wait that a rate limit demands; 0 if none */
 };
+
+static struct step_flip *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
 
 /* ---- rate limits ---- */
 
@@ -195,10 +212,9 @@ static int64_t next_pause(int64_t pause_ns, int64_t most_ns)
 static enum fs_status read_once(struct flip_ctx *flip, int64_t until_ns, struct err *err)
 {
     provider_sets_free(&flip->sets);
-    enum fs_status status =
-        provider_read_until(flip->provider, until_ns, flip->changes.wanted,
-                            flip->changes.count, &flip->sets, err);
-    flip->ctx->flip.read_ns = clock_mono_ns();
+    enum fs_status status = provider_read_until(flip->provider, until_ns, flip->changes.wanted,
+                                                flip->changes.count, &flip->sets, err);
+    state_of(flip->ctx)->read_ns = clock_mono_ns();
     return status == ST_OK && flip->sets.count != flip->changes.count
                ? err_set(err, ST_TIMEOUT, "the provider returned other records than requested")
                : status;
@@ -233,7 +249,8 @@ static enum found read_records(struct flip_ctx *flip)
         err = (struct err){0};
         status = read_once(flip, INT64_MAX, &err);
     }
-    ctx->flip.has_waited = ctx->flip.has_waited || clock_mono_ns() - begin_ns > READ_PAUSE_NS;
+    state_of(ctx)->has_waited =
+        state_of(ctx)->has_waited || clock_mono_ns() - begin_ns > READ_PAUSE_NS;
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return FOUND_NOTHING;
@@ -245,7 +262,7 @@ static enum found read_records(struct flip_ctx *flip)
 static enum found reread_records(struct flip_ctx *flip)
 {
     int64_t now_ns = clock_mono_ns();
-    return now_ns - flip->ctx->flip.read_ns >= REREAD_NS &&
+    return now_ns - state_of(flip->ctx)->read_ns >= REREAD_NS &&
                    provider_throttled_until(flip->provider) <= now_ns &&
                    read_once(flip, now_ns + READ_PAUSE_NS, &(struct err){0}) == ST_OK
                ? compare(flip, &flip->sets)
@@ -342,8 +359,7 @@ static void store_history(struct step_ctx *ctx, const struct strbuf *stored)
  * lost. */
 static void remember_sets(struct flip_ctx *flip)
 {
-    const struct flip_changes seen = {.rows = flip->seen,
-                                      .provider = flip->changes.provider};
+    const struct flip_changes seen = {.rows = flip->seen, .provider = flip->changes.provider};
     char run[JOURNAL_RUN_BYTES];
     struct strbuf stored;
     if (flip->unrestored != NULL) {
@@ -435,8 +451,7 @@ static enum step_check check_served(struct flip_ctx *flip)
     describe_set(&flip->changes.rows[0].after, ctx, "is");
     size_t length = strlen(ctx->text);
     (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s; %s",
-                   flip->changes.count > 1 ? ", and the other records are changed too" : "",
-                   text);
+                   flip->changes.count > 1 ? ", and the other records are changed too" : "", text);
     append_journaled(ctx, UNRESTORED,
                      "edited since the plan, so earlier settings were NOT restored");
     append_journaled(ctx, NO_ZONE, "the zone was not backed up");
@@ -447,43 +462,43 @@ static enum step_check check_served(struct flip_ctx *flip)
 /* Poll the provider for the records and their propagation, and schedule the next poll. */
 static void poll_provider(struct flip_ctx *flip)
 {
-    struct step_flip *flip = &flip->ctx->flip;
-    bool was_settled = flip->checked == STEP_CHECK_YES;
-    enum found found = flip->is_written ? reread_records(flip) : read_records(flip);
+    struct step_flip *state = state_of(flip->ctx);
+    bool was_settled = state->checked == STEP_CHECK_YES;
+    enum found found = state->is_written ? reread_records(flip) : read_records(flip);
     int64_t most_ns = READ_PAUSE_NS;
-    flip->is_written = found == FOUND_AFTER;
-    flip->checked = found == FOUND_NOTHING ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
-    if (flip->is_written) {
-        flip->written_ns = flip->written_ns == 0 ? clock_mono_ns() : flip->written_ns;
-        if (flip->needs_result) {
-            flip->needs_result = false;
+    state->is_written = found == FOUND_AFTER;
+    state->checked = found == FOUND_NOTHING ? STEP_CHECK_NO_RESPONSE : STEP_CHECK_NO;
+    if (state->is_written) {
+        state->written_ns = state->written_ns == 0 ? clock_mono_ns() : state->written_ns;
+        if (state->needs_result) {
+            state->needs_result = false;
             remember_results(flip);
         }
-        flip->checked = was_settled ? STEP_CHECK_YES : check_propagated(flip);
-        most_ns = flip->checked == STEP_CHECK_NO_RESPONSE ? REREAD_NS : SETTLE_PAUSE_NS;
+        state->checked = was_settled ? STEP_CHECK_YES : check_propagated(flip);
+        most_ns = state->checked == STEP_CHECK_NO_RESPONSE ? REREAD_NS : SETTLE_PAUSE_NS;
     }
-    flip->pause_ns = next_pause(flip->pause_ns, most_ns);
-    flip->poll_ns = clock_mono_ns() + flip->pause_ns;
+    state->pause_ns = next_pause(state->pause_ns, most_ns);
+    state->poll_ns = clock_mono_ns() + state->pause_ns;
 }
 
 static enum step_check check_flipped(struct step_ctx *ctx)
 {
-    struct step_flip *flip = &ctx->flip;
+    struct step_flip *state = state_of(ctx);
     struct flip_ctx flip;
     struct err err = {0};
     if (begin(ctx, &flip, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
-    if (clock_mono_ns() >= flip->poll_ns) {
+    if (clock_mono_ns() >= state->poll_ns) {
         poll_provider(&flip);
     }
     enum step_check checked =
-        flip->checked == STEP_CHECK_YES ? check_served(&flip) : flip->checked;
+        state->checked == STEP_CHECK_YES ? check_served(&flip) : state->checked;
     /* Propagation counts as progress, so a written change gets more time than a request without a
      * reply. */
     ctx->progress +=
-        flip->is_written && clock_mono_ns() - flip->written_ns < SPREAD_MOST_NS ? 1 : 0;
+        state->is_written && clock_mono_ns() - state->written_ns < SPREAD_MOST_NS ? 1 : 0;
     end(&flip);
     return checked;
 }
@@ -549,8 +564,8 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     struct flip_ctx *flip = context;
     struct provider_reply answer = {0};
     int64_t begin_ns = clock_mono_ns();
-    enum fs_status status = provider_swap(flip->provider, flip->changes.rows,
-                                          flip->open, flip->note, &answer, err);
+    enum fs_status status =
+        provider_swap(flip->provider, flip->changes.rows, flip->open, flip->note, &answer, err);
     if (status != ST_OK) {
         reply->outcome = OUTCOME_REFUSED;
         reply->is_unsent = true;
@@ -559,7 +574,7 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     }
     take_reply(&answer, reply);
     reply->took_ns = clock_mono_ns() - begin_ns;
-    flip->ctx->flip.needs_result =
+    state_of(flip->ctx)->needs_result =
         answer.outcome == PROVIDER_OK || answer.outcome == PROVIDER_UNKNOWN;
     flip->retry_ns = answer.outcome == PROVIDER_REFUSED ? answer.retry_ns : 0;
     if (answer.change[0] != '\0') {
@@ -575,22 +590,20 @@ static void write_note(struct flip_ctx *flip)
     const char *who = ctx->options->operator_;
     char run[JOURNAL_RUN_BYTES];
     name_run(ctx, run);
-    (void)snprintf(flip->note, sizeof(flip->note), "farshore %s epoch=%" PRIu64 "%s%.64s",
-                   run, lock_epoch(ctx->right.lock), who != NULL ? " by " : "",
-                   who != NULL ? who : "");
+    (void)snprintf(flip->note, sizeof(flip->note), "farshore %s epoch=%" PRIu64 "%s%.64s", run,
+                   lock_epoch(ctx->right.lock), who != NULL ? " by " : "", who != NULL ? who : "");
 }
 
 /* Send the change through the gate. A rate-limited request changed nothing, so it is retried. */
-static enum fs_status send_change(struct flip_ctx *flip, struct api_reply *reply,
-                                  struct err *err)
+static enum fs_status send_change(struct flip_ctx *flip, struct api_reply *reply, struct err *err)
 {
     struct step_ctx *ctx = flip->ctx;
     int64_t until_ns = clock_mono_ns() + LIMITS_MOST_NS;
     struct strbuf request;
     strbuf_init(&request, alloc_heap());
     write_note(flip);
-    enum fs_status status = provider_print(flip->provider, flip->changes.rows,
-                                           flip->open, flip->note, &request, err);
+    enum fs_status status =
+        provider_print(flip->provider, flip->changes.rows, flip->open, flip->note, &request, err);
     const struct api_passing passing = {.region = ctx->step->region,
                                         .subject = flip->changes.provider,
                                         .body = request.text,
@@ -628,7 +641,7 @@ static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply
     case FOUND_BEFORE:
         save_zone(&flip);
         remember_sets(&flip);
-        status = ctx->flip.has_waited ? recheck_guards(ctx, err) : ST_OK;
+        status = state_of(ctx)->has_waited ? recheck_guards(ctx, err) : ST_OK;
         status = status == ST_OK ? send_change(&flip, reply, err) : status;
         break;
     case FOUND_OTHER:
@@ -638,8 +651,8 @@ static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply
         status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
         break;
     }
-    ctx->flip = (struct step_flip){.written_ns = ctx->flip.written_ns,
-                                   .needs_result = ctx->flip.needs_result};
+    *state_of(ctx) = (struct step_flip){.written_ns = state_of(ctx)->written_ns,
+                                        .needs_result = state_of(ctx)->needs_result};
     end(&flip);
     return status;
 }
@@ -648,6 +661,7 @@ const struct step_ops step_ops_flip = {
     .check = check_flipped,
     .execute = execute_flip,
     .timeout_ns = 20 * NS_PER_S,
+    .state_bytes = sizeof(struct step_flip),
 };
 
 /* ---- printing ---- */

@@ -28,6 +28,10 @@
 
 /* ---- a mirror ---- */
 
+struct step_wake {
+    bool has_stepped_down;
+};
+
 struct mirror_info {
     int64_t active_ns; /* since its last contact with the origin; -1 never */
     bool is_partial;   /* it filters the origin's subjects */
@@ -65,11 +69,12 @@ static enum step_check evaluate_mirror(struct step_ctx *ctx, const struct mirror
 
 static enum step_check check_connected(struct step_ctx *ctx)
 {
+    const struct step_wake *wake = ctx->state;
     const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
     struct mirror_info mirror = {0};
     struct api_reply reply = {0};
-    if (ctx->is_answered) {
+    if (wake->has_stepped_down) {
         return STEP_CHECK_YES; /* a later step checks the result */
     }
     if (plan_step_value(step, PLAN_ALWAYS) != NULL) {
@@ -94,13 +99,14 @@ static enum step_check check_connected(struct step_ctx *ctx)
 
 static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    struct step_wake *wake = ctx->state;
     if (ctx->step->is_read) {
         reply->outcome = OUTCOME_UNKNOWN; /* send nothing, and keep polling */
         return ST_OK;
     }
     enum fs_status status = step_send(ctx, reply, err);
-    ctx->is_answered = status == ST_OK && reply->outcome == OUTCOME_OK;
-    if (ctx->is_answered) {
+    wake->has_stepped_down = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (wake->has_stepped_down) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader stepped down");
     }
     return status;
@@ -163,6 +169,7 @@ const struct step_ops step_ops_wake = {
     .check = check_connected,
     .execute = execute_wake,
     .timeout_ns = 20 * NS_PER_S,
+    .state_bytes = sizeof(struct step_wake),
 };
 
 const struct step_ops step_ops_lead = {

@@ -33,6 +33,16 @@ static const struct {
 } limits[LIMITS] = {{"max_msgs", "config.max_msgs", "state.messages", 0},
                     {"max_bytes", "config.max_bytes", "state.bytes", 1}};
 
+struct step_configure {
+    struct api_reply info;  /* the latest STREAM.INFO */
+    bool has_edited_limits; /* the last request had other limits than the plan */
+};
+
+static struct step_configure *state_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
+
 /* ---- the account ---- */
 
 bool step_is_over_limit(const struct api_reply *reply)
@@ -111,8 +121,9 @@ enum fit {
     FIT_WRITING, /* as FIT_HELD, but never below the current limit: clients are writing */
 };
 
+/* is_edited, unless NULL, receives whether the request differs from the planned config. */
 static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, enum fit fit,
-                                  struct api_reply *reply, struct err *err)
+                                  bool *is_edited, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
     struct json_span wanted = json_span_text(planned);
@@ -136,7 +147,9 @@ static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, e
     ctx->body = body.text;
     status = status == ST_OK ? step_send(ctx, reply, err) : status;
     ctx->body = planned;
-    ctx->is_answered = count > 0;
+    if (is_edited != NULL) {
+        *is_edited = count > 0;
+    }
     strbuf_destroy(&body);
     return status;
 }
@@ -147,9 +160,9 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 {
     bool discards_new = json_is_text(json_span_text(ctx->body), "discard", "new");
     enum fs_status status =
-        send_limits(ctx, info, discards_new ? FIT_HELD : FIT_PRESENT, reply, err);
+        send_limits(ctx, info, discards_new ? FIT_HELD : FIT_PRESENT, NULL, reply, err);
     return status == ST_OK && discards_new && step_is_over_limit(reply)
-               ? send_limits(ctx, info, FIT_PRESENT, reply, err)
+               ? send_limits(ctx, info, FIT_PRESENT, NULL, reply, err)
                : status;
 }
 
@@ -168,7 +181,7 @@ static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span in
     for (size_t i = 0; i < LIMITS; i++) {
         uint64_t has = json_u64(info, limits[i].config), most = json_u64(wanted, limits[i].name);
         bool is_raised = has > most && most > 0 && must_keep_all(wanted) &&
-                         (ctx->is_answered || is_exceeded(wanted, info, i));
+                         (state_of(ctx)->has_edited_limits || is_exceeded(wanted, info, i));
         if (is_raised) {
             (void)snprintf(ctx->text, sizeof(ctx->text),
                            "ITS %s IS %" PRIu64 " INSTEAD OF %" PRIu64
@@ -186,9 +199,10 @@ static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span in
 
 static enum step_check check_configured(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
-    return checked == STEP_CHECK_YES ? evaluate_config(ctx, json_span_buf(&ctx->seen.body))
-                                     : checked;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &state_of(ctx)->info);
+    return checked == STEP_CHECK_YES
+               ? evaluate_config(ctx, json_span_buf(&state_of(ctx)->info.body))
+               : checked;
 }
 
 static bool is_any_exceeded(struct json_span wanted, struct json_span info)
@@ -208,14 +222,14 @@ static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply
                                           struct err *err)
 {
     const struct timespec pause = {0, POLL_NS};
-    enum fs_status status =
-        send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_PRESENT, reply, err);
+    enum fs_status status = send_limits(ctx, json_span_buf(&state_of(ctx)->info.body), FIT_PRESENT,
+                                        &state_of(ctx)->has_edited_limits, reply, err);
     int64_t until_ns = clock_mono_ns() + CLEANUP_NS;
     while (status == ST_OK && reply->outcome == OUTCOME_OK) {
-        if (step_query_stream(ctx, ctx->step->stream, &ctx->seen) != STEP_CHECK_YES) {
+        if (step_query_stream(ctx, ctx->step->stream, &state_of(ctx)->info) != STEP_CHECK_YES) {
             return err_set(err, ST_TIMEOUT, "%s", ctx->text);
         }
-        if (!is_any_exceeded(json_span_text(ctx->body), json_span_buf(&ctx->seen.body)) ||
+        if (!is_any_exceeded(json_span_text(ctx->body), json_span_buf(&state_of(ctx)->info.body)) ||
             clock_mono_ns() >= until_ns) {
             break;
         }
@@ -229,24 +243,28 @@ static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *
 {
     struct json_span wanted = json_span_text(ctx->body);
     if (json_is_text(wanted, "retention", "interest") &&
-        is_any_exceeded(wanted, json_span_buf(&ctx->seen.body))) {
+        is_any_exceeded(wanted, json_span_buf(&state_of(ctx)->info.body))) {
         enum fs_status status = remove_acknowledged(ctx, reply, err);
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {
             return status;
         }
     }
-    return send_limits(ctx, json_span_buf(&ctx->seen.body), FIT_WRITING, reply, err);
+    return send_limits(ctx, json_span_buf(&state_of(ctx)->info.body), FIT_WRITING,
+                       &state_of(ctx)->has_edited_limits, reply, err);
 }
 
 static void drop_info(struct step_ctx *ctx)
 {
-    api_reply_end(&ctx->seen);
+    api_reply_end(&state_of(ctx)->info);
 }
 
-const struct step_ops step_ops_configure = {.check = check_configured,
-                                            .execute = execute_configure,
-                                            .cleanup = drop_info,
-                                            .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_configure = {
+    .check = check_configured,
+    .execute = execute_configure,
+    .cleanup = drop_info,
+    .timeout_ns = 20 * NS_PER_S,
+    .state_bytes = sizeof(struct step_configure),
+};
 
 /* ---- RETAIN ---- */
 

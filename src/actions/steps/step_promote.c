@@ -18,6 +18,12 @@
 #define RESTORED_NS (20 * NS_PER_S)
 #define RETRY_NS (200 * NS_PER_MS)
 
+/* A promotion's state is the STREAM.INFO of its last check. */
+static struct api_reply *info_of(const struct step_ctx *ctx)
+{
+    return ctx->state;
+}
+
 /* True if `array` contains every subject of `wanted`. Both are JSON arrays. */
 static bool has_all(struct json_span array, struct json_span wanted)
 {
@@ -163,23 +169,23 @@ enum fs_status step_update(struct step_ctx *ctx,
 /* Stores the STREAM.INFO, so that the promotion needs no second read of the config. */
 static enum step_check check_promotion(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &ctx->seen);
-    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->seen.body))
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, info_of(ctx));
+    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&info_of(ctx)->body))
                                      : checked;
 }
 
 static void free_info(struct step_ctx *ctx)
 {
-    api_reply_end(&ctx->seen);
+    api_reply_end(info_of(ctx));
 }
 
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct json_span config = json_get(json_span_buf(&ctx->seen.body), "config");
+    struct json_span config = json_get(json_span_buf(&info_of(ctx)->body), "config");
     /* This run created a reclaimed stream, so it gets the whole planned config, with the settings
      * it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
-               ? step_send_fitted(ctx, json_span_buf(&ctx->seen.body), reply, err)
+               ? step_send_fitted(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
            : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
                                : step_update(ctx, plan_renew, reply, err);
 }
@@ -192,9 +198,9 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_GIVE ? RESTORED_NS : 0);
     enum fs_status status = ST_OK;
     do {
-        while (ctx->seen.code == API_NO_STREAM && clock_mono_ns() < until_ns) {
+        while (info_of(ctx)->code == API_NO_STREAM && clock_mono_ns() < until_ns) {
             (void)nanosleep(&pause, NULL);
-            (void)step_query_stream(ctx, ctx->step->stream, &ctx->seen);
+            (void)step_query_stream(ctx, ctx->step->stream, info_of(ctx));
         }
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
@@ -209,7 +215,8 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 #define PROMOTION_OPS                                                                              \
     {                                                                                              \
         .check = check_promotion, .execute = promote, .cleanup = free_info,                        \
-        .timeout_ns = 20 * NS_PER_S, .is_one_request = true                                        \
+        .timeout_ns = 20 * NS_PER_S, .is_one_request = true,                                       \
+        .state_bytes = sizeof(struct api_reply)                                                    \
     }
 
 const struct step_ops step_ops_promote = PROMOTION_OPS;

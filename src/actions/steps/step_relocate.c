@@ -226,7 +226,7 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
 }
 
 /*
- * On 2.12, an old replica may hand over to a new one that has not caught up, again and again, until a catch-up request
+ * On 2.12, an old replica may hand over to a new one that is still catching up, repeatedly, until a catch-up request
  * happens to find a leader. The move must not be cancelled then: consumers that have moved would lose their state.
  */
 static void note_leader(struct watch *watch, bool has_leader)

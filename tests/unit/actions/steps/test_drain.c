@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "actions/steps/step.h"
+#include "actions/steps/step_drain.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -105,7 +105,8 @@ static bool is_drained(const struct world *begin)
     const struct plan_step step = {
         .kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M", .account = "APP"};
     struct step_value *values = NULL;
-    struct step_ctx ctx = {.step = &step, .values = &values, .drain = {.is_shown = true}};
+    struct step_ctx ctx = {
+        .step = &step, .values = &values, .state = &(struct step_drain){.is_shown = true}};
     enum step_check truth = STEP_CHECK_NO;
     world = *begin;
     marked_last = begin->is_by_server ? UINT64_MAX : 0;
@@ -154,7 +155,7 @@ static void a_server_that_goes_on_writing_is_not_waited_for(void **state)
 static void only_what_was_there_at_the_fence_is_progress(void **state)
 {
     const struct plan_step step = {.kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M"};
-    struct step_ctx ctx = {.step = &step, .drain = {.is_shown = true}};
+    struct step_ctx ctx = {.step = &step, .state = &(struct step_drain){.is_shown = true}};
     (void)state;
     world = (struct world){.now_ns = 10 * NS_PER_S, .is_written = true, .lost = 1};
     (void)step_ops_drain.check(&ctx);
@@ -168,7 +169,7 @@ static void only_what_was_there_at_the_fence_is_progress(void **state)
 static void a_count_that_is_refused_says_why(void **state)
 {
     const struct plan_step step = {.kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M"};
-    struct step_ctx ctx = {.step = &step, .drain = {.is_shown = true}};
+    struct step_ctx ctx = {.step = &step, .state = &(struct step_drain){.is_shown = true}};
     (void)state;
     world =
         (struct world){.now_ns = 10 * NS_PER_S, .late_ns = {NS_PER_S, 0}, .is_uncountable = true};

@@ -6,7 +6,7 @@
 #include "support/cmocka_all.h"
 
 #include "actions/reconcile/copying.h"
-#include "actions/steps/step.h"
+#include "actions/steps/step_copy.h"
 
 static struct copying_state found;
 static enum fs_status end;
@@ -34,7 +34,8 @@ void __wrap_copying_state(const struct copying *copying, struct copying_state *o
 static bool goes_on(enum fs_status status)
 {
     const struct plan_step step = {.kind = DO_COPY, .stream = "OLD", .expect = "HEIR"};
-    struct step_ctx ctx = {.step = &step, .copying = (struct copying *)&found};
+    struct step_ctx ctx = {.step = &step,
+                           .state = &(struct step_copy){.copying = (struct copying *)&found}};
     end = status;
     found = (struct copying_state){.counts = {.all = 1, .missing = 1}};
     assert_int_not_equal(step_ops_copy.check(&ctx), STEP_CHECK_YES);
