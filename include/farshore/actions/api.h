@@ -86,11 +86,9 @@ enum fs_status api_read(struct api *api, const struct api_request *request, stru
 enum fs_status api_list_consumers(struct api *api, const char *region, const char *stream,
                                   struct strbuf *out, bool *is_named, struct err *err);
 
-/*
- * Find the stream that accepts writes on a subject, with a publish that cannot be stored
+/* Find the stream that accepts writes on a subject, with a publish that cannot be stored
  * (docs/SETUP.md "The observer"). The outcome is OK if a stream replies with code 10071 and its
- * name.
- */
+ * name. */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);
 

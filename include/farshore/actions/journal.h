@@ -96,9 +96,7 @@ enum fs_status journal_resume(struct journal **out, const char *path,
  * this to an earlier journal_read(): another process could still write until the resume. */
 const struct journal_state *journal_taken_up(const struct journal *journal);
 
-/*
- * Journal a request and sync it to disk. Send it only on ST_OK. Pass *number to journal_answer().
- */
+/* Journal and sync a request; send it only on ST_OK. *number is for journal_answer(). */
 enum fs_status journal_intent(struct journal *journal, const struct journal_request *request,
                               uint64_t *number, struct err *err);
 

@@ -73,10 +73,9 @@ enum fs_status journal_read(const char *path, struct journal_state **out, struct
 enum fs_status journal_parse(const char *text, size_t length, struct journal_state **out,
                              struct err *err);
 
-/*
- * Give a step of a resumed journal the state that reading back has shown, in the file and in
- * journal_taken_up(). text says why; STEP_NOT_STARTED takes none. Only before other threads use the journal.
- */
+/* Give a step of a resumed journal the state that reading back has shown, in the file and in
+ * journal_taken_up(). text says why; STEP_NOT_STARTED takes none. Only before other threads use the
+ * journal. */
 enum fs_status journal_settle(struct journal *journal, size_t index, enum step_state state,
                               const char *text, struct err *err);
 

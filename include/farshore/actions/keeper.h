@@ -29,9 +29,7 @@ struct keeper_options {
     bool is_unsure;     /* some fences may have been undone since: query the meta group first */
     int64_t away_ns;    /* UTC time during the outage; a fence's PLAN_AWAY takes precedence */
     bool (*is_over)(void *context); /* polled several times a second; true stops the watchdog */
-    /*
-     * Called after the last fence, for each stream that was written to since its region returned.
-     */
+    /* Called after the last fence, for each stream written to since the region returned. */
     void (*found_end)(void *context, const struct evt_stream_end *end);
     void *context;
 };

@@ -30,9 +30,7 @@ enum fs_status permit_make(struct permit **out, const struct permit_grounds *gro
 /* Limit a new permit, for good, to the lock and to what canary_may_send() allows. */
 void permit_limit_to_canary(struct permit *permit);
 
-/*
- * ST_REFUSED if the permit is revoked, expired or NULL. This check is enough only to take the lock.
- */
+/* ST_REFUSED if revoked, expired or NULL. This check is enough only to take the lock. */
 enum fs_status permit_check_valid(const struct permit *permit, struct err *err);
 
 /* Check that the permit is valid for every kind of change. A canary's permit is not. */

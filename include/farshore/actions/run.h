@@ -137,20 +137,16 @@ struct run_report {
     char text[ERR_TEXT_BYTES];
 };
 
-/*
- * Before a run, check that this build can execute every step. ST_UNSUPPORTED: err names the step.
- */
+/* Check that this build can execute every step. On ST_UNSUPPORTED, err names the step. */
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err);
 
 /* Execute the steps. The journal is ended if all are done or nothing was ever sent. Otherwise it
  * stays open, so that the run can be resumed or abandoned. */
 void run_steps(const struct run_options *options, struct run_report *report);
 
-/*
- * Check the UNSURE steps of an interrupted run, and mark the satisfied ones DONE. Sends no change
+/* Check the UNSURE steps of an interrupted run, and mark the satisfied ones DONE. Sends no change
  * and ignores the lock, skips, max_wait_ns and guards; is_stopping ends it early. The run stays
- * open, and the result is STOPPED.
- */
+ * open, and the result is STOPPED. */
 void run_reread(const struct run_options *options, struct run_report *report);
 
 /* The stream name within a step id, and its length. NULL if the step is not about one stream. */
@@ -162,10 +158,8 @@ bool run_is_about(const struct plan_step *step, const char *ref);
 /* ST_OK if the reference names exactly one stream of the run; else err says why, with candidates. */
 enum fs_status run_check_skip(const struct journal_state *logged, const char *ref, struct err *err);
 
-/*
- * Cut the next id off the waivers of a run's confirmation phrase ("G4,G23:A,B,G25"), in place. The
- * run's steps show which commas belong to a stream's name. *rest is NULL after the last id.
- */
+/* Cut the next id off the waivers of a run's confirmation phrase ("G4,G23:A,B,G25"), in place. The
+ * run's steps show which commas belong to a stream's name. *rest is NULL after the last id. */
 char *run_next_waiver(const struct journal_state *logged, char **rest);
 
 #endif

@@ -132,8 +132,7 @@ static void note_delivery(struct canary_load *load, uint64_t number)
     pthread_mutex_unlock(&load->mutex);
 }
 
-/* Send one pull request and consume until a status message or a timeout. After an error the caller
- * must reopen the bulk. */
+/* Consume one pull request, until a status or a timeout. An error means the bulk is broken. */
 static enum fs_status pull(struct canary_load *load, struct bulk *bulk, const char *stream)
 {
     struct err err = {0};

@@ -98,9 +98,7 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
         .inbox_token = OPERATOR_INBOX_TOKEN,
         .max_msgs = MAX_MSGS,
         .max_bytes = MAX_BYTES,
-        /*
-         * A server that sends a snapshot does not count a wildcard as interest, and would wait 2 s.
-         */
+        /* A server sending a snapshot ignores wildcard interest, and would wait 2 s. */
         .takes_deliveries = true,
         .handler = {.on_reply = api_on_identity_reply, .on_state = on_state, .on_error = on_error},
         .context = pool,

@@ -59,8 +59,7 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply)
     pthread_mutex_unlock(&pool->mutex);
 }
 
-/* Releases the mutex while sending, because the reply hook takes it. identify() resends lost
- * requests. */
+/* Releases the mutex while sending, as the reply hook takes it. Lost requests are resent. */
 static void send_identity_request(struct api_pool *pool, struct api_link *by,
                                   struct identity_tag tag, const char *subject, const char *body)
 {
@@ -71,8 +70,7 @@ static void send_identity_request(struct api_pool *pool, struct api_link *by,
     pthread_mutex_lock(&pool->mutex);
 }
 
-/* Send CONNZ on every system login of the region: one may lack the permission or a route to that
- * server. */
+/* Send CONNZ on each of the region's system logins: one may lack the permission or a route. */
 static void send_connz(struct api_pool *pool, struct api_link *link)
 {
     const struct identity_tag tag = {link, link->identity.search};
@@ -281,9 +279,7 @@ static bool is_pending(const struct api_pool *pool, const struct api_link *link)
            (link->identity.search == 0 || now_ns < link->identity.first_ns + IDENTIFY_TIMEOUT_NS);
 }
 
-/*
- * The region whose logins api_accounts() reports: the wanted one, unless only another is reachable.
- */
+/* The region whose logins are reported: the wanted one, unless only another is reachable. */
 static const char *counting_region(const struct api_pool *pool, const char *wanted)
 {
     const char *other = NULL;

@@ -67,11 +67,9 @@ struct api_pool {
     struct api_link links[];
 };
 
-/*
- * Send any request and wait, without the gate's checks. Only api.c, lock.c, bulk.c,
+/* Send any request and wait, without the gate's checks. Only api.c, lock.c, bulk.c,
  * stream_reader.c, canary_load.c, own_streams.c and shared_value.c may call it; they apply their
- * own rules.
- */
+ * own rules. */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
@@ -79,11 +77,9 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
 enum fs_status api_send_shared(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
 
-/*
- * A change as it is journaled, and the function that sends it once and fills in the reply. Unless
+/* A change as it is journaled, and the function that sends it once and fills in the reply. Unless
  * send() returns ST_OK, nothing was sent. It must not return ST_REFUSED or ST_TIMEOUT: those are
- * reserved for the gate.
- */
+ * reserved for the gate. */
 struct api_passing {
     const char *region, *subject, *body;
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
@@ -99,9 +95,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
  * connection is down and another is up. The first call waits up to 2 s for the connection. */
 const char *api_route_to(struct api *api, const char *region);
 
-/*
- * Another region whose connection is up, or NULL. Its servers may reply when the gateways are cut.
- */
+/* Another connected region, or NULL. Its servers may reply when the gateways are cut. */
 const char *api_route_beside(struct api *api, const char *region);
 
 /* Fill outcome, code and text from an answer's body. */

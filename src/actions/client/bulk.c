@@ -32,11 +32,9 @@ struct bulk {
     char subject[NATS_INBOX_BYTES];
 };
 
-/*
- * Wait for an inbox, with the mutex held; NULL if all are retired. A thread reuses the inbox it
+/* Wait for an inbox, with the mutex held; NULL if all are retired. A thread reuses the inbox it
  * has, so it never waits for a second. Readers have separate inboxes, because a late status message
- * of a pull request would abort a snapshot.
- */
+ * of a pull request would abort a snapshot. */
 static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
 {
     struct api_inbox *inboxes = &pool->inboxes[is_reader ? 0 : INBOXES];
@@ -63,9 +61,7 @@ static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
     }
 }
 
-/*
- * Call it with the mutex held. Waits for a link's account to be identified, but not for a connect.
- */
+/* Hold the mutex. Waits for a link's account to be identified, but not for a connect. */
 static struct api_link *link_of(const struct api *api, const char *region)
 {
     struct api_link *link = api_find_link(api, region, false);

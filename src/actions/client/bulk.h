@@ -18,12 +18,10 @@
 
 struct bulk;
 
-/* Returns  ST_OK; ST_NOT_FOUND without a login for the region; ST_REFUSED when it is not connected;
- *          ST_NO_MEMORY. */
+/* ST_NOT_FOUND without a login for the region; ST_TIMEOUT if not connected; ST_NO_MEMORY. */
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err);
 void bulk_close(struct bulk *bulk);
-/* Never reuse this inbox: chunks of the abandoned snapshot may still arrive, and do not name their
- * stream. */
+/* Never reuse this inbox: late chunks of the abandoned snapshot would corrupt another one. */
 void bulk_retire_inbox(struct bulk *bulk);
 
 /* Open a bulk for reading a stream: its messages keep their subjects and headers. */
@@ -36,9 +34,7 @@ enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t nu
 /* The inbox subject, for the deliver_subject of a snapshot request. */
 const char *bulk_inbox(const struct bulk *bulk);
 
-/*
- * Request a snapshot. ST_INVALID, with nothing sent, unless deliver_subject is this bulk's inbox.
- */
+/* Request a snapshot. ST_INVALID, and nothing is sent, unless it is delivered to this bulk. */
 enum fs_status bulk_request(struct bulk *bulk, const struct api_request *request,
                             struct api_reply *reply, struct err *err);
 

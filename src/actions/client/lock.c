@@ -121,11 +121,9 @@ static void mark_lost(struct lock *lock, const struct lock_view *to)
     }
 }
 
-/*
- * Write the lock, retrying conflicts until the key is known to have another holder. A conflict may
+/* Write the lock, retrying conflicts until the key is known to have another holder. A conflict may
  * come from our own unacknowledged write, whose revision we then adopt. A lagging replica may
- * return an old revision, so that read is repeated.
- */
+ * return an old revision, so that read is repeated. */
 static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
 {
     struct lock_view view;

@@ -35,11 +35,9 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
     }
 }
 
-/*
- * Query the meta leader whether the bucket exists. A direct get cannot show that: "no responders"
+/* Query the meta leader whether the bucket exists. A direct get cannot show that: "no responders"
  * also comes from a server that has just started and has no peers yet, and 2.9 does not reply at
- * all.
- */
+ * all. */
 static bool is_missing(struct api *api, const char *region)
 {
     struct api_reply reply = {0};

@@ -105,9 +105,7 @@ struct run_step_result {
 
 void run_step(struct executor *exec, size_t index, struct run_step_result *out);
 
-/*
- * Write the step's id and why it failed. If the outcome is OK, the cause is the journal error err.
- */
+/* Write the step's id and why it failed. With an OK outcome, the cause is err (the journal). */
 void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
                           const struct err *err, char out[ERR_TEXT_BYTES]);
 
@@ -117,8 +115,7 @@ void run_notify_step(const struct executor *exec, size_t index,
 /* Notify the hook that a step was undone. */
 void run_notify_undone(const struct executor *exec, size_t index);
 
-/* Poll the step's check until it is YES or for_ns has passed. With is_reported, NO also ends the
- * wait. */
+/* Poll check() until it is YES or for_ns has passed. With is_reported, NO also ends the wait. */
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                          bool is_reported);
 
@@ -163,8 +160,7 @@ void run_report_postponed(const struct executor *exec);
 
 /* ---- run_report.c ---- */
 
-/* Write to the report why the run is incomplete. Returns false, and writes nothing, if it is
- * complete. */
+/* Report why the run is incomplete. Returns false, and writes nothing, if it is complete. */
 bool run_report_unfinished(const struct executor *exec);
 /* Write the report's text for a complete run. */
 void run_report_done(const struct executor *exec);

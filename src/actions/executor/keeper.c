@@ -73,11 +73,9 @@ static uint32_t replicas_of(const struct plan_step *fence)
     return count > 1 ? (uint32_t)count : 1;
 }
 
-/*
- * A server that shows the fence also has every earlier update, so its config is used. An unfenced
+/* A server that shows the fence also has every earlier update, so its config is used. An unfenced
  * server may have been down alone and have old limits, so its config is used only if all replicas
- * are unfenced.
- */
+ * are unfenced. */
 static void note_config(struct fence_status *shown, uint32_t replicas, bool is_fenced,
                         const char *config, size_t length)
 {
@@ -102,8 +100,7 @@ static void count_stream(void *context, const struct listed_config *row)
 {
     struct keeper *keeper = context;
     bool is_fenced = config_is_fenced(row->config, row->length);
-    /* A mirror was either recreated since the fence, or predates a promotion that this server
-     * missed. */
+    /* A mirror was recreated since the fence, or this server missed its promotion. */
     bool is_mirror = json_has(json_span(row->config, row->length), "mirror");
     for (size_t i = 0; i < keeper->options->fence_count; i++) {
         const struct plan_step *fence = &keeper->options->fences[i];
@@ -137,8 +134,7 @@ static bool wants_configs(const struct keeper *keeper)
                                  keeper->polls % QUIET_POLLS == 0);
 }
 
-/* Poll the fenced region's servers through the other region's connection. True if configs were
- * requested. */
+/* Poll the fenced region via the other region's connection. True if configs were requested. */
 static bool poll_servers(struct keeper *keeper)
 {
     bool with_configs = wants_configs(keeper);
@@ -318,9 +314,7 @@ static bool is_count_over(void *context)
            keeper->options->is_over(keeper->options->context);
 }
 
-/*
- * Find and report each written stream's last sequence before the outage. Returns how many failed.
- */
+/* Report each written stream's last sequence before the outage. Returns how many failed. */
 static size_t find_ends(struct keeper *keeper)
 {
     const struct keeper_options *options = keeper->options;

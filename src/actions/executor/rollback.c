@@ -33,11 +33,9 @@ static bool is_same_stream(const struct plan_step *a, const struct plan_step *b)
            strcmp(strchr(a->id, '.'), strchr(b->id, '.')) == 0;
 }
 
-/*
- * The fence step of a stream that is fenced but not promoted at step `stopped`; SIZE_MAX if the
+/* The fence step of a stream that is fenced but not promoted at step `stopped`; SIZE_MAX if the
  * lane has none. Only a fence with a drain counts, because a drain means that the origin's region
- * is up.
- */
+ * is up. */
 static size_t find_open_fence(const struct executor *exec, size_t stopped)
 {
     const struct run_options *options = exec->options;
@@ -243,8 +241,7 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
     strbuf_destroy(&body);
 }
 
-/* Send the unfence, and retry while there is no meta leader or connection: writes fail until it
- * applies. */
+/* Send the unfence, retrying without a meta leader or connection: writes fail until then. */
 static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
     const struct timespec pause = {0, RETRY_NS};
@@ -297,11 +294,9 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
     return ctx;
 }
 
-/*
- * True if the origin has a leader; waits for an election. Tries both regions' connections, because
+/* True if the origin has a leader; waits for an election. Tries both regions' connections, because
  * only the origin's own works if the gateways are cut. Leaves the one that responded in
- * fence->region.
- */
+ * fence->region. */
 static bool origin_has_leader(struct executor *exec, size_t index, struct plan_step *fence)
 {
     const struct timespec pause = {0, RETRY_NS};
@@ -357,8 +352,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     bool has_state = step_begin(&ctx, &err) == ST_OK;
     text_copy(ctx.text, sizeof(ctx.text), err.text);
     enum step_check checked = has_state ? run_find(&ctx, ops, NS_PER_S, true) : STEP_CHECK_NO;
-    /* A fence without a reply may still be in flight, so send the unfence anyway: the later update
-     * wins. */
+    /* A fence without a reply may still be in flight, so send the unfence to override it. */
     if (has_state && (checked != STEP_CHECK_YES || fence == stopped)) {
         bool is_sent = false;
         invalidate_drain(exec, drain);

@@ -142,8 +142,7 @@ bool run_is_skipped(const struct run_options *options, size_t index)
     if (options->skip_count == 0) {
         return false;
     }
-    /* Any skip also skips the cutover: DNS moves only when all streams accept writes in the new
-     * region. */
+    /* Any skip also skips the cutover: DNS moves only once every stream has moved. */
     bool is_it = run_is_cutover(step) || is_named_by_skip(options, step);
     for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
@@ -185,8 +184,7 @@ static bool is_flip_left(const struct run_options *options, size_t index)
 
 bool run_is_done(const struct run_options *options, size_t index)
 {
-    /* Repeat a VERIFY before a pending flip: a stream that accepted writes before the interruption
-     * may not now. */
+    /* Repeat a VERIFY before a pending flip: its result from before the resume may be stale. */
     return options->logged != NULL && options->logged->steps[index].state == STEP_DONE &&
            !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index) &&
              !is_reclaim_begun(options, index));

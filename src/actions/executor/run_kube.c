@@ -108,8 +108,7 @@ static void note_phase(struct phases *phases, const struct run_task *task)
     }
 }
 
-/* The active step that is due first, else one that may start. Marks steps that can never start as
- * HELD. */
+/* The active step due first, else one that may start. Steps that never can become HELD. */
 static struct run_task *find_task(struct executor *exec, int64_t now_ns, bool *has_open)
 {
     struct phases phases = {RUN_NONE, RUN_NONE, RUN_NONE};
@@ -136,8 +135,7 @@ static struct run_task *find_task(struct executor *exec, int64_t now_ns, bool *h
     return active != NULL && (fresh == NULL || active->attempt->trouble_ns != 0) ? active : fresh;
 }
 
-/* Hold the other steps of this phase and cluster: with the API server down, they would only time
- * out. */
+/* Hold the other steps of this phase and cluster: its API server is down. */
 static void hold_same_phase(struct executor *exec, const struct run_task *failed)
 {
     for (size_t i = 0; i < exec->kube.released; i++) {

@@ -132,9 +132,7 @@ static void put_row(struct json_out *out, const char *run, struct json_span begu
     json_close(out, '}');
 }
 
-/*
- * Write the stored moves, adding this run's at its start, or dropping the finished ones at its end.
- */
+/* Write the stored moves, adding this run's (at its start) or dropping finished ones (end). */
 static void merge(const struct executor *exec, struct entries *entries, struct json_span stored,
                   bool is_end, struct strbuf *text)
 {

@@ -50,9 +50,7 @@ static bool is_to_run(const struct run_options *options, size_t index)
     return !run_is_done(options, index) && !run_is_skipped(options, index);
 }
 
-/*
- * The end of the range of steps to run that starts at begin. A step that deletes a stream ends it.
- */
+/* The end of the range of steps to run from begin on. A step that deletes a stream ends it. */
 static size_t find_end(const struct run_options *options, size_t begin)
 {
     size_t end = begin + 1;

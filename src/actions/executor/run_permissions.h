@@ -6,10 +6,8 @@
 
 #include "farshore/actions/run.h"
 
-/*
- * False, and the report names the subject, if a step that is still to be run is certain to be denied.
- * report->step is the first of those steps.
- */
+/* False, and the report names the subject, if a step that is still to be run is certain to be
+ * denied. report->step is the first of those steps. */
 bool run_is_permitted(const struct run_options *options, struct run_report *report);
 
 #endif

@@ -14,8 +14,7 @@
 
 #define TIMEOUTS_MOST 3 /* then the other consumers are not tried: each would cost as long */
 
-/* A switchover's consumer step is never postponed: later steps rely on its deleting the consumer
- * from the origin. */
+/* A switchover's consumer step cannot wait: later steps need the old consumer deleted. */
 static bool may_wait(const struct plan_step *step)
 {
     return step_kind_has(step->kind, STEP_CREATES_CONSUMER) &&
@@ -43,10 +42,8 @@ bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ct
     return true;
 }
 
-/*
- * Retention by interest would drop the messages of a consumer that is missing, and removing the interim
- * stream would delete a consumer that was not moved.
- */
+/* Retention by interest would drop the messages of a consumer that is missing, and removing the
+ * interim stream would delete a consumer that was not moved. */
 static bool needs_postponed(const struct executor *exec, const struct plan_step *step)
 {
     const char *interim = plan_step_value(step, PLAN_INTERIM);

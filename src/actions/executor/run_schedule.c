@@ -19,11 +19,9 @@
 
 #define MIB (INT64_C(1) << 20)
 #define IN_FLIGHT_BYTES (256 * MIB)
-/* The weight of any larger stream. Two of them leave space for small ones, which could otherwise
- * wait for hours. */
+/* Caps a stream's weight, so that two large copies still leave space for small ones. */
 #define LARGE_BYTES (96 * MIB)
-/* The default weight of a move allows one at a time: a moving stream loses its quorum if either
- * region fails. */
+/* By default only one stream moves at a time: it loses its quorum if either region fails. */
 #define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
 #define TIMEOUTS_LEAST 3 /* halt after this many, or one per worker if that is more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
@@ -88,9 +86,7 @@ static void fail_lane(struct executor *exec, size_t index, const struct run_step
     leave_lane(exec, index, result->was_sent);
 }
 
-/*
- * Call it with the mutex held. True if this run-wide step must be left out because streams failed.
- */
+/* Hold the mutex. True if this run-wide step must be left out because streams failed. */
 static bool lacks_streams(struct executor *exec, size_t index)
 {
     enum plan_kind kind = exec->options->steps[index].kind;
@@ -194,8 +190,7 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
 static size_t find_ready(struct stage *stage)
 {
     const struct run_batch *batches = stage->exec->graph.batches;
-    /* An ending run copies nothing more, so ignore the byte budget: rollbacks must not wait for a
-     * copy. */
+    /* An ending run ignores the byte budget, so that rollbacks do not wait for a copy. */
     bool is_ending = stage->exec->halted != RUN_NONE || run_is_stopping(stage->exec);
     while (stage->next < stage->end && stage->states[stage->next].is_begun) {
         stage->next++;
@@ -237,8 +232,7 @@ static void *work(void *context)
     return NULL;
 }
 
-/* The calling thread is one of the workers, so the stage completes even if no thread can be
- * started. */
+/* The calling thread also works, so the stage completes even if no thread can be started. */
 static void run_stage(struct stage *stage)
 {
     const struct executor *exec = stage->exec;

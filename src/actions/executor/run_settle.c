@@ -52,8 +52,7 @@ static size_t next_of(const struct settle_ctx *ctx, size_t index)
 
 /* ---- a stream that gets its name back ---- */
 
-/* The stage that a pair reaches with this step. before is the lane's previous step, and previous
- * its stage. */
+/* The stage a pair reaches with this step. before and previous: the prior step and its stage. */
 static enum move_stage stage_after(const struct plan_step *step, const struct plan_step *before,
                                    enum move_stage previous)
 {
@@ -97,8 +96,7 @@ static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
         if (is_failed_back || (stage >= MOVE_PROMOTED && stage >= after)) {
             set_done(ctx, i);
         } else if (ctx->is_fetched && stage >= MOVE_ERASED && after == MOVE_SWAPPED) {
-            /* Repeat the step: the other machine may have undone the fence, and only it has the
-             * snapshot. */
+            /* The other machine has the only snapshot, and may have undone the fence: redo. */
             set_state(ctx, i, STEP_NOT_STARTED, NULL);
         }
     }
@@ -118,8 +116,7 @@ static void settle_detached(struct settle_ctx *ctx, const struct lane *lane,
 
 /* ---- all pairs ---- */
 
-/* Fill in lane and pair. False if the lane's steps cannot undo one another, so it needs no
- * settling. */
+/* Fill in lane and pair. False if the lane's steps cannot undo one another. */
 static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struct move_pair *pair)
 {
     const char *detached = NULL;

@@ -281,8 +281,7 @@ void run_withdraw(struct executor *exec)
     pthread_mutex_unlock(&exec->announce_mutex);
 }
 
-/* Servers forget an announcement after 150 to 240 s, and a new meta leader may never have received
- * it. */
+/* Servers forget an announcement after 150 to 240 s, and a new meta leader may lack it. */
 static bool renew_announcement(struct executor *exec)
 {
     pthread_mutex_lock(&exec->announce_mutex);
@@ -292,8 +291,7 @@ static bool renew_announcement(struct executor *exec)
     return is_fresh;
 }
 
-/* Servers refuse a fence once all of the stream's peers are marked offline. Announce the peers as
- * online, and retry. */
+/* If a fence was refused because all peers are offline, announce them as online and retry. */
 static void reopen(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
@@ -329,8 +327,7 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
     struct step_ctx ctx = executor_step_ctx(exec, exec->rescue);
     pthread_mutex_lock(&exec->rescue_mutex);
     if (exec->checked_ns == 0 || clock_mono_ns() - exec->checked_ns >= CHECKED_NS) {
-        /* Evaluate the rescue's own guards first: it must never be renewed once the failed region
-         * is back. */
+        /* The rescue's guards must still hold: never renew it once the region is back. */
         if (step_has_lapsed(&ctx, exec->rescued_ns, is_unsure) &&
             (hooks->judge == NULL ||
              hooks->judge(hooks->context, exec->rescue, &is_of_stream, NULL) == ST_OK)) {
@@ -341,11 +338,9 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
     pthread_mutex_unlock(&exec->rescue_mutex);
 }
 
-/*
- * True while a step may be retried. Half a failover is worse than a slow one, so a run that has
+/* True while a step may be retried. Half a failover is worse than a slow one, so a run that has
  * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
- * respond; such an attempt changes nothing. Before its first change, a run fails at once.
- */
+ * respond; such an attempt changes nothing. Before its first change, a run fails at once. */
 static bool may_wait(const struct attempt *attempt)
 {
     const struct executor *exec = attempt->exec;

@@ -37,13 +37,11 @@ void flip_changes_print(const struct flip_changes *changes, size_t count, const 
 
 /* ---- parts of the parser, for flip_history.c; blocks as in journal_text() ---- */
 
-/* Read one record's names, values and TTLs. Zero out first, and call flip_change_free() even on
- * failure. */
+/* Read a record's names, values and TTLs into a zeroed out. Always call flip_change_free(). */
 bool flip_change_read(struct json_span record, struct record_change *out, void **blocks);
 void flip_change_free(struct record_change *change);
 
-/* Copy a JSON string (cleaned) or object (verbatim) into blocks. NULL for another type or without
- * memory. */
+/* Copy a JSON string (cleaned) or object (verbatim). NULL for other types or without memory. */
 const char *flip_keep_text(struct json_span value, void **blocks);
 const char *flip_keep_detail(struct json_span value, void **blocks);
 

@@ -101,8 +101,7 @@ static void add_newest(struct flip_history *history, struct flip_entry *entry)
     insert(history, history->count, entry);
 }
 
-/* Insert by time without reordering the existing entries: the shared history's order does not
- * depend on clocks. */
+/* Insert by time, but never reorder existing entries: their order is independent of clocks. */
 static void add_by_time(struct flip_history *history, struct flip_entry *entry)
 {
     size_t at = find_same(history, entry);

@@ -141,8 +141,7 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
     return ST_OK;
 }
 
-/* Reserve disk space for this line and those that follow. A file system without fallocate() is not
- * an error. */
+/* Reserve disk space for this and later lines. Missing fallocate() support is not an error. */
 static enum fs_status reserve_space(struct journal *journal, struct err *err)
 {
     off_t room = (off_t)(journal->line.length + RESERVE_BYTES);

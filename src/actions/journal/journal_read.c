@@ -239,8 +239,7 @@ static void take_value(struct journal_step *step, const struct line *line)
     }
 }
 
-/* A proof changes nothing and is resent right before a delete, so a new request does not make it
- * UNSURE. */
+/* A proof is a no-op that is resent before a delete, so resending does not make it UNSURE. */
 static bool is_settled(const struct journal_step *step)
 {
     return step->plan.kind == DO_PROVE && step->state == STEP_DONE;

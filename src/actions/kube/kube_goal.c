@@ -195,10 +195,9 @@ static bool is_synced_once(struct json_span spec)
            (is_zero && !json_is_text(spec, "refreshPolicy", "OnChange"));
 }
 
-/*
- * syncedResourceVersion holds a hash of the annotations that the last successful refresh saw. So a periodic
- * refresh that began before the request does not change it, although it does change refreshTime.
- */
+/* syncedResourceVersion holds a hash of the annotations that the last successful refresh saw. So a
+ * periodic refresh that began before the request does not change it, although it does change
+ * refreshTime. */
 static void read_refresh(struct json_span secret, const struct kube_history *history,
                          struct kube_goal *goal)
 {

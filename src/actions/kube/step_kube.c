@@ -54,8 +54,7 @@ bool step_kube_begin(struct step_ctx *ctx)
     return true;
 }
 
-/* External Secrets ignores an annotation value that it has seen, so each repeated refresh needs a
- * new token. */
+/* External Secrets ignores an annotation value it has seen, so a repeat needs a new token. */
 void step_kube_renew_token(struct step_ctx *ctx)
 {
     (void)snprintf(step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token), "%.64s.%" PRId64,
@@ -81,8 +80,7 @@ static enum kube_setback setback_of(const struct kube_response *response)
                                      : KUBE_SETBACK_FINAL;
 }
 
-/* Record a failed response. The remedy comes first in text, because the server's message may be
- * truncated. */
+/* Record a failed response. The remedy comes first, because the text may be truncated. */
 static void take_setback(struct step_kube *kube, const struct kube_response *response,
                          char text[ERR_TEXT_BYTES])
 {

@@ -284,8 +284,7 @@ static bool is_same(const struct entry *entry, const uint64_t key[2], bool has_i
     return entry->key[0] == key[0] && entry->key[1] == key[1] && entry->has_id == has_id;
 }
 
-/* Mark every entry with this id: a stream may have it twice. Returns 1 + the last one's index, or
- * 0. */
+/* Mark every entry with this id, which may repeat. Returns 1 + the last one's index, or 0. */
 static size_t match_id(struct copy_index *index, const uint64_t key[2])
 {
     size_t found = 0;

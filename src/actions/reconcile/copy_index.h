@@ -34,8 +34,7 @@ struct copy_index_options {
 struct copy_index *copy_index_new(const struct copy_index_options *options);
 void copy_index_free(struct copy_index *index);
 
-/* Add the fenced stream's next message. Returns ST_OK, ST_NO_MEMORY, or ST_FULL beyond 2^32
- * sequences. */
+/* Add the fenced stream's next message. ST_NO_MEMORY, or ST_FULL beyond 2^32 sequences. */
 enum fs_status copy_index_add(struct copy_index *index, const struct stream_message *message,
                               struct err *err);
 
@@ -43,8 +42,7 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
 void copy_index_compare(struct copy_index *index, const struct stream_message *message,
                         bool is_bare);
 
-/* Return and clear the range of the successor that must be reread with payloads. False if there is
- * none. */
+/* Return and clear the successor's range that must be reread with payloads; false if none. */
 bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last);
 
 struct copy_counts {

@@ -14,9 +14,7 @@
 /* The id of a copy whose original has none. */
 void copy_make_id(const char *stream, uint64_t seq, char out[COPY_ID_BYTES]);
 
-/*
- * True if that id fits into the message. most_bytes limits headers plus payload; 0 means no limit.
- */
+/* True if that id fits into the message. most_bytes limits headers plus payload, unless 0. */
 bool copy_has_room(const struct stream_message *message, const char *stream, size_t most_bytes);
 
 /* The payload's size, also for a message that was read without its payload. */

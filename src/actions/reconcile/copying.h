@@ -35,8 +35,7 @@ struct copying;
 
 /* The options' strings are borrowed, except region. NULL without memory. */
 struct copying *copying_new(const struct copying_options *options);
-/* As copying_new(), for a COPY step's streams. Of rest, only api, is_stopping, on_status and
- * context are used. */
+/* For a COPY step's streams. Of rest, only api, is_stopping, on_status and context are used. */
 struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest);
 void copying_free(struct copying *copying); /* NULL is fine */
 
@@ -48,8 +47,7 @@ void copying_free(struct copying *copying); /* NULL is fine */
  */
 enum fs_status copying_compare(struct copying *copying, struct err *err);
 
-/* Start the next comparison from scratch, so that messages which the fenced stream has since
- * dropped no longer count as missing. */
+/* Compare from scratch next time, so that since-expired messages do not count as missing. */
 void copying_forget(struct copying *copying);
 
 /* Call take for each message of the tail that a server did not generate, with its result from

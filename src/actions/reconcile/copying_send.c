@@ -93,8 +93,7 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
                        "message %" PRIu64 " was stored by a stream other than %s: %.200s", seq,
                        successor, part->bytes);
     }
-    /* A duplicate is either this very message, as the next comparison will show, or another with
-     * the same id. */
+    /* The next comparison shows whether it was this message or another with the same id. */
     if (json_is_true(ack, "duplicate") &&
         copying->is_successor_queue) { /* a queue cannot be compared */
         copy_index_settle(copying->index, seq, 0);
@@ -246,9 +245,7 @@ static enum fs_status write_intent(const struct sender *sender, uint64_t first, 
     return status;
 }
 
-/*
- * Journal and send one batch. Permit and lock are checked before and after the intent is written.
- */
+/* Journal and send one batch. Permit and lock are checked before and after the intent. */
 static enum fs_status change(struct sender *sender, uint64_t first, struct err *err)
 {
     const struct api_right *right = sender->right;

@@ -16,8 +16,7 @@ struct replayed;
 struct replayed *replayed_new(void);
 void replayed_free(struct replayed *replayed);
 
-/* Pass the stream's messages in order, with or without payloads. True if this one repeats an
- * earlier one. */
+/* Pass messages in order, with or without payloads. True if this one repeats an earlier one. */
 bool replayed_take(struct replayed *replayed, const struct stream_message *message);
 
 #endif

@@ -53,8 +53,7 @@ enum fs_status tail_filter_take(struct tail_filter *filter, const struct stream_
     bool is_old = message->at_ns < filter->created_ns;
     filter->first_seq = filter->first_seq == 0 ? seq : filter->first_seq;
     filter->last_old_ns = is_old ? message->at_ns : filter->last_old_ns;
-    /* A later message's real time is unknown. Backdate it in a bucket, so that it cannot pass for
-     * the newest value. */
+    /* A later message's real time is unknown. In a bucket, backdate it so that it never wins. */
     *at_ns = is_old || !filter->keeps_newest ? message->at_ns : filter->last_old_ns;
     if (is_old) {
         return seq != 0 && seq <= filter->after_seq ? ST_AGAIN : ST_OK;

@@ -148,8 +148,7 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
 /* The raised max_bytes that the step's copy needs, or 0 if the config's is enough. held_bytes is
  * the source's size, or 0. */
 int64_t step_copy_room(const struct plan_step *step, struct json_span config, uint64_t held_bytes);
-/* True if the stream's limits would make a new replica refuse some of its stored messages. info is
- * its STREAM.INFO. */
+/* True if this STREAM.INFO's limits would make a new replica refuse some stored messages. */
 bool step_refuses_own_messages(struct json_span info);
 /* Send the step's config, with max_msgs and max_bytes raised where they would delete messages that the stream
  * must not drop. info: its STREAM.INFO. */
@@ -182,11 +181,9 @@ enum fs_status step_update(struct step_ctx *ctx,
 enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err);
 /* True if the step's request restores the stream with a subject that no client uses. */
 bool step_is_restored_apart(const struct step_ctx *ctx);
-/* True if this STREAM.INFO shows a stream that is not a mirror and has exactly the subjects of the
- * step's request. */
+/* True if this STREAM.INFO shows no mirror, and exactly the subjects of the step's request. */
 bool step_has_subjects(const struct step_ctx *ctx, struct json_span info);
-/* As step_has_subjects(), and the stream must have a leader. step_check_promoted() queries the info
- * first. */
+/* Also requires a leader. step_check_promoted() queries the STREAM.INFO first. */
 enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info);
 enum step_check step_check_promoted(struct step_ctx *ctx);
 
@@ -212,12 +209,10 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
  * line for each server that responds in time. False if the request failed. */
 bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
                         struct api_reply *reply);
-/* Journal a fenced origin's state at the moment its successor had caught up. Later steps compare
- * against it. */
+/* Journal a fenced origin's state once its successor has caught up, for later steps. */
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
                                  uint64_t successor_seq, struct err *err);
-/* YES if all messages of the step's stream after this sequence are server-generated. count receives
- * their number. */
+/* YES if all the stream's messages after `after` are server-generated; *count counts them. */
 enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t after, uint64_t last,
                                   uint64_t *count);
 /* Is `expect` a copy of the step's stream? Compares the timestamps of message last_seq. A stream

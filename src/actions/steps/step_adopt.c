@@ -154,9 +154,7 @@ static enum fs_status put_by_sequence(const struct adoption *adoption)
 
 /* ---- advancing a consumer to its floor ---- */
 
-/*
- * Count the messages in `stream` that match the consumer's filters, from `first` up to its floor.
- */
+/* Count the messages that match the consumer's filters, from `first` up to its floor. */
 static enum fs_status count_in(const struct adoption *adoption, const char *stream, uint64_t first,
                                uint64_t *out)
 {
@@ -288,11 +286,9 @@ static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_
     return status == ST_REFUSED && adoption->reply->outcome == OUTCOME_REFUSED ? ST_END : status;
 }
 
-/*
- * True if the deliver policy's start does not depend on when the consumer is created. Other
+/* True if the deliver policy's start does not depend on when the consumer is created. Other
  * policies would miss the messages since the floor. So would a start beyond the stream's end, where
- * sequences of lost messages may be reused.
- */
+ * sequences of lost messages may be reused. */
 static bool has_fixed_start(const struct adoption *adoption)
 {
     return !json_has(adoption->config, "deliver_policy") ||
@@ -354,9 +350,7 @@ static enum fs_status lower_floor(struct adoption *adoption)
     return status == ST_END ? ST_OK : status;
 }
 
-/*
- * Read the stream's state, and raise the floor if the consumer has advanced on the interim stream.
- */
+/* Read the stream's state, and raise the floor if the interim stream's consumer is further. */
 static enum fs_status read_facts(struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
@@ -433,8 +427,7 @@ static void read_interim(const struct plan_step *step, char out[STREAM_NAME_BYTE
                         STREAM_NAME_BYTES);
 }
 
-/* Advance to the interim stream's next consumer that outlives its client and is not a reader of the
- * mirror. */
+/* Advance to the next listed consumer that outlives its client and is not a mirror's reader. */
 static bool next_follower(const struct plan_step *step, struct json_list *rows,
                           char name[STREAM_NAME_BYTES])
 {

@@ -131,8 +131,7 @@ static void report_progress(struct step_ctx *ctx, const struct stream_state *ori
     }
 }
 
-/* True if the config lets the clone drop messages at any position, so that counts cannot be
- * compared. */
+/* True if the clone may drop messages at any position, so that counts cannot be compared. */
 static bool drops_any(struct json_span config)
 {
     return !json_is_text(config, "retention", "limits") || json_is_true(config, "allow_msg_ttl") ||
@@ -147,8 +146,7 @@ static bool drops_oldest(struct json_span config)
            json_u64(config, "max_bytes") > 0 || json_has(config, "mirror.opt_start_seq");
 }
 
-/* Does the clone have every message of its origin up to its own last one, apart from those that its
- * limits drop? */
+/* Does the clone have all of its origin's messages so far, except those its limits drop? */
 static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                const struct stream_state *clone)
 {
@@ -197,9 +195,7 @@ static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span inf
     return checked == STEP_CHECK_YES ? compare(ctx, json_get(info, "config"), clone) : checked;
 }
 
-/*
- * True if the clone has all planned replicas, and a majority of them (with the leader) is current.
- */
+/* True if the clone has all planned replicas, and a majority (with the leader) is current. */
 static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
 {
     uint64_t wanted = json_u64(json_span_text(ctx->step->body), "num_replicas"), current = 1;
@@ -329,8 +325,7 @@ static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
     return status;
 }
 
-/* Scale a one-replica clone up. If that is refused, recreate it with all replicas, which is the
- * config that the trial proved. */
+/* Scale a one-replica clone up. If that is refused, recreate it with all replicas. */
 static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_reply *reply,
                            struct err *err)
 {
@@ -364,8 +359,7 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
     return create_whole(ctx, first_seq, reply, err);
 }
 
-/* True if the clone is close to its max_bytes and will refuse messages, because its source has
- * grown. */
+/* True if the source has grown so much that the clone is about to hit its max_bytes. */
 static bool is_full(const struct step_ctx *ctx, struct json_span info)
 {
     uint64_t most = json_u64(info, "config.max_bytes");

@@ -95,8 +95,7 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
                : status;
 }
 
-/* Render the request for a reader of a recreated mirror: it starts at the position that REMOVE
- * recorded. */
+/* A reader of a recreated mirror starts at the position that REMOVE recorded. */
 static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -124,11 +123,9 @@ static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *rep
                json_u64(json_span_text(ctx->body), "config.opt_start_seq");
 }
 
-/*
- * Does the consumer exist on the new stream with the planned start? After a region's failure, any
+/* Does the consumer exist on the new stream with the planned start? After a region's failure, any
  * existing consumer of that name is accepted unchanged (from an earlier failover, or a reader of
- * the mirror), so that the failover does not wait for its owner.
- */
+ * the mirror), so that the failover does not wait for its owner. */
 static enum step_check check_new(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
@@ -232,9 +229,7 @@ static enum step_check check_consumer(struct step_ctx *ctx)
     return checked;
 }
 
-/*
- * start_seq belongs to one consumer, so the values of other steps of the same stream are not used.
- */
+/* start_seq belongs to one consumer, so values from other steps of the stream are not used. */
 static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;

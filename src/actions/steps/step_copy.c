@@ -74,8 +74,7 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
     }
 }
 
-/* Warn about messages that were already missing at the promotion. They are not in the tail, so they
- * are not copied. */
+/* Warn about messages that were already missing at the promotion; those are not copied. */
 static void append_history_gap(struct step_ctx *ctx)
 {
     struct err err = {0};
@@ -102,8 +101,7 @@ static bool reads_tail_mirror(const struct step_ctx *ctx)
     return ctx->step->kind == DO_COPY && plan_step_value(ctx->step, PLAN_TAIL) != NULL;
 }
 
-/* True if a later run has reconciled and replaced the tail mirror. The new one has only copies from
- * `expect`. */
+/* True if a later run has reconciled and replaced the tail mirror, so nothing is left to copy. */
 static bool is_tail_renewed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
@@ -128,8 +126,7 @@ static enum step_check check_copied(struct step_ctx *ctx)
     status = status == ST_OK ? copying_compare(state_of(ctx)->copying, &err) : status;
     if (state_of(ctx)->copying != NULL) {
         copying_state(state_of(ctx)->copying, &state);
-        /* Clients keep writing to the successor, so reads count as progress only if the comparison
-         * did not finish. */
+        /* The successor keeps growing, so reads are progress only in an unfinished compare. */
         ctx->progress = state.copied + (status == ST_OK ? 0 : state.read);
     }
     if (status == ST_OK) {
@@ -240,8 +237,7 @@ static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
-/* A tail mirror is purged after the copy, because a work queue cannot show later that it received
- * the copies. */
+/* A tail mirror is purged afterwards: a work queue cannot show later that it got the copies. */
 static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct copying_state state = {0};

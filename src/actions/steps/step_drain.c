@@ -111,9 +111,7 @@ static enum step_check check_server(struct step_ctx *ctx, const char *server)
 
 /* ---- all replicas ---- */
 
-/*
- * Read the names of the leader and the other replicas. Returns their count; 0 if a name is missing.
- */
+/* Read the names of the leader and the followers. Returns their count; 0 if one is missing. */
 static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
 {
     size_t count = 1;
@@ -129,8 +127,7 @@ static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
     return count;
 }
 
-/* Without a system account, followers' configs cannot be queried. Trust the leader's once every
- * replica is current. */
+/* Without a system account, trust the leader's config once every replica is current. */
 static enum step_check check_leader_fence(struct step_ctx *ctx, struct json_span info)
 {
     struct json_span config = json_get(info, "config");
@@ -218,8 +215,7 @@ enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state
     return step_keep(ctx, "drained", json, err);
 }
 
-/* One stream's state. keeps_all: consuming deletes nothing. replaces: a new message may delete an
- * old one. */
+/* keeps_all: consuming deletes nothing. replaces: a new message may delete an old one. */
 struct held {
     struct stream_state state;
     bool keeps_all, replaces;
@@ -241,8 +237,7 @@ static enum step_check query_held(struct step_ctx *ctx, const char *stream, stru
     return checked;
 }
 
-/* True if the stream has exactly other->messages messages from `first` on. err is set if the count
- * fails. */
+/* True if the stream has exactly other->messages messages from `first` on. */
 static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
                       const struct stream_state *other, struct err *err)
 {
@@ -291,8 +286,7 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
             STEP_CHECK_YES) {
         return false;
     }
-    /* Counts of a clone were compared when it caught up, and may differ now: clients purge old
-     * chunks by stream name. */
+    /* A clone was counted when it caught up. Purges by clients may change the counts now. */
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
         return step_is_copied(ctx, mirror->state.last_seq) == STEP_CHECK_YES;
     }
@@ -303,9 +297,7 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     if (origin->state.first_seq > mirror->state.first_seq) {
         return has_count(ctx, step->expect, origin->state.first_seq, &origin->state, err);
     }
-    /*
-     * The count is valid only if the origin's first sequence has not passed the mirror's meanwhile.
-     */
+    /* The count is valid only if the origin has not expired more than the mirror meanwhile. */
     return origin->state.first_seq >= state_of(ctx)->mirror_first &&
            has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
            query_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
@@ -364,11 +356,9 @@ static void describe_difference(struct step_ctx *ctx, int64_t more)
                    more == 1 || more == -1 ? "" : "s", step->stream);
 }
 
-/*
- * Before the fence: can the drain succeed? A live mirror lags a little, but has the same holes as
+/* Before the fence: can the drain succeed? A live mirror lags a little, but has the same holes as
  * its origin. If the oldest messages are expiring, or new ones replace old ones, the holes cannot
- * be compared and the check passes.
- */
+ * be compared and the check passes. */
 static enum step_check check_before_fence(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;

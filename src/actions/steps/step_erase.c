@@ -119,9 +119,7 @@ static bool is_answering(struct step_ctx *ctx)
     return is_found;
 }
 
-/*
- * Every failure is ST_TIMEOUT and is retried, because the region's servers may still be starting.
- */
+/* Every failure is a retryable ST_TIMEOUT: the region's servers may still be starting. */
 static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply info = {0};
@@ -136,8 +134,7 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
                          ctx->text);
 }
 
-/* Copy from the origin itself, then purge its tail mirror, so that the same messages are not copied
- * twice. */
+/* Copy from the origin, then purge its tail mirror, so that no message is copied twice. */
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char tail[NATS_SUBJECT_BYTES / 2];

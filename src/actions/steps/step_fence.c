@@ -42,8 +42,7 @@ static enum step_check check_subject(struct step_ctx *ctx, struct json_span subj
     return checked;
 }
 
-/* With is_wanted: does the stream have all subjects of this config? Without: does it have none of
- * them? */
+/* Does the stream have all subjects of this config (is_wanted), or none of them (!is_wanted)? */
 static enum step_check check_all_subjects(struct step_ctx *ctx, const char *config, bool is_wanted)
 {
     size_t count = 0;
@@ -77,8 +76,7 @@ enum step_check step_check_assigned(struct step_ctx *ctx)
                                      : checked;
 }
 
-/* As step_check_assigned(), for a fence. Concurrent fences share one STREAM.NAMES request until
- * they commit. */
+/* As step_check_assigned(), but concurrent fences share one request until they commit. */
 static enum step_check check_fenced(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_listed(ctx, "_FENCED.>");
@@ -98,8 +96,7 @@ static enum step_check check_subjects(struct step_ctx *ctx)
     char text[ERR_TEXT_BYTES];
     enum step_check checked =
         ctx->step->kind == DO_FENCE ? check_fenced(ctx) : step_check_assigned(ctx);
-    /* A query of a dead leader would time out, so query only at the first check, or if the leader
-     * has responded before. */
+    /* A dead leader would time out: query only at the first check, or if it responded before. */
     bool should_query = checked == STEP_CHECK_YES && (fence->has_leader || !fence->was_checked);
     fence->was_checked = true;
     if (!should_query) {
@@ -114,8 +111,7 @@ static enum step_check check_subjects(struct step_ctx *ctx)
     return checked == STEP_CHECK_NO ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
-/* Send the new subjects with the origin's current config where that is read. A dead origin gets the
- * planned config. */
+/* Apply the new subjects to the origin's current config if that is read, else to the plan's. */
 static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = {0};

@@ -110,8 +110,7 @@ static enum fs_status recheck_guards(const struct step_ctx *ctx, struct err *err
     }
 }
 
-/* Wait out the provider's rate limit. ST_OK: the request may be retried. why is the provider's
- * message. */
+/* Wait out the provider's rate limit; why is its message. ST_OK: the request may be retried. */
 static enum fs_status await_rate_limit(struct flip_ctx *flip, int64_t until_ns, const char *why,
                                        struct err *err)
 {
@@ -220,9 +219,7 @@ static enum fs_status read_once(struct flip_ctx *flip, int64_t until_ns, struct 
                : status;
 }
 
-/*
- * A throttled read is retried when the provider allows it, and other failures with a growing pause.
- */
+/* A throttled read is retried when the provider allows; other failures with backoff. */
 static enum found read_records(struct flip_ctx *flip)
 {
     struct step_ctx *ctx = flip->ctx;
@@ -337,8 +334,7 @@ static void name_run(const struct step_ctx *ctx, char out[JOURNAL_RUN_BYTES])
     (void)snprintf(out, JOURNAL_RUN_BYTES, "%.*s", (int)strcspn(file, "."), file);
 }
 
-/* Journal and share the history. Uses the run's api handle, because a denial on the step's would
- * fail the step. */
+/* Shares through the run's api handle, because a denial on the step's would fail the step. */
 static void store_history(struct step_ctx *ctx, const struct strbuf *stored)
 {
     struct api *api = ctx->options->api;
@@ -355,8 +351,7 @@ static void store_history(struct step_ctx *ctx, const struct strbuf *stored)
     }
 }
 
-/* Record the old sets before the request, so that a flip back finds them even if this machine is
- * lost. */
+/* Record the old sets before the request, so that a flip back works if this machine is lost. */
 static void remember_sets(struct flip_ctx *flip)
 {
     const struct flip_changes seen = {.rows = flip->seen, .provider = flip->changes.provider};
@@ -375,8 +370,7 @@ static void remember_sets(struct flip_ctx *flip)
     strbuf_destroy(&stored);
 }
 
-/* Record the results only right after our own request: a resumed run could read another person's
- * edits. */
+/* Only right after our own request: a resumed run could read another person's edits. */
 static void remember_results(struct flip_ctx *flip)
 {
     struct flip_history history = {0};
@@ -495,8 +489,7 @@ static enum step_check check_flipped(struct step_ctx *ctx)
     }
     enum step_check checked =
         state->checked == STEP_CHECK_YES ? check_served(&flip) : state->checked;
-    /* Propagation counts as progress, so a written change gets more time than a request without a
-     * reply. */
+    /* Propagation counts as progress, so a written change gets more time than a lost one. */
     ctx->progress +=
         state->is_written && clock_mono_ns() - state->written_ns < SPREAD_MOST_NS ? 1 : 0;
     end(&flip);

@@ -81,8 +81,7 @@ static enum fs_status move_stream(struct step_ctx *ctx, struct api_reply *reply,
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-/* The timeout is long because clients no longer wait for this step, and elections on a busy server
- * are slow. */
+/* A long timeout: clients do not wait for this step, and a busy server elects slowly. */
 const struct step_ops step_ops_follow = {
     .check = check_followed,
     .execute = move_stream,

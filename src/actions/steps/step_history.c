@@ -75,8 +75,7 @@ static enum fs_status query_history(struct step_ctx *ctx, const char *stream, st
     return status;
 }
 
-/* Count a stream's messages from first to last with a consumer. Concurrent writes make the result
- * too low. */
+/* Count messages from first to last with a consumer. Concurrent writes lower the result. */
 static enum fs_status count_by_consumer(struct step_ctx *ctx, const char *stream, uint64_t first,
                                         uint64_t last, uint64_t *out, struct err *err)
 {
@@ -90,9 +89,7 @@ static enum fs_status count_by_consumer(struct step_ctx *ctx, const char *stream
     return status;
 }
 
-/*
- * The same count from a stream state. Deleted messages outside the range make the result too low.
- */
+/* The same count from a stream state. Deleted messages outside the range lower the result. */
 static uint64_t count_by_state(const struct stream_state *state, uint64_t first, uint64_t last)
 {
     uint64_t others = (state->last_seq > last ? state->last_seq - last : 0) +

@@ -46,8 +46,7 @@ static bool has_all_replicas(const struct step_ctx *ctx, struct json_span info)
            json_u64(json_span_text(ctx->body), "num_replicas");
 }
 
-/* True if the promoted stream has no message before first_seq, for example because it has dropped
- * them. */
+/* True if the promoted stream has no message before first_seq; false if it does not reply. */
 static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
@@ -63,8 +62,7 @@ static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
            successor.first_seq < first_seq;
 }
 
-/* Query the promoted stream first: it keeps accepting writes, so the mirror could never match a
- * later state. */
+/* Query the promoted stream first: it keeps growing, so a later state might never be reached. */
 static enum step_check check_mirrored(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
@@ -92,11 +90,9 @@ static enum step_check check_mirrored(struct step_ctx *ctx)
     return checked;
 }
 
-/*
- * A server before 2.9.12 may still have the promoted stream's old config, as a mirror of the stream
+/* A server before 2.9.12 may still have the promoted stream's old config, as a mirror of the stream
  * being created, and report a cycle (seen on 2.9.10 after a region's return). Resending the current
- * config fixes that.
- */
+ * config fixes that. */
 static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -124,8 +120,7 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
     return status;
 }
 
-/* Retries, because a just-deleted stream may still hold its name, and a just-started server is not
- * available yet. */
+/* Retries: a just-deleted stream may still hold its name, or a new server may not be ready. */
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, RETRY_NS};
@@ -143,8 +138,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     return status;
 }
 
-/* True if the mirror has its first message, or its origin is empty. Replicas can then be added
- * safely. */
+/* True if the mirror has its first message or its origin is empty, so replicas can be added. */
 static bool has_begun(struct step_ctx *ctx)
 {
     struct stream_state successor = {0}, copy = {0};
@@ -266,11 +260,9 @@ static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *repl
     return status;
 }
 
-/*
- * If its origin has dropped old messages, create the mirror with one replica first. Should more
+/* If its origin has dropped old messages, create the mirror with one replica first. Should more
  * expire before its first message arrives, the servers stop its other replicas permanently (2.15.3:
- * "expected sequence does not match store").
- */
+ * "expected sequence does not match store"). */
 static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
                                        struct err *err)
 {

@@ -78,8 +78,7 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
         return true;
     }
     struct json_span saved = json_span_text(step_value(ctx, "state"));
-    /* A bucket has no per-key limit while it is copied. The restore applies that limit, which drops
-     * old revisions. */
+    /* A bucket has no per-key limit while it is copied, so the restore drops old revisions. */
     uint64_t subjects = json_u64(saved, "num_subjects");
     bool has_each_subject = json_u64(info, "config.max_msgs_per_subject") > 0 && subjects > 0 &&
                             json_u64(info, "state.num_subjects") >= subjects;
@@ -182,8 +181,7 @@ static void free_info(struct step_ctx *ctx)
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_get(json_span_buf(&info_of(ctx)->body), "config");
-    /* This run created a reclaimed stream, so it gets the whole planned config, with the settings
-     * it lacked as a copy. */
+    /* A reclaimed stream gets the whole planned config, with what it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
                ? step_send_fitted(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
            : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
@@ -243,9 +241,7 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
-/*
- * If no write probe is possible (guard G16 was waived for that), rely on the leader's STREAM.INFO.
- */
+/* If no write probe is possible (guard G16 was waived), rely on the leader's STREAM.INFO. */
 static enum step_check check_unprobed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};

@@ -130,9 +130,7 @@ static enum fs_status request(struct pruner *pruner, const char *verb, const cha
     return status;
 }
 
-/*
- * Purge the chunks of subject `rest` ("C.ID") if they are unused and old, and set *is_purged then.
- */
+/* Purge the chunks of subject `rest` ("C.ID") and set *is_purged, if they are unused and old. */
 static enum fs_status prune_chunks(struct pruner *pruner, const char *rest, bool *is_purged)
 {
     const char *id = rest + strlen("C.");

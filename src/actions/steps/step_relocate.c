@@ -109,11 +109,9 @@ static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
            text_equal(at->region, ctx->step->expect);
 }
 
-/*
- * After a cancelled move, the returning servers of its target may rejoin the stream's Raft group
+/* After a cancelled move, the returning servers of its target may rejoin the stream's Raft group
  * and then leave it without a quorum (seen on 2.12.15). Any update repairs that, so no leader is
- * required here.
- */
+ * required here. */
 static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
 {
     return at->is_placed && !at->is_moving && at->region[0] != '\0' &&
@@ -225,10 +223,9 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     }
 }
 
-/*
- * On 2.12, an old replica may hand over to a new one that is still catching up, repeatedly, until a catch-up request
- * happens to find a leader. The move must not be cancelled then: consumers that have moved would lose their state.
- */
+/* On 2.12, an old replica may hand over to a new one that is still catching up, repeatedly, until a
+ * catch-up request happens to find a leader. The move must not be cancelled then: consumers that
+ * have moved would lose their state. */
 static void note_leader(struct watch *watch, bool has_leader)
 {
     if (watch->has_leader && !has_leader && watch->losses++ < LOSSES_MOST) {
@@ -237,8 +234,7 @@ static void note_leader(struct watch *watch, bool has_leader)
     watch->has_leader = has_leader;
 }
 
-/* Called when the stream has had no leader for too long. Cancels the move if that is safe, and
- * always returns an error. */
+/* After too long without a leader: cancel the move if that is safe. Always returns an error. */
 static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
                                   const char *source, struct err *err)
 {
@@ -333,10 +329,9 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
 
 /* ---- the move ---- */
 
-/*
- * A new replica replays the Raft log under the stream's present config. It would drop or transform messages
- * that were copied under an earlier one (seen on 2.12.15 and 2.15.3), and no request compacts the log.
- */
+/* A new replica replays the Raft log under the stream's present config. It would drop or transform
+ * messages that were copied under an earlier one (seen on 2.12.15 and 2.15.3), and no request
+ * compacts the log. */
 static enum fs_status await_compaction(struct step_ctx *ctx, const struct position *at,
                                        struct err *err)
 {

@@ -67,9 +67,7 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
                          step->expect, step->stream, ctx->text);
 }
 
-/*
- * Read the origin's state and the promoted stream's last sequence, as of this run's drain or copy.
- */
+/* Read the origin's state and the promoted stream's last sequence as of the drain or copy. */
 static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
                                  uint64_t *successor_seq, struct err *err)
 {
@@ -89,8 +87,7 @@ static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *foun
     return ST_OK;
 }
 
-/* Check that no client has written to the origin since `found`, and update `found` to its current
- * state. */
+/* Check that no client has written to the origin since `found`, and update `found`. */
 static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *found,
                                     struct err *err)
 {
@@ -232,9 +229,7 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                    name, step->expect, step->region);
 }
 
-/*
- * Check one consumer, unless it ends with its client. starts receives each reader's next sequence.
- */
+/* Check one consumer, unless it is ephemeral. starts receives each reader's next sequence. */
 static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
                                      struct json_out *starts, struct err *err)
 {

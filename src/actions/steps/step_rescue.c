@@ -145,9 +145,7 @@ const struct step_ops step_ops_rescue = {
 
 /* ---- for the steps after a rescue ---- */
 
-/*
- * Close to the expiry, wait for it: a request in flight at that moment could be applied much later.
- */
+/* Near the expiry, wait for it: a request in flight at that moment could apply much later. */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 {
     const struct timespec pause = {0, (long)POLL_NS};

@@ -282,8 +282,7 @@ static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, str
 {
     const char *fresh = step_value(ctx, STEP_CONFIG);
     struct strbuf body, config;
-    /* Use the planned config if the mirror is not deleted yet, or for a reclaimed stream, which
-     * gets its origin's. */
+    /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
     if (fresh == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         return step_fill(ctx, out, err);
     }

@@ -263,11 +263,9 @@ static enum fs_status receive_snapshot(struct step_ctx *ctx, struct bulk *bulk,
     return status;
 }
 
-/*
- * True if the snapshot has everything that the stream holds now. Messages may have expired since:
+/* True if the snapshot has everything that the stream holds now. Messages may have expired since:
  * the oldest by age, or any by TTL. New server-generated messages are fine after a fence; without
- * one, any new message shows that the supposedly dead origin is alive.
- */
+ * one, any new message shows that the supposedly dead origin is alive. */
 static bool is_saved(struct step_ctx *ctx, struct json_span config, const struct stream_state *then,
                      const struct stream_state *now)
 {

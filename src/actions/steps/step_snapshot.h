@@ -39,8 +39,7 @@ int64_t restore_dropped_ns(int64_t bytes);
 /* Read the whole file, and verify its hash. */
 enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err);
 
-/* ST_REFUSED unless the step's stream is still a mirror or fenced, and matches its snapshot's
- * `state`. */
+/* ST_REFUSED unless the stream is still a mirror or fenced, and matches the snapshot's state. */
 enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct err *err);
 
 #endif

@@ -96,8 +96,7 @@ static enum fs_status send_config(const struct trial *trial, const char *verb,
 static enum fs_status try_once(struct trial *trial, const char *verb, struct json_span config,
                                bool is_sized)
 {
-    /* Keep the smaller reservation: an update that raises max_bytes must fit into the meta leader's
-     * store. */
+    /* Keep the smaller reservation: a raised max_bytes must fit the meta leader's store. */
     if (trial->reduced_bytes > 0 && strcmp(verb, "UPDATE") == 0) {
         return send_config(trial, verb, config, trial->reduced_bytes);
     }
@@ -117,8 +116,7 @@ static enum fs_status try_once(struct trial *trial, const char *verb, struct jso
     return status;
 }
 
-/* stage names the config in the error message. ST_OK: the servers accepted it, or is_computed is
- * set. */
+/* stage names the config in errors. ST_OK: the servers accepted it, or is_computed is set. */
 static enum fs_status try_config(struct trial *trial, const char *verb, const char *member,
                                  const char *stage)
 {
@@ -214,8 +212,7 @@ static enum fs_status prove(struct trial *trial)
     return status;
 }
 
-/* The trial failed, so the origin is kept. Create its consumers on the promoted mirror, which
- * serves for now. */
+/* The origin is kept, so create its consumers on the promoted mirror, which serves for now. */
 static enum fs_status fall_back(struct step_ctx *ctx, const struct err *cause, struct err *err)
 {
     const struct plan_step *step = ctx->step;

@@ -10,8 +10,7 @@
 
 #define S2_BLOCK_MOST ((size_t)4 << 20) /* decompressed size of one block */
 
-/* Read a block's decompressed length and the offset of its first code. False if the header is
- * invalid. */
+/* Read a block's decompressed length and the offset of its first code. False if invalid. */
 bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_t *begin);
 
 /* Decode the codes that follow the header. False if they are corrupt. */

@@ -18,9 +18,7 @@ struct snapshot_content;
 struct snapshot_content *snapshot_content_new(void); /* NULL: no memory */
 void snapshot_content_free(struct snapshot_content *content);
 
-/*
- * Feed the next bytes as received. Returns ST_OK; ST_CORRUPT if they are malformed; ST_NO_MEMORY.
- */
+/* Feed the next bytes as received. ST_CORRUPT if they are malformed; ST_NO_MEMORY. */
 enum fs_status snapshot_content_put(struct snapshot_content *content, const char *bytes,
                                     size_t length, struct err *err);
 

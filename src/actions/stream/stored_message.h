@@ -31,9 +31,7 @@ enum fs_status stored_message_fetch(struct api *api, const char *region, const c
                                     uint64_t from, struct strbuf *storage,
                                     struct stream_message *out, struct err *err);
 
-/*
- * Decode a STREAM.MSG.GET reply into out and storage. False if it is malformed or memory runs out.
- */
+/* Decode a STREAM.MSG.GET reply into out and storage. False if malformed or out of memory. */
 bool stored_message_decode(struct json_span reply, struct strbuf *storage,
                            struct stream_message *out);
 

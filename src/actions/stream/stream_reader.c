@@ -135,11 +135,9 @@ static enum fs_status send_create(const struct stream_reader *reader,
     return status;
 }
 
-/*
- * After a refusal with this code, take the limit from the stream's config. A tiered account may
+/* After a refusal with this code, take the limit from the stream's config. A tiered account may
  * have no tier for one replica, but has one for the stream's count. True if there is something new
- * to try.
- */
+ * to try. */
 static bool fit_limits(const struct stream_reader *reader, int64_t code,
                        struct reader_limits *limits)
 {
@@ -179,10 +177,9 @@ static enum fs_status create_consumer(struct stream_reader *reader,
     return status;
 }
 
-/*
- * The consumer would expire by itself, but counts against the stream's limit until then. The delete
- * is waited for: a CONSUMER.LIST that overtakes it stalls for 4 s and reports the consumer as missing.
- */
+/* The consumer would expire by itself, but counts against the stream's limit until then. The delete
+ * is waited for: a CONSUMER.LIST that overtakes it stalls for 4 s and reports the consumer as
+ * missing. */
 static void drop_consumer(struct stream_reader *reader)
 {
     struct strbuf subject;

@@ -40,9 +40,7 @@ struct stream_message {
 
 struct stream_reader;
 
-/*
- * Returns ST_OK; ST_REFUSED, with the reason in err; ST_TIMEOUT without a response; ST_NO_MEMORY.
- */
+/* Returns ST_OK; ST_REFUSED; ST_TIMEOUT without a response; ST_NO_MEMORY. */
 enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
                                   const struct stream_range *range, struct err *err);
 void stream_reader_close(struct stream_reader *reader);
