@@ -36,7 +36,7 @@ struct api_request {
     const char *region; /* connection to use; if NULL or without a login, the first that is up */
     bool is_system;
     const char *subject;
-    const char *body; /* NULL empty */
+    const char *body; /* NULL if empty */
     const struct nats_header *headers;
     size_t header_count;
     int64_t wait_ns;      /* 0: API_WAIT_NS */
@@ -57,8 +57,8 @@ struct api_reply {
     bool is_unsent;
     bool is_confirmed;   /* is_seen or the reply showed that the change was applied */
     bool is_denied;      /* with is_unsent: the login lacks a permission, so do not retry */
-    int status;          /* of the answer's error or header: 400, 503 …; 0 none */
-    int64_t code;        /* the server's err_code; 0 none */
+    int status;          /* of the answer's error or header: 400, 503 …; 0 if none */
+    int64_t code;        /* the server's err_code; 0 if none */
     uint64_t stored_seq; /* sequence of the message that a direct get returned */
     int64_t took_ns;
     char text[ERR_TEXT_BYTES]; /* why it is not OK, including the server's description */

@@ -70,7 +70,7 @@ struct api *api_home(struct api *api);
 struct api_accounts {
     struct strbuf keys; /* each once, with a NUL after it */
     size_t count;
-    size_t home;                  /* index of the first login's; SIZE_MAX unknown */
+    size_t home;                  /* index of the first login's; SIZE_MAX if unknown */
     char unknown[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" if all are known */
 };
 

@@ -16,7 +16,7 @@
 /*
  * Read the request that a run is waiting on now.
  *
- * region   that has the lock; NULL any.
+ * region   the lock region; NULL for any.
  * Returns  ST_OK; ST_NOT_FOUND when no run waits, and err says what became of the last request;
  *          ST_TIMEOUT when the bucket does not respond; ST_REFUSED when the login may not read it;
  *          ST_CORRUPT; ST_NO_MEMORY.

@@ -41,7 +41,7 @@ struct journal_head {
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* the user name that the servers report, else the OS user */
         *host;
-    const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL unknown */
+    const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
 };
 
@@ -58,7 +58,7 @@ struct journal_request {
 
 struct journal_answer {
     enum outcome outcome;
-    int64_t code; /* the server's err_code; 0 none */
+    int64_t code; /* the server's err_code; 0 if none */
     const char *text;
     int64_t took_ns;
 };

@@ -37,7 +37,7 @@ struct journal_step {
     struct plan_step plan; /* as planned when the run began */
     enum step_state state;
     size_t sent, refused; /* requests sent, and how many of them were refused */
-    int64_t code;         /* of the last answer; 0 none */
+    int64_t code;         /* of the last answer; 0 if none */
     const char *text;     /* the last message about the step; NULL if none */
     struct journal_value values[PLAN_VALUES_MOST]; /* read at this step */
     size_t value_count;
@@ -51,7 +51,7 @@ struct journal_state {
     const char *text;     /* the message of the end line; NULL if none */
     int64_t begun_at_ns;  /* UTC */
     int64_t last_at_ns;   /* of the last line */
-    uint64_t epoch;       /* of the lock at the last request; 0 none */
+    uint64_t epoch;       /* of the lock at the last request; 0 if none */
     uint64_t lines;       /* complete lines */
     size_t good_bytes;    /* size of the complete lines */
     size_t torn_bytes;    /* size of an incomplete last line; no request was sent for it */

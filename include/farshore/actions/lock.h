@@ -35,7 +35,7 @@ struct lock_view {
     char operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[LOCK_WORD_BYTES];
     char holding[LOCK_WORD_BYTES]; /* random token of this acquisition */
     int64_t age_ns;                /* our clock minus the heartbeat's timestamp; -1 if unknown */
-    uint64_t revision, epoch;      /* 0 none */
+    uint64_t revision, epoch;      /* 0 if none */
     char why[ERR_TEXT_BYTES];      /* the cause of MISSING or SILENT */
 };
 

@@ -16,7 +16,7 @@
 /*
  * Append the JSON array of the stored moves: {"run": RUN, "move": RECORD} each.
  *
- * region   that has the lock; NULL any.
+ * region   the lock region; NULL for any.
  * Returns  ST_OK, also if none was ever stored; ST_REFUSED: there is no such stream, or the login may not
  *          read it; ST_TIMEOUT; ST_CORRUPT; ST_UNSUPPORTED: a newer version wrote them; ST_NO_MEMORY.
  */

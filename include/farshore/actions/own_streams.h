@@ -40,8 +40,8 @@ enum own_stream_state {
 
 struct own_stream_report {
     enum own_stream_state state;
-    char region[64];   /* where it is stored; "" unknown */
-    unsigned replicas; /* 0 unknown */
+    char region[64];   /* where it is stored; "" if unknown */
+    unsigned replicas; /* 0 if unknown */
     char why[ERR_TEXT_BYTES];
 };
 

@@ -30,7 +30,7 @@ struct run_news {
     bool has_ended; /* if false, the step starts or text reports progress; outcome is not set */
     bool is_undone; /* the step was undone and counts as not started; the rest is not set */
     enum outcome outcome;
-    int64_t code; /* the server's err_code; 0 none */
+    int64_t code; /* the server's err_code; 0 if none */
     int64_t took_ns;
     const char *text;
 };
@@ -90,7 +90,7 @@ struct run_move {
 /* All zero: the run neither stores nor drops any record. */
 struct run_moves {
     const char *run;    /* its id */
-    const char *region; /* that has the lock; NULL any */
+    const char *region; /* the lock region; NULL for any */
     const struct run_move *rows;
     size_t count;
 };

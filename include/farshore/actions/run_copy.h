@@ -22,7 +22,7 @@ struct run_copy;
 struct run_copy_options {
     struct api *api;
     const struct permit *permit;
-    const char *region; /* that has the lock; NULL any */
+    const char *region; /* the lock region; NULL for any */
     const char *run;
     const char *path; /* of the journal */
     bool is_resumed;  /* some of it may have been copied */

@@ -20,7 +20,7 @@
 /* A step with its placeholders filled in and its secrets fetched. Each list ends with NULL. */
 struct custom_call {
     const char *const *command; /* NULL: it is the HTTP request */
-    const char *const *verify;  /* NULL none */
+    const char *const *verify;  /* NULL if none */
     const char *const *environment;
     const char *directory;
     struct http_call_request http;

@@ -11,7 +11,7 @@
 
 struct run_source {
     struct api *api;
-    const char *region; /* that has the lock; NULL any */
+    const char *region; /* the lock region; NULL for any */
     const char *run;
     const char *path; /* of its journal on this machine */
 };

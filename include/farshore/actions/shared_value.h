@@ -27,7 +27,7 @@ const char *shared_subject(enum shared_key key);
 struct shared_value {
     struct api *api;
     const struct permit *permit;
-    const char *region; /* that has the lock; NULL any */
+    const char *region; /* the lock region; NULL for any */
     enum shared_key key;
     /* Append the new value to out; old is empty if there is none. Return false to write nothing. */
     bool (*make)(void *context, const char *old, size_t old_bytes, struct strbuf *out);

@@ -94,8 +94,6 @@ enum fs_status approval_find(struct api *api, const char *region, struct approva
                                                    : check_run_alive(api, region, out->run, err);
 }
 
-/* ---- deciding ---- */
-
 struct decide_ctx {
     struct approval_key key;
     struct approval_value decided;

@@ -11,7 +11,7 @@
 
 struct approval_key {
     struct api *api;
-    const char *region;          /* that has the lock; NULL any */
+    const char *region;          /* the lock region; NULL for any */
     const struct permit *permit; /* for writes */
 };
 

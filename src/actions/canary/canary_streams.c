@@ -34,8 +34,6 @@ static bool query(struct api *api, const char *subject, const char *body, struct
     return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
 }
 
-/* ---- finding ---- */
-
 enum owner {
     OWNER_NONE, /* there is no such stream */
     OWNER_CANARY,
@@ -133,8 +131,6 @@ enum fs_status canary_check_subjects(struct api *api, struct err *err)
     return status;
 }
 
-/* ---- creating ---- */
-
 /* Send the request, then poll info_subject until what it describes has a leader. */
 static enum fs_status create(struct api *api, const struct api_right *right,
                              const struct api_request *request, const char *info_subject,
@@ -208,8 +204,6 @@ enum fs_status canary_create(struct api *api, const struct api_right *right,
                            : status;
 }
 
-/* ---- removing ---- */
-
 static enum fs_status remove_stream(struct api *api, const struct api_right *right,
                                     const char *stream, bool is_own, struct err *err)
 {
@@ -241,8 +235,6 @@ enum fs_status canary_remove(struct api *api, const struct api_right *right, boo
     enum fs_status status = remove_stream(api, right, CANARY_MIRROR, is_own, err);
     return status == ST_OK ? remove_stream(api, right, CANARY_STREAM, is_own, err) : status;
 }
-
-/* ---- the result ---- */
 
 enum fs_status canary_store_result(struct api *api, const struct api_right *right,
                                    const struct canary_result *result, struct err *err)

@@ -20,8 +20,6 @@
 #define CONNECT_NS NS_PER_S
 #define DENIAL_NS (50 * NS_PER_MS) /* beyond two round trips */
 
-/* ---- as the servers report them ---- */
-
 #define TEXTS 4 /* of a row: region, account, server id and permissions */
 
 static const char *store_text(struct api_permissions *out, const char *text, size_t length)
@@ -129,8 +127,6 @@ void api_permissions_end(struct api_permissions *permissions)
     free(permissions->rows);
     *permissions = (struct api_permissions){0};
 }
-
-/* ---- by trying ---- */
 
 /* Servers reject a body that is no JSON, before they look at the stream. */
 static bool needs_body(const char *subject)

@@ -39,8 +39,6 @@ const char *shared_subject(enum shared_key key)
     return keys[key].subject;
 }
 
-/* ---- publishing ---- */
-
 static bool is_shared_subject(const char *subject)
 {
     size_t length = strlen(JOURNAL_SUBJECT_PREFIX);
@@ -64,8 +62,6 @@ enum fs_status api_publish(struct api *api, const struct permit *permit,
     enum fs_status status = permit_check(permit, err);
     return status == ST_OK ? api_send(api, request, reply, err) : status;
 }
-
-/* ---- compare-and-set ---- */
 
 /* ST_AGAIN: another process wrote the key first. */
 static enum fs_status write_over(const struct shared_value *value, const char *text, uint64_t seq,

@@ -69,7 +69,7 @@ struct executor {
     bool has_records; /* this run's move records are stored on the servers */
 
     pthread_mutex_t rescue_mutex;
-    int64_t rescued_ns; /* when the meta group's quorum was rescued; 0 unknown */
+    int64_t rescued_ns; /* when the meta group's quorum was rescued; 0 if unknown */
     int64_t checked_ns; /* when a worker last verified the quorum; 0 never */
 };
 

@@ -47,7 +47,7 @@ struct run_task {
     int64_t due_ns;
     struct step_value *values;
     struct run_kube_attempt *attempt; /* while it is active */
-    char *reason;                     /* of its failure; NULL none */
+    char *reason;                     /* of its failure; NULL if none */
 };
 
 /* Guarded by the executor's mutex. */

@@ -79,8 +79,6 @@ static bool list_entries(const struct executor *exec, struct entries *out)
     return true;
 }
 
-/* ---- which records to keep ---- */
-
 static bool is_lane_finished(const struct executor *exec, size_t lane)
 {
     for (size_t i = 0; i < exec->postponed.count; i++) {

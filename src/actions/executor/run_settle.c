@@ -50,8 +50,6 @@ static size_t next_of(const struct settle_ctx *ctx, size_t index)
     return ctx->graph.nodes[index].next;
 }
 
-/* ---- a stream that gets its name back ---- */
-
 /* The stage a pair reaches with this step. before and previous: the prior step and its stage. */
 static enum move_stage stage_after(const struct plan_step *step, const struct plan_step *before,
                                    enum move_stage previous)
@@ -102,8 +100,6 @@ static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
     }
 }
 
-/* ---- a stream that moves without its mirror ---- */
-
 static void settle_detached(struct settle_ctx *ctx, const struct lane *lane,
                             const struct move_pair *pair)
 {
@@ -113,8 +109,6 @@ static void settle_detached(struct settle_ctx *ctx, const struct lane *lane,
         set_done(ctx, i);
     }
 }
-
-/* ---- all pairs ---- */
 
 /* Fill in lane and pair. False if the lane's steps cannot undo one another. */
 static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struct move_pair *pair)
@@ -159,8 +153,6 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
     free(pairs);
     free(lanes);
 }
-
-/* ---- a journal that was fetched from another machine ---- */
 
 /* Is the stream still there, so that this machine can take its own snapshot? */
 static bool can_repeat_snapshot(const struct settle_ctx *ctx, size_t snapshot)

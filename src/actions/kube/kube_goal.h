@@ -26,7 +26,7 @@ enum kube_goal_state {
 /* What the step has done so far. */
 struct kube_history {
     const char *token;  /* what the step's request carries; it begins with the run's id */
-    const char *marker; /* kube_goal.marker at the time of the request; NULL none */
+    const char *marker; /* kube_goal.marker at the time of the request; NULL if none */
     bool has_sent;      /* this process sent a request that may have been applied */
     bool is_accepted;   /* and the API server accepted it */
 };
@@ -34,7 +34,7 @@ struct kube_history {
 struct kube_goal {
     enum kube_goal_state state;
     char resource_version[KUBE_VERSION_BYTES];
-    char policy[KUBE_POLICY_BYTES]; /* for kube_step_input.policy; "" none */
+    char policy[KUBE_POLICY_BYTES]; /* for kube_step_input.policy; "" if none */
     /* Of an ExternalSecret: a text that its controller changes with each forced refresh. */
     char marker[KUBE_VERSION_BYTES];
     uint64_t progress; /* restored items: while they grow, the step does not time out */

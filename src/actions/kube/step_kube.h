@@ -25,7 +25,7 @@ struct step_kube {
     char token[KUBE_VERSION_BYTES]; /* as in struct kube_history */
     struct kube_goal goal;          /* of the last read that succeeded */
     enum kube_setback setback;
-    int64_t retry_after_ns;       /* that the API server asked for; 0 none */
+    int64_t retry_after_ns;       /* that the API server asked for; 0 if none */
     bool has_sent, is_accepted;   /* as in struct kube_history */
     int64_t pods_due_ns;          /* when the pods are listed next; 0: the wait has not begun */
     char cause[KUBE_CAUSE_BYTES]; /* why they are not Ready */

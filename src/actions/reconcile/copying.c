@@ -51,7 +51,7 @@ struct copying *copying_new(const struct copying_options *options)
 
 struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest)
 {
-    char home[COPYING_REGION_BYTES]; /* where the fenced stream is; "" unknown */
+    char home[COPYING_REGION_BYTES]; /* where the fenced stream is; "" if unknown */
     struct copying_options options = *rest;
     if (!json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home))) {
         home[0] = '\0';

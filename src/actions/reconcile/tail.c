@@ -24,8 +24,6 @@ static struct copying *begin_copying(struct api *api, const struct plan_step *st
     return copying_for_step(step, &options);
 }
 
-/* ---- counts ---- */
-
 struct counter {
     struct plan_tail *tail;
     uint16_t slots[SLOTS]; /* row + 1; 0 free */
@@ -121,8 +119,6 @@ void tail_end(struct plan_tail *tail)
     free(tail->subjects);
     *tail = (struct plan_tail){0};
 }
-
-/* ---- lines ---- */
 
 struct exporter {
     enum fs_status (*put)(void *context, const char *line, size_t length, struct err *err);

@@ -32,8 +32,6 @@ static bool has_same(struct json_span a, struct json_span b, const char *name)
     return json_has(a, name) == json_has(b, name) && json_u64(a, name) == json_u64(b, name);
 }
 
-/* ---- moving a consumer from an origin that is up ---- */
-
 /* The stream of the old consumer. False if the plan names none, because the origin is dead. */
 static bool read_origin(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
@@ -200,8 +198,6 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
     }
     return read_origin(ctx->step, origin) ? delete_from(ctx, origin, reply, err) : ST_OK;
 }
-
-/* ---- all consumers ---- */
 
 static enum step_check check_consumer(struct step_ctx *ctx)
 {

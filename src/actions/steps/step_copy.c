@@ -27,8 +27,6 @@ static struct step_copy *state_of(const struct step_ctx *ctx)
     return ctx->state;
 }
 
-/* ---- checking ---- */
-
 static void append_left_out(struct step_ctx *ctx, uint64_t count, const char *why)
 {
     char number[NUMBER_TEXT_BYTES];
@@ -150,8 +148,6 @@ static enum step_check check_copied(struct step_ctx *ctx)
     }
     return STEP_CHECK_YES;
 }
-
-/* ---- copying ---- */
 
 /* Copy until nothing is missing or no progress is made. now receives the last state. */
 static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *now, struct err *err)

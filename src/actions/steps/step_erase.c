@@ -36,8 +36,6 @@ static enum step_check check_held(struct step_ctx *ctx)
 const struct step_ops step_ops_hold = {
     .check = check_held, .timeout_ns = 20 * NS_PER_S, .is_one_request = true};
 
-/* ---- what the meta leader knows ---- */
-
 static enum step_check check_erased(struct step_ctx *ctx)
 {
     const struct step_copy *copy = ctx->state;
@@ -76,8 +74,6 @@ static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
                          "deleted. Inspect it with `nats stream info`",
                          ctx->step->stream);
 }
-
-/* ---- the old region ---- */
 
 /* True if a server of the old region responds through the standby's connection. */
 static bool is_answering(struct step_ctx *ctx)

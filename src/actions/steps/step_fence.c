@@ -146,8 +146,6 @@ const struct step_ops step_ops_unfence = {
     .state_bytes = sizeof(struct step_fence),
 };
 
-/* ---- steps that the executor performs itself: only it knows whether a fence was refused ---- */
-
 static enum step_check check_announced(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),

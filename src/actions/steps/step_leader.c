@@ -26,8 +26,6 @@
 #define PAUSE_NS (50 * NS_PER_MS)
 #define NO_PEER 10005 /* err_code: no server of that region can lead */
 
-/* ---- a mirror ---- */
-
 struct step_wake {
     bool has_stepped_down;
 };
@@ -111,8 +109,6 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
     }
     return status;
 }
-
-/* ---- the meta group ---- */
 
 static enum step_check check_meta_leader(struct step_ctx *ctx)
 {

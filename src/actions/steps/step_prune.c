@@ -26,7 +26,7 @@ struct pruner {
     char prefix[STEP_SUBJECT_BYTES / 2]; /* "$O.BUCKET." */
     char **used;                         /* the ids of the objects' chunks; sorted */
     size_t used_count, used_capacity;
-    uint64_t last_seq; /* of the last metadata that came from the origin; 0 none */
+    uint64_t last_seq; /* of the last metadata that came from the origin; 0 if none */
     int64_t last_ns;
     uint64_t purged;
     struct api_reply *reply;

@@ -143,8 +143,6 @@ const struct step_ops step_ops_rescue = {
     .timeout_ns = 20 * NS_PER_S,
 };
 
-/* ---- for the steps after a rescue ---- */
-
 /* Near the expiry, wait for it: a request in flight at that moment could apply much later. */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 {

@@ -22,8 +22,6 @@
 #define HEADER "Nats-Stream-Source: "
 #define HEADERS_BYTES 16384
 
-/* ---- the copy ---- */
-
 static enum step_check check_copied(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
@@ -50,8 +48,6 @@ static enum step_check check_copied(struct step_ctx *ctx)
     }
     return STEP_CHECK_YES;
 }
-
-/* ---- consumer positions ---- */
 
 static int value_of_digit(char c)
 {

@@ -1,7 +1,7 @@
 /*
  * journal_stream.h - read the messages of one subject of the stream FARSHORE_JOURNAL.
  *
- * Both calls append a payload to out. `region` has the lock; NULL any.
+ * Both calls append a payload to out. `region` has the lock; NULL for any.
  *
  * Returns  ST_OK; ST_END: there is no such message; ST_REFUSED: there is no such stream, or the login may
  *          not read it; ST_TIMEOUT; ST_CORRUPT.

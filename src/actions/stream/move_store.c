@@ -23,8 +23,6 @@
 #define ANSWER_NS (2 * NS_PER_S)
 #define SUMMARY_MOST 500
 
-/* ---- reading ---- */
-
 static enum fs_status read_parts(struct api *api, const char *region, struct json_span value,
                                  struct strbuf *out, struct err *err)
 {
@@ -76,8 +74,6 @@ enum fs_status move_store_read(struct api *api, const char *region, struct strbu
     strbuf_destroy(&value);
     return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
 }
-
-/* ---- writing ---- */
 
 struct writer {
     struct api *api;

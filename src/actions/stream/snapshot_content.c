@@ -56,8 +56,6 @@ void snapshot_content_free(struct snapshot_content *content)
     }
 }
 
-/* ---- files ---- */
-
 static enum fs_status begin_file(struct snapshot_content *content, struct err *err)
 {
     const uint8_t *head = content->file;
@@ -116,8 +114,6 @@ static enum fs_status take_files(struct snapshot_content *content, const uint8_t
     }
     return status;
 }
-
-/* ---- frames ---- */
 
 static bool reserve(uint8_t **bytes, size_t *room, size_t length)
 {

@@ -145,8 +145,6 @@ enum fs_status snapshot_file_keep(struct snapshot_file *file, char hash[SNAPSHOT
     return dir_sync(above) ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", file->path);
 }
 
-/* ---- reading ---- */
-
 enum fs_status snapshot_file_open(struct snapshot_file **out, const char *path, struct err *err)
 {
     struct snapshot_file *file = file_new(path);

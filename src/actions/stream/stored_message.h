@@ -10,7 +10,7 @@
 struct stored_message {
     uint64_t seq;
     int64_t at_ns;       /* UTC, when it was stored; a mirror keeps its origin's time */
-    const char *headers; /* in base64, borrowed from the reply; NULL none */
+    const char *headers; /* in base64, borrowed from the reply; NULL if none */
     size_t header_bytes;
 };
 

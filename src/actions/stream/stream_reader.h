@@ -58,7 +58,7 @@ enum fs_status stream_reader_count(struct api *api, const struct stream_range *r
 bool stream_message_next(const struct stream_message *message, size_t *at, const char **name,
                          const char **value);
 
-/* The value of a message's header; NULL none. */
+/* The value of a message's header; NULL if none. */
 const char *stream_message_header(const struct stream_message *message, const char *name);
 
 #endif
