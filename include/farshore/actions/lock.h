@@ -78,8 +78,8 @@ enum fs_status lock_check(struct lock *lock, struct err *err);
 /*
  * Watch the lock without holding it, so that the watchdog may resend a run's fences. lock_check()
  * then only reads. It returns ST_REFUSED once another run may have undone fences: after any run
- * other than failover, fence, reopen, promote, consumers or rescue, or after any run at all if the
- * lock was not read for LOCK_SILENCE_NS.
+ * other than failover, fence, reopen, promote, consumers, rescue, setup or canary, or after any run
+ * at all if the lock was not read for LOCK_SILENCE_NS.
  *
  * options  run is the run that had this epoch; permit is not used.
  */
