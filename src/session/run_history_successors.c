@@ -59,10 +59,11 @@ static bool is_reverse(const struct journal_step *step, const struct plan_step *
 
 static bool is_name_reclaimed(const struct journal_state *logged, const struct plan_step *step)
 {
-    if (text_equal(logged->head.verb, "reclaim")) {
+    unsigned traits = run_traits_of(logged->head.verb);
+    if ((traits & RUN_ONLY_RECLAIMS) != 0) {
         return true;
     }
-    for (size_t i = 0; text_equal(logged->head.verb, "failover") && i < logged->step_count; i++) {
+    for (size_t i = 0; (traits & RUN_RECLAIMS_NAMES) != 0 && i < logged->step_count; i++) {
         if (is_reverse(&logged->steps[i], step)) {
             return true;
         }

@@ -107,6 +107,29 @@ enum plan_recipe {
     RECIPE_SOURCES, /* only when asked for: sequences are numbered anew */
 };
 
+/*
+ * What the model needs to know about a run's verb. The model is built below the descriptors of verb.h, so these
+ * traits have their own table in plan_names.c.
+ */
+enum run_trait {
+    RUN_CHANGES_WRITER = 1 << 0,    /* a stream in another region accepts the writes afterwards */
+    RUN_PAUSES_WRITES = 1 << 1,     /* it fences streams that are in use (view_gap.h) */
+    RUN_RELOCATES_STREAMS = 1 << 2, /* it may have the servers move a stream to another region */
+    RUN_MOVES_LIVE = 1 << 3,        /* both regions are up, and swap roles */
+    RUN_FAILS_OVER = 1 << 4,        /* it promotes the mirrors of a dead region */
+    RUN_FENCES_FROM = 1 << 5,       /* it fences the origins in the dead region `from` */
+    RUN_ABANDONS_FROM = 1 << 6,     /* the streams of `from` are left promoted elsewhere */
+    RUN_RECLAIMS_NAMES = 1 << 7,    /* it may give promoted streams their origins' names */
+    RUN_RETURNS_HOME = 1 << 8,      /* the writes end in `from` */
+    RUN_RECONCILES = 1 << 9,
+    RUN_ONLY_FENCES = 1 << 10,
+    RUN_ONLY_RECLAIMS = 1 << 11,
+    RUN_FULL_FAILOVER = 1 << 12, /* the verb `failover` itself */
+};
+
+/* The traits of a verb, by its stored name. 0 for NULL and for a name that this version does not know. */
+unsigned run_traits_of(const char *verb);
+
 extern const struct name_table names_plan_verb;   /* "fence" */
 extern const struct name_table names_plan_kind;   /* "FENCE" */
 extern const struct name_table names_plan_recipe; /* "in-place" */

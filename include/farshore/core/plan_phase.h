@@ -44,6 +44,27 @@ enum phase {
     PHASES,
 };
 
+enum step_role {
+    STEP_ROLE_NONE,
+    STEP_ROLE_STOPS_WRITES,
+    STEP_ROLE_DRAINS,
+    STEP_ROLE_RESUMES_WRITES,
+    STEP_ROLE_AWAITS_APPROVAL,
+    STEP_ROLE_FLIPS_DNS,
+    STEP_ROLE_ERASES_ORIGIN,
+};
+
+/* What an id "PREFIX.OBJECT" says about a step. Events carry no kind, and a kind may have several prefixes. */
+struct step_class {
+    enum phase phase;
+    bool is_counted;     /* each object of the phase has one such step */
+    enum step_role role; /* NONE if the id has no dot */
+    uint32_t object_at;  /* the offset of OBJECT in the id */
+};
+
+/* All zero for NULL and for a prefix that this version does not know. */
+struct step_class step_class_of(const char *id);
+
 /* All zero before the first step. */
 struct phases {
     enum phase order[PHASES]; /* by their first steps; the steps of several may alternate */

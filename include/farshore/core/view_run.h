@@ -17,6 +17,7 @@
 #include "farshore/core/events_run.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names_run.h"
+#include "farshore/core/plan_names.h"
 
 #define RUN_STEPS_MOST 32768
 #define RUN_OVERDUE_NS (7 * INT64_C(1000000000)) /* two heartbeats of its lock are missing */
@@ -33,6 +34,7 @@ enum run_place {
 
 struct run_view {
     const char *run, *verb;           /* "20261123T031244Z-failover-9f3a", "failover" */
+    unsigned traits;                  /* of the verb: enum run_trait */
     const char *from, *to;            /* as the writes go: run_switch_route(); NULL unknown */
     const char *operator_name, *host; /* NULL unknown */
     enum act_state state;

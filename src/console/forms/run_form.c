@@ -291,7 +291,7 @@ static void add_clients(const struct model *model, enum run_place place, const s
         verb_name_has(run->verb, VERB_CHANGES_DNS) && !verb_name_has(run->verb, VERB_ONLY_DNS);
     for (uint32_t i = 0; has_moved && i < run->known; i++) {
         view_run_step(model, place, i, &step);
-        has_moved = strncmp(step.id, "flip.", 5) != 0;
+        has_moved = step_class_of(step.id).role != STEP_ROLE_FLIPS_DNS;
     }
     if (has_moved) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1,
@@ -305,7 +305,7 @@ static void add_names(const struct model *model, enum run_place place, const str
     struct run_step_view step;
     for (uint32_t i = 0; i < run->known; i++) {
         view_run_step(model, place, i, &step);
-        if (strncmp(step.id, "erase.", strlen("erase.")) == 0) {
+        if (step_class_of(step.id).role == STEP_ROLE_ERASES_ORIGIN) {
             ui_form_add(out, SEV_WARN, "Names", "", -1,
                         "kept; the old origins are deleted, and the streams are unprotected until "
                         "a failback or demote");

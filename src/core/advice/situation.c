@@ -431,15 +431,10 @@ static enum tri has_lock(const struct model *model, const char **home)
     return reported > 0 ? TRI_NO : TRI_UNKNOWN;
 }
 
-static bool is_verb(const struct run_view *run, const char *a, const char *b)
-{
-    return run->verb != NULL && (strcmp(run->verb, a) == 0 || strcmp(run->verb, b) == 0);
-}
-
 static void read_fence_run(const struct run_view *run, struct step_region *region)
 {
-    bool has_fenced = (is_verb(run, "fence", "reopen") || text_equal(run->verb, "failover")) &&
-                      run->state != ACT_REFUSED && text_equal(run->from, region->name);
+    bool has_fenced = (run->traits & RUN_FENCES_FROM) != 0 && run->state != ACT_REFUSED &&
+                      text_equal(run->from, region->name);
     if (has_fenced && (region->fence_run == NULL || strcmp(run->run, region->fence_run) > 0)) {
         region->fence_run = run->run;
     }
@@ -492,14 +487,12 @@ static void read_runs(const struct model *model, struct situation *out)
     struct run_view runs[RUN_PLACES];
     const struct run_view *newest = NULL;
     struct run_view last;
-    out->is_reconciled =
-        view_last_run(model, &last) && last.state == ACT_DONE && text_equal(last.verb, "reconcile");
+    out->is_reconciled = view_last_run(model, &last) && last.state == ACT_DONE &&
+                         (last.traits & RUN_RECONCILES) != 0;
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         const struct run_view *run = &runs[place];
-        bool is_move = is_verb(run, "switchover", "failback") ||
-                       is_verb(run, "failover", "promote") || text_equal(run->verb, "reclaim");
-        if (run->run != NULL && is_move &&
+        if (run->run != NULL && (run->traits & RUN_CHANGES_WRITER) != 0 &&
             (newest == NULL || run->begun_at_ns > newest->begun_at_ns)) {
             newest = run;
         }
@@ -507,7 +500,7 @@ static void read_runs(const struct model *model, struct situation *out)
             int64_t silent_ns = model_age(model, model->regions[i].last_mono_ns);
             out->regions[i].is_fenced =
                 out->regions[i].is_fenced ||
-                (is_verb(run, "fence", "reopen") && run->state == ACT_DONE &&
+                ((run->traits & RUN_ONLY_FENCES) != 0 && run->state == ACT_DONE &&
                  text_equal(run->from, out->regions[i].name) && run->for_ns < silent_ns);
             read_fence_run(run, &out->regions[i]);
         }
@@ -518,7 +511,7 @@ static void read_runs(const struct model *model, struct situation *out)
     }
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&
         newest->for_ns < OPEN_NS) {
-        bool is_living = is_verb(newest, "switchover", "failback");
+        bool is_living = (newest->traits & RUN_MOVES_LIVE) != 0;
         const struct step_region *from = find_region(out, newest->from);
         bool is_moot = is_up(from) && from->successor == NULL; /* it is back, and has its streams */
         out->open_run = is_living ? newest->run : NULL;

@@ -18,6 +18,28 @@ TABLE(names_plan_verb, verb_words);
 static const char *const kind_words[PLAN_KINDS] = {STEP_KIND_LIST};
 TABLE(names_plan_kind, kind_words);
 
+#define LIVE_MOVE (RUN_CHANGES_WRITER | RUN_PAUSES_WRITES | RUN_RELOCATES_STREAMS | RUN_MOVES_LIVE)
+#define NAME_SWAP (RUN_CHANGES_WRITER | RUN_PAUSES_WRITES | RUN_ABANDONS_FROM | RUN_RECLAIMS_NAMES)
+
+static const unsigned run_traits[VERBS] = {
+    [VERB_FENCE] = RUN_FENCES_FROM | RUN_ONLY_FENCES,
+    [VERB_REOPEN] = RUN_FENCES_FROM | RUN_ONLY_FENCES,
+    [VERB_PROMOTE] = RUN_CHANGES_WRITER | RUN_FAILS_OVER | RUN_ABANDONS_FROM,
+    [VERB_CONSUMERS] = RUN_ABANDONS_FROM,
+    [VERB_FAILOVER] = NAME_SWAP | RUN_FAILS_OVER | RUN_FENCES_FROM | RUN_FULL_FAILOVER,
+    [VERB_SWITCHOVER] = LIVE_MOVE,
+    [VERB_RECONCILE] = RUN_RECONCILES,
+    [VERB_DEMOTE] = RUN_RELOCATES_STREAMS,
+    [VERB_FAILBACK] = LIVE_MOVE | RUN_RETURNS_HOME,
+    [VERB_RECLAIM] = NAME_SWAP | RUN_ONLY_RECLAIMS,
+};
+
+unsigned run_traits_of(const char *verb)
+{
+    unsigned value = 0;
+    return verb != NULL && name_value(&names_plan_verb, verb, &value) ? run_traits[value] : 0;
+}
+
 static const char *const recipe_words[] = {
     [RECIPE_BY_VERSION] = "by-version",
     [RECIPE_IN_PLACE] = "in-place",

@@ -394,7 +394,7 @@ static bool is_recent(const struct model *model, const struct run_row *run)
 
 static bool is_reclaim_in(const struct model *model, const struct run_row *run, uint32_t region)
 {
-    return (text_equal(run->verb, "failover") || text_equal(run->verb, "reclaim")) &&
+    return (run->traits & RUN_RECLAIMS_NAMES) != 0 &&
            (region == ROW_NONE || text_equal(run->to, model->regions[region].name));
 }
 
@@ -419,10 +419,10 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
         struct gap_view gap;
-        bool is_living = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
-                         text_equal(run->verb, "reclaim") || is_reclaim_in(model, run, region);
+        bool pauses_writes = (run->traits & (RUN_MOVES_LIVE | RUN_ONLY_RECLAIMS)) != 0 ||
+                             is_reclaim_in(model, run, region);
         enum run_place place = run->is_here ? RUN_HERE : RUN_ELSEWHERE;
-        if (!is_living || !is_recent(model, run) || run_is_overdue(model, run)) {
+        if (!pauses_writes || !is_recent(model, run) || run_is_overdue(model, run)) {
             continue;
         }
         if (!view_gap(model, place, &gap) || gap.open == 0 || gap.open_ns <= ROUND_NS) {

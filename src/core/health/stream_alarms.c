@@ -48,12 +48,11 @@ static bool is_moved_by_run(const struct model *model, const struct stream_row *
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
-        bool is_move = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
-                       text_equal(run->verb, "demote");
+        bool relocates = (run->traits & RUN_RELOCATES_STREAMS) != 0;
         bool is_open = run->state == ACT_RUNNING || run->state == ACT_STOPPED;
         bool is_recent = run->state != ACT_REFUSED &&
                          run->since.at_ns >= wide_add(earliest_at_ns, -RUN_DELAY_NS);
-        if (is_move && (is_open || is_recent) && has_step_of(model, run, row)) {
+        if (relocates && (is_open || is_recent) && has_step_of(model, run, row)) {
             return true;
         }
     }
@@ -268,7 +267,7 @@ static bool is_still_home(const struct model *model, const struct move_row *move
     uint32_t at = model_find_stream(model, account, move->stream);
     uint32_t from = model_find_region(model, move->from);
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
-    return text_equal(move->verb, "failover") && row != NULL && from != ROW_NONE &&
+    return (move->traits & RUN_FULL_FAILOVER) != 0 && row != NULL && from != ROW_NONE &&
            row->region == from && row->gone_mono_ns == NEVER && row->successor == NULL &&
            judge_answers(model, from) && !config_is_parked(row->raw_config);
 }

@@ -7,49 +7,29 @@
  */
 #include "farshore/core/view_gap.h"
 
-#include <string.h>
-
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "core/util/store.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/text.h"
 
-#define TAKES "fence."
-#define DRAINS "drain."
-
-/* Behind the kind, if the step is of that kind. */
-static const char *stream_of(const struct run_step_row *step, const char *kind)
-{
-    size_t length = strlen(kind);
-    return step->id != NULL && strncmp(step->id, kind, length) == 0 ? step->id + length : NULL;
-}
-
-/* The stream that a step gives its writes back to. */
-static const char *given_by(const struct run_step_row *step)
-{
-    const char *stream = stream_of(step, "promote.");
-    return stream != NULL ? stream : stream_of(step, "open.");
-}
-
-static bool has_dead_origins(const struct run_row *row)
-{
-    return text_equal(row->verb, "failover") || text_equal(row->verb, "reclaim");
-}
-
-static const struct run_row *moving_run(const struct model *model, enum run_place place)
+static const struct run_row *pausing_run(const struct model *model, enum run_place place)
 {
     const struct run_row *row = run_at(model, place == RUN_HERE);
-    bool is_moving = row != NULL && (text_equal(row->verb, "switchover") ||
-                                     text_equal(row->verb, "failback") || has_dead_origins(row));
-    return is_moving ? row : NULL;
+    return row != NULL && (row->traits & RUN_PAUSES_WRITES) != 0 ? row : NULL;
 }
 
-/* Did the stream take writes until its fence? A failover drains only those that it fences in the standby. */
-static bool was_living(const struct run_row *row, const char *stream)
+/* The stream whose writes the step stops or resumes, or NULL. Of a failover's, only the drained ones were in use. */
+static const char *paused_stream(const struct run_row *row, uint32_t step)
 {
-    return !has_dead_origins(row) || run_find_step(row, DRAINS, stream) != ROW_NONE;
+    struct step_class class = row->steps[step].class;
+    if (class.role != STEP_ROLE_STOPS_WRITES && class.role != STEP_ROLE_RESUMES_WRITES) {
+        return NULL;
+    }
+    const char *stream = row->steps[step].id + class.object_at;
+    bool was_in_use = (row->traits & RUN_RECLAIMS_NAMES) == 0 ||
+                      run_find_step(row, STEP_ROLE_DRAINS, stream) != ROW_NONE;
+    return was_in_use ? stream : NULL;
 }
 
 /* When a fence's request left, within the moment that its step looked before; NEVER unknown, or not. */
@@ -62,19 +42,11 @@ static int64_t taken_ns(const struct run_step_row *fence)
     return fence->since.mono_ns - (fence->state != ACT_STEP_RUNNING ? fence->took_ns : 0);
 }
 
-/* The step that gives a stream its writes back; ROW_NONE. */
-static uint32_t find_giver(const struct run_row *row, const char *stream)
-{
-    uint32_t promote = run_find_step(row, "promote.", stream);
-    uint32_t open = run_find_step(row, "open.", stream);
-    return promote < open ? promote : open;
-}
-
 /* -1: unknown, or no writes were taken. */
 static int64_t gap_of(const struct model *model, const struct run_row *row, uint32_t fence,
-                      uint32_t giver, bool *is_open)
+                      uint32_t resume, bool *is_open)
 {
-    const struct run_step_row *last = giver != ROW_NONE ? &row->steps[giver] : NULL;
+    const struct run_step_row *last = resume != ROW_NONE ? &row->steps[resume] : NULL;
     int64_t from_ns = taken_ns(&row->steps[fence]);
     *is_open = last == NULL || last->state != ACT_STEP_DONE;
     if (from_ns == NEVER || last == NULL || (!*is_open && last->since.mono_ns == NEVER)) {
@@ -97,18 +69,19 @@ static bool is_shorter(const void *rows, uint32_t a, uint32_t b)
 
 bool view_gap(const struct model *model, enum run_place place, struct gap_view *out)
 {
-    const struct run_row *row = moving_run(model, place);
+    const struct run_row *row = pausing_run(model, place);
     struct ended *ended = NULL;
     uint32_t capacity = 0;
     bool has_memory = true;
-    *out = (struct gap_view){.is_swap = row != NULL && has_dead_origins(row)};
+    *out = (struct gap_view){.is_swap = row != NULL && (row->traits & RUN_RECLAIMS_NAMES) != 0};
     for (uint32_t i = 0; row != NULL && i < row->step_count; i++) {
-        const char *stream = stream_of(&row->steps[i], TAKES);
-        if (stream == NULL || !was_living(row, stream)) {
+        const char *stream = paused_stream(row, i);
+        if (stream == NULL || row->steps[i].class.role != STEP_ROLE_STOPS_WRITES) {
             continue;
         }
         bool is_open = false;
-        int64_t gap_ns = gap_of(model, row, i, find_giver(row, stream), &is_open);
+        int64_t gap_ns =
+            gap_of(model, row, i, run_find_step(row, STEP_ROLE_RESUMES_WRITES, stream), &is_open);
         if (gap_ns >= 0 && is_open) {
             out->open++;
             out->open_ns = wide_later(out->open_ns, gap_ns);
@@ -133,23 +106,17 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
 
 int64_t view_step_gap(const struct model *model, enum run_place place, uint32_t step, bool *is_open)
 {
-    const struct run_row *row = moving_run(model, place);
+    const struct run_row *row = pausing_run(model, place);
     *is_open = false;
-    if (row == NULL || step >= row->step_count) {
+    const char *stream = row != NULL && step < row->step_count ? paused_stream(row, step) : NULL;
+    if (stream == NULL) {
         return -1;
     }
-    const char *taken = stream_of(&row->steps[step], TAKES);
-    const char *stream = taken != NULL ? taken : given_by(&row->steps[step]);
-    if (stream == NULL || !was_living(row, stream)) {
-        return -1;
-    }
-    uint32_t fence = taken != NULL ? step : run_find_step(row, TAKES, stream);
-    if (fence == ROW_NONE) {
-        return -1;
-    }
-    int64_t gap_ns =
-        gap_of(model, row, fence, taken != NULL ? find_giver(row, stream) : step, is_open);
-    return *is_open == (taken != NULL) ? gap_ns : -1;
+    bool is_fence = row->steps[step].class.role == STEP_ROLE_STOPS_WRITES;
+    uint32_t fence = is_fence ? step : run_find_step(row, STEP_ROLE_STOPS_WRITES, stream);
+    uint32_t resume = is_fence ? run_find_step(row, STEP_ROLE_RESUMES_WRITES, stream) : step;
+    int64_t gap_ns = fence != ROW_NONE ? gap_of(model, row, fence, resume, is_open) : -1;
+    return *is_open == is_fence ? gap_ns : -1;
 }
 
 void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)

@@ -216,7 +216,7 @@ struct run_row *run_at(const struct model *model, bool is_here)
 
 void run_switch_route(const char *verb, const char **from, const char **to)
 {
-    if (text_equal(verb, "failback")) {
+    if ((run_traits_of(verb) & RUN_RETURNS_HOME) != 0) {
         const char *home = *from;
         *from = *to;
         *to = home;

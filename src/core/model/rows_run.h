@@ -6,6 +6,7 @@
 #ifndef FARSHORE_CORE_ROWS_RUN_H
 #define FARSHORE_CORE_ROWS_RUN_H
 
+#include "farshore/core/plan_phase.h"
 #include "farshore/core/view_run.h"
 #include "rows.h"
 
@@ -16,7 +17,8 @@ struct run_step_row {
     enum act_step_state state;
     bool has_state; /* its id is unknown, but another step's event had its state */
     int64_t code, took_ns;
-    struct since since; /* NEVER unknown */
+    struct since since;      /* NEVER unknown */
+    struct step_class class; /* derived from the id */
 };
 
 /* One a place: the newest of it. */
@@ -29,11 +31,12 @@ struct run_row {
     int64_t received_mono_ns; /* of one that is here: when this process told its state last */
     struct run_step_row *steps;
     uint32_t step_count, step_capacity;
+    unsigned traits; /* enum run_trait; derived from the verb */
     /* Derived from the steps by run_rows.c, and not stored. */
     uint32_t counts[ACT_STEP_STATES]; /* by run_step_state() */
     uint32_t named;                   /* steps whose id is known */
     uint32_t first_open;              /* RUNNING, UNSURE or REFUSED; only valid if there is one */
-    struct index by_id, by_stream;
+    struct index by_role, by_stream;
 };
 
 /* None before the first word of the lock. */
@@ -47,6 +50,7 @@ struct holder_row {
 
 struct move_row {
     char *verb, *from, *to, *account, *account_key, *stream;
+    unsigned traits; /* enum run_trait; derived from the verb */
 };
 
 /* Older versions run steps in order, and leave out only steps that are done. */
@@ -63,8 +67,8 @@ void run_set_step(struct model *model, struct run_row *run, uint32_t step, const
                   enum act_step_state state);
 void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state state);
 
-/* The step whose id is prefix + name, or ROW_NONE. */
-uint32_t run_find_step(const struct run_row *run, const char *prefix, const char *name);
+/* The first step that has this role for the object, or ROW_NONE. */
+uint32_t run_find_step(const struct run_row *run, enum step_role role, const char *object);
 /* Is a known step about a stream of this name, in any account? */
 bool run_has_stream(const struct run_row *run, const char *stream);
 

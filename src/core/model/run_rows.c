@@ -1,5 +1,5 @@
 /*
- * run_rows.c - what is derived from the steps of a run: counts by state, and lookups by id and stream.
+ * run_rows.c - what is derived from the steps of a run: counts by state, and lookups by role and stream.
  *
  * A run has up to RUN_STEPS_MOST steps and an event for each change, so no event may walk all of them.
  *
@@ -12,7 +12,8 @@
 
 struct step_key {
     const struct run_row *run;
-    const char *prefix, *name;
+    enum step_role role;
+    const char *name;
 };
 
 /* A step's id is "kind.STREAM" or "kind.ACCOUNT/STREAM". NULL: it is about no stream. */
@@ -25,16 +26,14 @@ static const char *stream_of(const char *id)
 
 static uint64_t hash_key(const struct step_key *key)
 {
-    return hash_finish(
-        hash_text(hash_bytes(HASH_SEED, key->prefix, strlen(key->prefix)), key->name));
+    return hash_finish(hash_text(HASH_SEED + key->role, key->name));
 }
 
-static bool match_id(const void *context, uint32_t step)
+static bool match_role(const void *context, uint32_t step)
 {
     const struct step_key *key = context;
-    const char *id = key->run->steps[step].id;
-    size_t length = strlen(key->prefix);
-    return strncmp(id, key->prefix, length) == 0 && strcmp(id + length, key->name) == 0;
+    const struct run_step_row *row = &key->run->steps[step];
+    return row->class.role == key->role && strcmp(row->id + row->class.object_at, key->name) == 0;
 }
 
 static bool match_stream(const void *context, uint32_t step)
@@ -44,15 +43,15 @@ static bool match_stream(const void *context, uint32_t step)
     return stream != NULL && strcmp(stream, key->name) == 0;
 }
 
-uint32_t run_find_step(const struct run_row *run, const char *prefix, const char *name)
+uint32_t run_find_step(const struct run_row *run, enum step_role role, const char *object)
 {
-    const struct step_key key = {run, prefix, name};
-    return index_find(&run->by_id, hash_key(&key), match_id, &key);
+    const struct step_key key = {run, role, object};
+    return index_find(&run->by_role, hash_key(&key), match_role, &key);
 }
 
 bool run_has_stream(const struct run_row *run, const char *stream)
 {
-    const struct step_key key = {run, "", stream};
+    const struct step_key key = {run, STEP_ROLE_NONE, stream};
     return index_find(&run->by_stream, hash_key(&key), match_stream, &key) != ROW_NONE;
 }
 
@@ -76,14 +75,19 @@ static void add_key(struct model *model, struct index *index, index_match *match
 static void index_step(struct model *model, struct run_row *run, uint32_t step)
 {
     const char *id = run->steps[step].id;
+    struct step_class class = run->steps[step].class = step_class_of(id);
     if (id == NULL) {
         return;
     }
     run->named++;
-    add_key(model, &run->by_id, match_id, &(struct step_key){run, "", id}, step);
+    if (class.role != STEP_ROLE_NONE) {
+        add_key(model, &run->by_role, match_role,
+                &(struct step_key){run, class.role, id + class.object_at}, step);
+    }
     const char *stream = stream_of(id);
     if (stream != NULL) {
-        add_key(model, &run->by_stream, match_stream, &(struct step_key){run, "", stream}, step);
+        add_key(model, &run->by_stream, match_stream,
+                &(struct step_key){run, STEP_ROLE_NONE, stream}, step);
     }
 }
 
@@ -112,9 +116,9 @@ static void count_step(struct run_row *run, uint32_t step)
 
 void run_drop_derived(struct model *model, struct run_row *run)
 {
-    index_destroy(&run->by_id, model->alloc);
+    index_destroy(&run->by_role, model->alloc);
     index_destroy(&run->by_stream, model->alloc);
-    run->by_id = run->by_stream = (struct index){0};
+    run->by_role = run->by_stream = (struct index){0};
     memset(run->counts, 0, sizeof(run->counts));
     run->named = 0;
     run->first_open = 0;

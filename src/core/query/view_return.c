@@ -181,8 +181,7 @@ static void count_streams(const struct model *model, size_t region, struct retur
 static bool has_left(const struct run_view *run, const char *region)
 {
     return run->state == ACT_DONE && text_equal(run->from, region) &&
-           (text_equal(run->verb, "failover") || text_equal(run->verb, "promote") ||
-            text_equal(run->verb, "consumers") || text_equal(run->verb, "reclaim"));
+           (run->traits & RUN_ABANDONS_FROM) != 0;
 }
 
 void view_return(const struct model *model, size_t region, struct return_view *out)

@@ -13,7 +13,6 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_names.h"
 
 static const char *const act_words[] = {
@@ -71,6 +70,7 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     int64_t begun_at_ns = begun_at(row->run);
     out->run = row->run;
     out->verb = row->verb;
+    out->traits = row->traits;
     out->from = row->from;
     out->to = row->to;
     run_switch_route(row->verb, &out->from, &out->to);
@@ -297,7 +297,7 @@ static bool find_approval(const struct model *model, enum run_place place,
             continue;
         }
         /* The step has no text until its request is stored. */
-        if (strncmp(out->id, APPROVAL_STEP_PREFIX, strlen(APPROVAL_STEP_PREFIX)) == 0) {
+        if (step_class_of(out->id).role == STEP_ROLE_AWAITS_APPROVAL) {
             return out->text != NULL && out->text[0] != '\0';
         }
         left--;

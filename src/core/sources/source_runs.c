@@ -13,7 +13,6 @@
 #include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_custom.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
 #include "source.h"
@@ -164,6 +163,7 @@ static void apply_run(struct model *model, const struct event *any)
     bool is_other_state = is_new || row->state != event->state;
     model_set_text(model, &row->run, event->run);
     model_set_text(model, &row->verb, event->verb);
+    row->traits = run_traits_of(row->verb);
     model_set_text(model, &row->from, event->from);
     model_set_text(model, &row->to, event->to);
     model_set_text(model, &row->operator_name, event->operator_name);
@@ -211,8 +211,8 @@ static void take_next_states(struct model *model, struct run_row *row, const str
 
 static bool is_running_approval(const struct evt_step *event)
 {
-    return event->state == ACT_STEP_RUNNING && event->id != NULL &&
-           strncmp(event->id, APPROVAL_STEP_PREFIX, strlen(APPROVAL_STEP_PREFIX)) == 0;
+    return event->state == ACT_STEP_RUNNING &&
+           step_class_of(event->id).role == STEP_ROLE_AWAITS_APPROVAL;
 }
 
 static void say_step(struct model *model, const struct evt_step *event)
@@ -312,6 +312,7 @@ static void apply_lock(struct model *model, const struct event *any)
 static void set_move(struct model *model, struct move_row *row, const struct evt_move *event)
 {
     model_set_text(model, &row->verb, event->verb);
+    row->traits = run_traits_of(row->verb);
     model_set_text(model, &row->from, event->from);
     model_set_text(model, &row->to, event->to);
     model_set_text(model, &row->account, event->account);
@@ -414,6 +415,7 @@ static const struct event_info events[] = {
 
 static bool adopt_run(struct model *model, uint32_t row)
 {
+    model->runs[row].traits = run_traits_of(model->runs[row].verb);
     return model_is_name(model->runs[row].run);
 }
 
@@ -495,6 +497,7 @@ static const struct state_field move_columns[] = {
 
 static bool adopt_move(struct model *model, uint32_t row)
 {
+    model->moves[row].traits = run_traits_of(model->moves[row].verb);
     return model_is_name(model->moves[row].stream);
 }
 

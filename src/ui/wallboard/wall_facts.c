@@ -99,8 +99,7 @@ static bool has_run_failed_over(const struct model *model, const struct wall_reg
     struct run_view run;
 
     return !from->has_responded && view_last_run(model, &run) && run.state == ACT_DONE &&
-           (text_equal(run.verb, "failover") || text_equal(run.verb, "promote")) &&
-           text_equal(run.to, to->view.name);
+           (run.traits & RUN_FAILS_OVER) != 0 && text_equal(run.to, to->view.name);
 }
 
 static void read_failover(const struct model *model, struct wall_facts *out)

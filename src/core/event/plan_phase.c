@@ -1,0 +1,169 @@
+/*
+ * plan_phase.c - classify a step by its id, and count and label the phases.
+ *
+ * See: tests/unit/report/plan/test_plan_summary.c
+ */
+#include "farshore/core/plan_phase.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+
+static const struct step_prefix {
+    const char *text;
+    enum phase phase;
+    bool is_counted;
+    enum step_role role;
+} prefixes[] = {
+    {"setup", PHASE_SETUP, false, STEP_ROLE_NONE},
+    {"rescue", PHASE_QUORUM, false, STEP_ROLE_NONE},
+    {"compare", PHASE_COMPARE, true, STEP_ROLE_NONE},
+    {"snapshot", PHASE_SNAPSHOT, true, STEP_ROLE_NONE},
+    {"prove", PHASE_SNAPSHOT, false, STEP_ROLE_NONE},
+    {"announce", PHASE_FENCE, false, STEP_ROLE_NONE},
+    {"fence", PHASE_FENCE, true, STEP_ROLE_STOPS_WRITES},
+    {"withdraw", PHASE_FENCE, false, STEP_ROLE_NONE},
+    {"keep", PHASE_FENCE, false, STEP_ROLE_NONE},
+    {"drain", PHASE_FENCE, false, STEP_ROLE_DRAINS},
+    {"unfence", PHASE_UNFENCE, true, STEP_ROLE_NONE},
+    {"copy", PHASE_COPY, true, STEP_ROLE_NONE},
+    {"promote", PHASE_PROMOTE, true, STEP_ROLE_RESUMES_WRITES},
+    {"delete", PHASE_PROMOTE, false, STEP_ROLE_NONE},
+    {"restore", PHASE_PROMOTE, true, STEP_ROLE_NONE},
+    {"source", PHASE_PROMOTE, true, STEP_ROLE_NONE},
+    {"open", PHASE_PROMOTE, false, STEP_ROLE_RESUMES_WRITES},
+    {"mark", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"unmark", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"move", PHASE_MOVE, true, STEP_ROLE_NONE},
+    {"move-mirror", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"delete-mirror", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"delete-tail", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"retain", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"release", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"renew-tail", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"consumer", PHASE_CONSUMERS, true, STEP_ROLE_NONE},
+    {"verify", PHASE_VERIFY, true, STEP_ROLE_NONE},
+    {"flip", PHASE_DNS, false, STEP_ROLE_FLIPS_DNS},
+    {"hold", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"trial", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"erase", PHASE_NAMES, true, STEP_ROLE_ERASES_ORIGIN},
+    {"prune", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"align", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"remove", PHASE_MIRRORS, false, STEP_ROLE_NONE},
+    {"mirror", PHASE_MIRRORS, true, STEP_ROLE_NONE},
+    {"nudge", PHASE_NUDGE, true, STEP_ROLE_NONE},
+    {"woken", PHASE_NUDGE, false, STEP_ROLE_NONE},
+    {"leader", PHASE_LEADER, false, STEP_ROLE_NONE},
+    {"follow", PHASE_OWN_STREAMS, false, STEP_ROLE_NONE},
+    {"kube-freeze", PHASE_FREEZE, true, STEP_ROLE_NONE},
+    {"kube-read-only", PHASE_BACKUP, false, STEP_ROLE_NONE},
+    {"kube-restore", PHASE_BACKUP, false, STEP_ROLE_NONE},
+    {"kube-sync", PHASE_SYNC, true, STEP_ROLE_NONE},
+    {"kube-refresh", PHASE_SECRETS, true, STEP_ROLE_NONE},
+    {"kube-scale", PHASE_SCALE, true, STEP_ROLE_NONE},
+    {"kube-ready", PHASE_READY, true, STEP_ROLE_NONE},
+    {"kube-unfreeze", PHASE_UNFREEZE, true, STEP_ROLE_NONE},
+    {"custom", PHASE_CUSTOM_FIRST, true, STEP_ROLE_NONE},
+    {"approval", PHASE_APPROVAL, true, STEP_ROLE_AWAITS_APPROVAL},
+};
+
+struct step_class step_class_of(const char *id)
+{
+    size_t length = id != NULL ? strcspn(id, ".") : 0;
+    for (size_t i = 0; length > 0 && i < ARRAY_COUNT(prefixes); i++) {
+        const struct step_prefix *prefix = &prefixes[i];
+        if (strncmp(prefix->text, id, length) == 0 && prefix->text[length] == '\0') {
+            bool has_dot = id[length] == '.';
+            return (struct step_class){prefix->phase, prefix->is_counted,
+                                       has_dot ? prefix->role : STEP_ROLE_NONE,
+                                       (uint32_t)length + has_dot};
+        }
+    }
+    return (struct step_class){0};
+}
+
+static const struct {
+    const char *verb, *noun; /* noun NULL: nothing is counted */
+} labels[PHASES] = {
+    [PHASE_OTHER] = {"other steps", NULL},
+    [PHASE_SETUP] = {"create farshore's buckets", NULL},
+    [PHASE_QUORUM] = {"restore the meta quorum", NULL},
+    [PHASE_COMPARE] = {"compare", "mirror"},
+    [PHASE_SNAPSHOT] = {"snapshot", "stream"},
+    [PHASE_FENCE] = {"fence", "origin"},
+    [PHASE_UNFENCE] = {"unfence", "origin"},
+    [PHASE_COPY] = {"reconcile", "stream"},
+    [PHASE_PROMOTE] = {"promote", "mirror"},
+    [PHASE_MOVE] = {"move", "stream"},
+    [PHASE_CONSUMERS] = {"recreate", "consumer"},
+    [PHASE_VERIFY] = {"verify", "stream"},
+    [PHASE_DNS] = {"update DNS", NULL},
+    [PHASE_NAMES] = {"reclaim", "name"},
+    [PHASE_MIRRORS] = {"create", "mirror"},
+    [PHASE_NUDGE] = {"reconnect", "mirror"},
+    [PHASE_LEADER] = {"move the meta leader", NULL},
+    [PHASE_OWN_STREAMS] = {"move farshore's buckets", NULL},
+    [PHASE_APPROVAL] = {"wait for", "approval"},
+    [PHASE_CUSTOM_FIRST] = {"run", "custom step"},
+    [PHASE_CUSTOM_SECOND] = {"run", "custom step"},
+    [PHASE_CUSTOM_THIRD] = {"run", "custom step"},
+    [PHASE_FREEZE] = {"freeze", "Argo CD app"},
+    [PHASE_BACKUP] = {"restore the backup", NULL},
+    [PHASE_SYNC] = {"sync", "Argo CD app"},
+    [PHASE_SECRETS] = {"refresh", "secret"},
+    [PHASE_SCALE] = {"scale", "workload"},
+    [PHASE_READY] = {"wait for", "workload"},
+    [PHASE_UNFREEZE] = {"unfreeze", "Argo CD app"},
+};
+
+/* Adjacent custom steps are one phase. A plan has at most three such groups. */
+static enum phase custom_phase_of(const struct phases *phases)
+{
+    enum phase phase = PHASE_CUSTOM_FIRST;
+    while (phase < PHASE_CUSTOM_THIRD && phases->steps[phase] > 0 && phases->last != phase) {
+        phase++;
+    }
+    return phase;
+}
+
+enum phase phases_add(struct phases *phases, const char *step_id)
+{
+    struct step_class step = step_class_of(step_id);
+    if (step.phase == PHASE_CUSTOM_FIRST) {
+        step.phase = custom_phase_of(phases);
+    } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
+               step.phase != PHASE_APPROVAL && step.phase != PHASE_CONSUMERS) {
+        /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
+        step = (struct step_class){.phase = PHASE_NAMES};
+    }
+    phases->last = step.phase != PHASE_APPROVAL ? step.phase : phases->last;
+    if (phases->steps[step.phase]++ == 0) {
+        phases->order[phases->count++] = step.phase;
+    }
+    phases->objects[step.phase] += step.is_counted ? 1 : 0;
+    return step.phase;
+}
+
+void phase_put_count(int64_t count, const char *noun, struct strbuf *out)
+{
+    char number[NUMBER_TEXT_BYTES];
+    (void)number_print_grouped(number, count);
+    strbuf_put(out, number);
+    strbuf_put_char(out, ' ');
+    strbuf_put(out, noun);
+    strbuf_put(out, count == 1 ? "" : "s");
+}
+
+void phase_put_label(const struct phases *phases, enum phase phase, struct strbuf *out)
+{
+    strbuf_put(out, labels[phase].verb);
+    if (labels[phase].noun != NULL && phases->objects[phase] > 0) {
+        strbuf_put_char(out, ' ');
+        phase_put_count(phases->objects[phase], labels[phase].noun, out);
+    } else if (labels[phase].noun != NULL) {
+        strbuf_put_char(out, ' ');
+        strbuf_put(out, labels[phase].noun);
+        strbuf_put_char(out, 's');
+    }
+}
