@@ -24,11 +24,11 @@
 /* Why the process must keep observing, in the order in which it is checked. */
 enum agreement_gap {
     AGREE_GAP_NO_OBSERVER,    /* a region has no verdict of an observer */
-    AGREE_GAP_STALE_OBSERVER, /* or an old one */
-    AGREE_GAP_UNSETTLED,      /* or one other than OK and DOWN */
+    AGREE_GAP_STALE_OBSERVER, /* or a stale verdict */
+    AGREE_GAP_UNSETTLED,      /* or a verdict other than OK and DOWN */
     AGREE_GAP_RECENT_RUN,
     AGREE_GAP_REPLIES,
-    AGREE_GAP_VERDICT, /* this process's own differs. From here on the first round is complete. */
+    AGREE_GAP_VERDICT, /* our verdict differs; from here on, the first round is complete */
     AGREE_GAP_META,
     AGREE_GAP_STREAMS,
     AGREE_GAP_REPORT, /* something that only `status` shows is missing */

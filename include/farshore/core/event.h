@@ -1,17 +1,18 @@
 /*
  * event.h - everything that happens, as typed values.
  *
- * The model changes only by events (model_apply), the recorder writes events, replay reads them. An
- * event is plain data: numbers and borrowed texts.
+ * Only events change the model (model_apply). The recorder writes them, and replay reads them. An
+ * event is plain data: numbers and borrowed strings.
  *
- * Texts  are NUL-terminated, clean (base/text.h) and borrowed: they live until the call that was
- *        given the event returns; NULL means absent. Whoever keeps one copies it.
- * Times  seq, mono_ns and at_ns are stamped by the bus, nobody else. mono_ns orders, at_ns labels.
- * Names  identify: a server is its name (the peer id is a hash of it), a region of the config is
- *        the NATS cluster of the same name, and a stream is its account and name. Both are unique
- *        only within a JetStream domain. `cluster` is the region, also where that is a tag or a
- *        single server.
- * Source docs/ARCHITECTURE.md "Events".
+ * - Strings are NUL-terminated and sanitized (base/text.h); NULL means absent. They are valid only
+ *   until the call that received the event returns.
+ * - Only the bus sets seq, mono_ns and at_ns. mono_ns orders events; at_ns is for display.
+ * - A server is identified by its name (the peer id is a hash of it), and a stream by its account
+ *   and name. Both are unique only within a JetStream domain.
+ * - A configured region is the NATS cluster of the same name. `cluster` holds the region, even if
+ *   that is a tag or a single server.
+ *
+ * See:   docs/ARCHITECTURE.md "Events".
  */
 #ifndef FARSHORE_CORE_EVENT_H
 #define FARSHORE_CORE_EVENT_H
@@ -50,7 +51,7 @@
     EVENT(EVT_CONN, conn, regions)                     /* our connection to a region changed */ \
     EVENT(EVT_ASK, ask, regions)                       /* a request to a region's servers */    \
     EVENT(EVT_WINDOW, window, regions)                 /* its reply window closed */            \
-    EVENT(EVT_PACE, pace, regions)                     /* how often it is sent now, and why */  \
+    EVENT(EVT_PACE, pace, regions)                     /* a request's interval changed */  \
     EVENT(EVT_VERDICT, verdict, regions)               /* a verdict changed, and its inputs */  \
     EVENT(EVT_SERVER, server, servers)                 /* a server replied */                   \
     EVENT(EVT_STATS, stats, servers)                   /* a server's load (STATSZ, VARZ) */     \
@@ -137,7 +138,7 @@ struct event {
 /* Where an event goes next: a feed posts to the bus, the bus to the recorder, then to the model. */
 struct event_sink {
     void *context;
-    /* Takes the event; its texts are valid only during the call. Thread: loop thread only. */
+    /* The event's strings are valid only during the call. Loop thread only. */
     void (*put)(void *context, const struct event *event);
 };
 

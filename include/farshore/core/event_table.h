@@ -23,7 +23,7 @@ enum field_kind {
 
 enum field_unit {
     UNIT_NONE,
-    UNIT_NS,     /* a length of time */
+    UNIT_NS,     /* a duration */
     UNIT_UTC_NS, /* a point in time, nanoseconds since 1970 */
     UNIT_BYTES,
     UNIT_MSGS,
@@ -33,25 +33,26 @@ enum field_unit {
 };
 
 /*
- * What a field is to the event. Events of a type that agree in all KEYs and TELLERs are of one
- * kind: a recording leaves out what has not changed since the last of its kind.
+ * A field's role in delta encoding. Events of one type with equal KEY and TELLER fields form a
+ * series, and a recording omits the fields that have not changed since the previous event of the
+ * series.
  */
 enum field_part {
     FIELD_VALUE,
-    FIELD_KEY,    /* names what the event is about */
-    FIELD_TELLER, /* names who says so; others may say the same of it */
-    FIELD_SHARED, /* a value that all tellers mostly agree about */
+    FIELD_KEY,    /* identifies the event's subject */
+    FIELD_TELLER, /* identifies the reporter; a subject may have several */
+    FIELD_SHARED, /* a value on which reporters usually agree */
 };
 
 struct event_field {
-    const char *name; /* key in JSON; carries its unit: "rtt_ns" */
-    int64_t step;  /* of a number that moves all the time: told in whole steps; 0 of all others */
-    size_t offset; /* in struct event */
+    const char *name;               /* key in JSON; carries its unit: "rtt_ns" */
+    int64_t step;                   /* rounding step of a noisy number; else 0 */
+    size_t offset;                  /* in struct event */
     const struct name_table *names; /* of FIELD_ENUM */
     enum field_kind kind;
     enum field_unit unit;
     enum field_part part;
-    bool is_clock; /* it moves with the time that passes */
+    bool is_clock; /* advances with time */
 };
 
 struct model;
@@ -66,7 +67,7 @@ struct event_info {
     /* Offsets of the account's name and key in struct event; 0: it has none. */
     size_t account_at, account_key_at;
     enum event_type type;
-    bool is_apart;        /* newer than format 1 of recordings: a reader may not know it */
+    bool is_apart;        /* newer than recording format 1: may be unknown to a reader */
     bool affects_mirrors; /* advances model_mirrors_revision() */
     bool
         is_of_screen; /* about our own screen: advances neither the model's time nor its revision */
@@ -76,10 +77,11 @@ struct event_info {
 const struct event_info *event_info(enum event_type type);
 
 /*
- * Round the numbers that have a step to whole ones: the bus does so before anybody sees an event.
+ * Round each field that has a `step` to a multiple of it. The bus does this before it delivers an
+ * event, because finer noise matters to no rule and would fill recordings.
  *
- * What is finer is noise that no rule looks at, and would be most of a recording. Lengths are
- * rounded to the nearest step, and never to 0 from above it; points in time are cut.
+ * Durations are rounded to the nearest step, but never from positive to 0. Timestamps are
+ * truncated.
  */
 void event_round(struct event *event);
 

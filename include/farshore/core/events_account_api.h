@@ -15,7 +15,9 @@
 
 #define ACCOUNT_API_SUFFIX " (account API)"
 
-/* The state of the account's JetStream API. The first of these events selects this way of watching. */
+/*
+ * The state of the account's JetStream API. The first such event switches the model to this mode.
+ */
 struct evt_account_api {
     bool has_leader;     /* the meta leader has just listed the streams */
     bool is_leaderless;  /* a server has just reported that there is no meta leader */

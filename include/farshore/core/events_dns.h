@@ -1,8 +1,9 @@
 /*
- * events_dns.h - bodies of events about DNS: what is configured, who is asked, what they answer.
+ * events_dns.h - bodies of events about DNS: configured records, queried servers and their answers.
  *
- * A record is known by its name ("api.example.org.", lower case, with its last dot) and kind. Sets of
- * values are texts: sorted, each once, joined by blanks; "" is an empty set. Rules and lifetimes: event.h.
+ * A record is identified by its kind and name ("api.example.org.": lower case, with the final dot).
+ * A set of values is one string: sorted, unique and joined by blanks; "" is the empty set. Rules
+ * and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_DNS_H
 #define FARSHORE_CORE_EVENTS_DNS_H
@@ -13,27 +14,28 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/names_dns.h"
 
-/* Nobody is asked more often, nor (while he is asked at all) more rarely than that. */
+/* The shortest and longest interval between queries to a server. */
 #define DNS_SOON_NS (2 * NS_PER_S)
 #define DNS_CALM_NS (10 * NS_PER_S)
 #define DNS_API_NS (30 * NS_PER_S)    /* the provider's API */
 #define DNS_OWNER_NS (300 * NS_PER_S) /* between two lookups of external-dns's TXT records */
 
-/* Stands for the values of a CNAME whose server returns addresses instead. No name looks like it: names end in a dot. */
+/* Replaces the values of a CNAME whose server returns addresses. Unlike a real name, it has no
+ * final dot. */
 #define DNS_FLATTENED "flattened"
 
-/* A record of the configuration, and where it leads when it leads to one region: one event a region. */
+/* A configured record's values for one region. There is one event for each region. */
 struct evt_dns_record {
     const char *name, *kind; /* "A" */
     const char *region;
     const char *values;   /* of this region */
-    const char *provider; /* who is told to change it */
+    const char *provider; /* the provider that updates the record */
     bool is_private;      /* the configuration declares its zone private */
     bool has_servers;     /* the configuration lists the servers that answer for it */
     bool may_be_weighted; /* its provider can answer with only a part of a region's values */
 };
 
-/* Somebody who is asked for a record, from now on or no longer. */
+/* A server is added to, or removed from, those that are queried for a record. */
 struct evt_dns_server {
     const char *name, *kind; /* "A" */
     enum dns_role role;
@@ -41,18 +43,18 @@ struct evt_dns_server {
     bool is_asked;
 };
 
-/* What he answered, or that he did not. */
+/* A server's answer, or its failure to answer. */
 struct evt_dns_answer {
     const char *name, *kind; /* "A" */
     enum dns_role role;
     const char *server;
     enum dns_outcome outcome;
-    const char *values; /* NULL: no set was told */
-    const char *region; /* that serves it, by its own word (DNS_ROLE_HTTP); NULL */
-    int64_t ttl_s;      /* that a cache may keep it, an empty set too; -1 not told */
-    uint64_t serial;    /* of the zone, as this server had it just before; 0 not told */
+    const char *values; /* NULL: the answer has no set */
+    const char *region; /* the region that the HTTP response names; NULL none */
+    int64_t ttl_s;      /* also of an empty set; -1 unknown */
+    uint64_t serial;    /* the zone's, on this server just before; 0 unknown */
     int64_t rtt_ns;     /* -1 without an answer */
-    const char *detail; /* why, in words; NULL nothing to add */
+    const char *detail; /* an explanation; NULL none */
     /* Only from DNS_ROLE_PROVIDER. */
     bool is_proxied;  /* DNS returns the addresses of a proxy, wherever the record points */
     bool is_private;  /* the zone is private */

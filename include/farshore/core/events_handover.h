@@ -1,9 +1,9 @@
 /*
- * events_handover.h - bodies of events about what another farshore saw before this one began.
+ * events_handover.h - bodies of events with the state that another farshore process handed over.
  *
- * An observer keeps them in the standby; a console that starts in the middle of an outage takes
- * them from there. Each carries its age: what this process sees itself is newer and wins.
- * Rules and lifetimes: event.h. EVT_PAST, a region's verdict, stands in events_probe.h.
+ * An observer stores them in the standby, where a console that starts during an outage reads them.
+ * Each event carries its age; this process's own observations are newer and take precedence.
+ * Rules and lifetimes: event.h. EVT_PAST, a region's verdict, is in events_probe.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_HANDOVER_H
 #define FARSHORE_CORE_EVENTS_HANDOVER_H
@@ -21,12 +21,12 @@ struct evt_past_server {
     bool has_jetstream;
     bool has_shut_down;
     int64_t age_ns;       /* since it last answered; -1 never */
-    int64_t push_age_ns;  /* since its last STATSZ of its own accord; -1 never */
-    const char *raw;      /* that push, whole; NULL none */
+    int64_t push_age_ns;  /* since its last unsolicited STATSZ; -1 never */
+    const char *raw;      /* that STATSZ, verbatim; NULL none */
     bool lacks_consumers; /* it never listed its consumers */
 };
 
-/* A stream that is no mirror. */
+/* A stream that is not a mirror. */
 struct evt_past_stream {
     const char *account;
     const char *stream;
@@ -39,16 +39,16 @@ struct evt_past_stream {
     uint64_t last_seq;
     int64_t last_ts_ns;
     int64_t deleted;
-    int64_t peak_per_s;    /* its highest rate of the last 60 s before that */
-    const char *samples;   /* "9812@0 9714@1000 | 9600@9000": handover.h */
-    int64_t config_age_ns; /* since a server last told the config; -1 never */
-    const char *raw;       /* the config, byte for byte; NULL never seen */
-    const char *before;    /* as it was before a fence moved its subjects; NULL: they are its own */
-    const char *successor; /* the mirror that was promoted in its place; NULL none */
-    uint64_t successor_seq;  /* where that one ended then */
-    uint64_t end_seq;        /* where this one ended when it came back; 0 it was not away */
-    int64_t away_at_ns;      /* in the middle of that silence */
-    bool is_end_unsure;      /* it may have ended a little behind end_seq */
+    int64_t peak_per_s;      /* peak rate in the preceding 60 s */
+    const char *samples;     /* "9812@0 9714@1000 | 9600@9000": handover.h */
+    int64_t config_age_ns;   /* since a server last reported the config; -1 never */
+    const char *raw;         /* the config, byte for byte; NULL never seen */
+    const char *before;      /* the config before a fence moved its subjects; NULL not fenced */
+    const char *successor;   /* the mirror that was promoted in its place; NULL none */
+    uint64_t successor_seq;  /* the successor's last sequence at promotion */
+    uint64_t end_seq;        /* last sequence when the region returned; 0 no outage */
+    int64_t away_at_ns;      /* a time during that outage */
+    bool is_end_unsure;      /* the real end may be slightly after end_seq */
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *moved_from;  /* the region that it left without a run; NULL none */
     int64_t moved_at_ns;     /* UTC */
@@ -56,14 +56,13 @@ struct evt_past_stream {
     int64_t oldest_ts_ns;
     bool is_gone; /* it was deleted, and has mirrors */
     enum origin_break origin_break;
-    uint64_t thrown_seq,
-        thrown_held_seq;  /* of ORIGIN_THROWN_BACK: to where, and where its mirrors were */
-    int64_t thrown_at_ns; /* UTC */
+    uint64_t thrown_seq, thrown_held_seq; /* ORIGIN_THROWN_BACK: its and its mirrors' sequence */
+    int64_t thrown_at_ns;                 /* UTC */
 };
 
-/* A durable consumer of an origin: what a promoted stream needs to go on where it stood. */
+/* A durable consumer of an origin, with what is needed to resume it on the promoted stream. */
 struct evt_consumer {
-    const char *server; /* that says so; NULL: handed on */
+    const char *server; /* the reporter; NULL in a handover */
     const char *cluster;
     const char *account;
     const char *stream;
@@ -83,15 +82,15 @@ struct evt_consumer {
     bool has_redelivered; /* false in what 0.1.0 wrote */
 };
 
-/* Who keeps the state in the standby, as it says itself. */
+/* The heartbeat of the observer, which stores its state in the standby. */
 struct evt_observer {
     const char *host;
     const char *version;
-    const char *also;   /* host of another one that runs and stands by; NULL none */
+    const char *also;   /* host of a second, idle observer; NULL none */
     int64_t started_ns; /* UTC */
-    int64_t age_ns;     /* since it wrote so; -1: nobody ever did, trouble says what was found */
+    int64_t age_ns;     /* of the heartbeat; -1: there is none, and `trouble` has the reason */
     enum recorder_health recording;
-    const char *trouble; /* of its recording, or why nothing is known of it; NULL none */
+    const char *trouble; /* a recording error, or why there is no heartbeat; NULL none */
 };
 
 #endif

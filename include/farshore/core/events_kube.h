@@ -101,7 +101,7 @@ struct evt_kube_list {
     int64_t skipped;    /* objects that the feed could not decode or keep */
     const char *detail; /* why it is not OK; NULL */
     bool is_inherited;  /* only in a handover: another process completed the list */
-    int64_t age_ns;     /* how long ago the objects were as the list has them */
+    int64_t age_ns;     /* the age of the listed state */
 };
 
 /* Identifies an object. It is the first member of every object's event. */

@@ -12,31 +12,32 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/names_probe.h"
 
-/* A region's own probe is a sign of life in between when its answers lie no further apart. */
+/* A region counts as alive between two responses to its probe that are at most this far apart. */
 #define PROBE_APART_NS (2 * NS_PER_S)
 
-/* A probe of the configuration: a witness of a region, or a control of our own link. */
+/* A configured probe: a health signal of a region, or a control that checks our own network. */
 struct evt_probe_config {
     const char *name;
     const char *region; /* NULL: a control */
     enum probe_kind kind;
     const char *target;  /* "https://api.example.org/healthz", "192.0.2.53:53"; without user info */
-    const char *pin;     /* address that stands in for the name; NULL none */
-    bool is_third_party; /* reports about the region from elsewhere: class C, no sign of life */
+    const char *pin;     /* address to use instead of resolving the name; NULL none */
+    bool is_third_party; /* an outside report: class C, and not a sign of life */
     int64_t interval_ns; /* of the probe */
 };
 
-/* One answer of a probe, or that none came. */
+/* The result of one probe. */
 struct evt_probe {
     const char *name;
     const char *region; /* NULL: a control */
     enum probe_result result;
     int64_t status;     /* HTTP; 0 none */
-    int64_t rtt_ns;     /* from begin to end; -1 unknown */
-    const char *detail; /* why, in words; NULL nothing to add */
+    int64_t rtt_ns;     /* of the whole probe; -1 unknown */
+    const char *detail; /* an explanation; NULL none */
 };
 
-/* One answer of a write probe: who takes writes to a subject, by a region's own connection. */
+/* The result of one write probe: which stream accepts writes to a subject over a region's
+ * connection. */
 struct evt_write {
     const char *via; /* region whose connection carried it */
     const char *subject;
@@ -48,33 +49,29 @@ struct evt_write {
     const char *account_key; /* of the probed stream; NULL: not established */
 };
 
-/*
- * A verdict changed. Written by the bus's owner after the model judged, so that a recording says
- * what was concluded and from what; a model learns nothing from it.
- */
+/* A verdict changed. The bus's owner posts this so that a recording has the conclusion and its
+ * inputs. The model ignores it. */
 struct evt_verdict {
     const char *region;
     enum verdict before;
     enum verdict after;
     enum confidence confidence;
-    int64_t before_for_ns; /* how long the one before held */
+    int64_t before_for_ns; /* how long the previous verdict lasted */
     const char *inputs;    /* each witness: "W1 A connection rg1 SILENT 0.7s; …" */
 };
 
-/*
- * What another process knew of a region, handed on: its verdict's history. Taken only while fresh
- * (3 s) and before this model has judged the region itself.
- */
+/* A region's verdict history from another process. The model accepts it only if it is at most 3 s
+ * old and the model has not evaluated the region yet. */
 struct evt_past {
     const char *region;
     enum verdict verdict;
-    int64_t age_ns;     /* since it was so, when it was handed on */
+    int64_t age_ns;     /* at the time of the handover */
     int64_t for_ns;     /* how long the verdict had held then */
     int64_t silent_ns;  /* since the last sign of life then; -1 not silent */
-    int64_t trouble_ns; /* since it was last in doubt then; -1 never */
-    int64_t watched_ns; /* since when others than its own way watch it; -1 nobody does */
-    int64_t flaps;      /* entries into doubt within the flap window then */
-    bool was_apart;     /* others had lost it while it lived, and none had seen it since */
+    int64_t trouble_ns; /* since it was last unhealthy then; -1 never */
+    int64_t watched_ns; /* for how long indirect witnesses have watched it; -1 none do */
+    int64_t flaps;      /* times it became unhealthy within the flap window */
+    bool was_apart;     /* other regions lost it while it was alive, and have not seen it since */
 };
 
 #endif

@@ -19,7 +19,7 @@ struct evt_server {
     const char *host;
     const char *via; /* region whose connection carried it */
     enum ask_kind kind;
-    int64_t rtt_ns; /* from our question to this reply; -1 for a push */
+    int64_t rtt_ns; /* from our request to this reply; -1 for a push */
     bool has_jetstream;
 };
 
@@ -36,7 +36,7 @@ struct evt_stats {
     int64_t out_msgs;
     int64_t in_bytes;
     int64_t out_bytes;
-    int64_t active_servers; /* that this one knows alive; -1 unknown */
+    int64_t active_servers; /* servers that this one sees alive; -1 unknown */
     bool is_push;
     const char *raw; /* the whole push, for a later re-announcement; NULL for a reply */
 };
@@ -81,7 +81,7 @@ struct evt_wiring {
     const char *cluster;
     const char *domain; /* of JetStream; NULL none */
     bool has_jetstream;
-    bool is_clustered; /* it listens for routes */
+    bool is_clustered; /* the reporter, which claims to be the leader */
     bool has_gateway;
     bool accepts_leaf_nodes;
     int64_t leaf_remotes; /* leaf node connections that it makes itself */
@@ -112,9 +112,9 @@ struct evt_meta_peer {
     const char *peer;
     bool is_current;
     bool is_offline;
-    int64_t active_ns;   /* since it was heard; 0 never (facts: not "just now") */
+    int64_t active_ns;   /* since last contact; 0 means never, not "just now" */
     int64_t lag;         /* operations behind */
-    const char *cluster; /* of the server that says so */
+    const char *cluster; /* of the reporter */
 };
 
 struct evt_meta {
@@ -123,7 +123,7 @@ struct evt_meta {
     const char *leader;    /* as this server believes; NULL none */
     bool is_leader;        /* server and leader are the same name */
     int64_t size;          /* cluster_size: all peers, dead ones too */
-    int64_t quorum_needed; /* as said by servers >= 2.15; 0 not said */
+    int64_t quorum_needed; /* reported by servers >= 2.15; else 0 */
     int64_t pending;
     int64_t peers; /* EVT_META_PEERs before this; only from a leader */
 };

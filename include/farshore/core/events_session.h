@@ -1,6 +1,6 @@
 /*
- * events_session.h - bodies of events about the session itself: config, time, our own connections,
- * what we ask, keys.
+ * events_session.h - bodies of events about the session: config, time, connections, requests and
+ * keys.
  *
  * Rules and lifetimes: event.h.
  */
@@ -17,7 +17,7 @@ struct evt_start {
     const char *program; /* "farshore" */
     const char *version;
     const char *mode;    /* live, status, wall… */
-    const char *context; /* what the operator calls this place: config's name */
+    const char *context; /* the config's name */
     const char *operator_name;
     const char *host;
 };
@@ -29,7 +29,7 @@ struct evt_settings {
     int64_t lag_warn_ns;
     int64_t rpo_ns;
     int64_t api_rto_ns;      /* until the region's API answers again */
-    int64_t stream_rto_ns;   /* until its streams take writes again */
+    int64_t stream_rto_ns;   /* until its streams accept writes again */
     const char *accept_loss; /* "account/stream", joined by blanks; NULL none */
     bool keeps_names;
 };
@@ -41,16 +41,15 @@ struct evt_region {
 };
 
 struct evt_tick {
-    int64_t late_ns; /* beyond when it was due: the loop's own stall */
-    int64_t
-        suspended_ns; /* the machine slept so long since the last tick; monotonic time did not */
+    int64_t late_ns;      /* how late the loop ran this tick */
+    int64_t suspended_ns; /* suspend time since the last tick, which monotonic time omits */
 };
 
 struct evt_conn {
     const char *region;
     enum conn_state state;
     const char *url;    /* without credentials */
-    const char *server; /* name of the server behind it, when connected */
+    const char *server; /* the server's name, when connected */
     const char *reason; /* why it is not connected */
 };
 
@@ -74,13 +73,13 @@ struct evt_pace {
     enum ask_kind kind;
     int64_t interval_ns;
     int64_t cost_ns; /* a server's own time for one answer, estimated */
-    int64_t streams; /* a server, the largest seen */
+    int64_t streams; /* on the server that has the most */
     bool is_slowed;  /* slower than configured, to spare the servers */
 };
 
 struct evt_drop {
     const char *where; /* "nats queue", "pending limit"… */
-    int64_t count;     /* since the last event of this place */
+    int64_t count;     /* since the last event with this `where` */
 };
 
 struct evt_note {
@@ -109,14 +108,14 @@ struct evt_recorder {
     enum recorder_health health;
     const char *file;   /* its name without the folder; NULL none yet */
     const char *reason; /* of FAILING */
-    int64_t lost;       /* events that are in no file, all so far */
+    int64_t lost;       /* total of the events that were not recorded */
 };
 
 struct evt_mark {
     const char *text; /* the operator's note; "" or NULL none */
 };
 
-/* All that the screen is drawn from beside the model. Put before the first frame that shows it. */
+/* The screen's state apart from the model. Posted before the first frame that shows it. */
 struct evt_screen {
     const char *state; /* a JSON object of ui's own (ui_save()), below 4 KiB */
 };

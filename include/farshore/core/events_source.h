@@ -30,7 +30,7 @@ struct evt_past_source {
     uint64_t reached_seq;   /* the origin's messages up to this one had arrived */
     int64_t origin_created_ns, stream_created_ns;
     bool is_origin_replaced;
-    int64_t behind_ns; /* for how long every report had had a lag by then */
+    int64_t behind_ns; /* for how long every report had shown a lag */
 };
 
 #endif

@@ -25,7 +25,7 @@ struct evt_stream {
     int64_t last_ts_ns; /* UTC of the last message; 0 none */
     int64_t deleted;
     int64_t consumers;
-    int64_t created_ns;      /* UTC; tells a recreated stream from the old one */
+    int64_t created_ns;      /* UTC; identifies a recreated stream */
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char
         *peers; /* in a stretch cluster, from the leader: all replicas' servers, joined by blanks */
@@ -49,9 +49,9 @@ struct evt_mirror {
     const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
-/* A peer of a stream's group: it belongs to the region, also when it never answered. */
+/* A peer in a stream's Raft group. It belongs to the region even if it never replied. */
 struct evt_replica {
-    const char *server; /* who says so */
+    const char *server; /* the reporter */
     const char *cluster;
     const char *peer; /* another server of the same cluster */
 };
@@ -62,7 +62,7 @@ struct evt_stream_config {
     const char *account;
     const char *stream;
     const char *subjects; /* joined by blanks, in the config's order; NULL none */
-    const char *origin;   /* mirror.name; NULL for what is no mirror */
+    const char *origin;   /* mirror.name; NULL if not a mirror */
     const char *external;
     const char *retention;
     const char *storage;
@@ -82,8 +82,8 @@ struct evt_streams {
     bool is_leaders_only;
     bool has_config;
     bool is_complete;   /* false: the reply broke off or a limit was reached */
-    bool is_disabled;   /* JetStream is off, as after a full disk: it lists and says nothing */
-    bool has_consumers; /* the durable ones of each stream were told, too */
+    bool is_disabled;   /* JetStream is off, as after a full disk: the reply is empty */
+    bool has_consumers; /* the reply included durable consumers */
     const char *limits; /* with has_consumers: its JetStream limits, as JSON; NULL none */
 };
 
@@ -92,7 +92,7 @@ struct evt_advisory {
     const char *account;
     const char *stream;
     const char *leader;
-    const char *cluster; /* of the leader; NULL when not said */
+    const char *cluster; /* of the leader; NULL unknown */
 };
 
 #endif

@@ -1,14 +1,13 @@
 /*
- * handover.h - what a model knows, as events for another process.
+ * handover.h - export a model's state as events for another process.
  *
- * An observer writes them into the standby's bucket, and whoever starts later begins with them. The
- * events say how old each thing is at the model's present time; what passes on the way is added by
- * hand_over_age(). The same events come out of any model: an observer's, or one that was read from
- * a recording.
+ * An observer writes the events to the standby's bucket, and later processes start from them. Ages
+ * are relative to the model's current time; hand_over_age() adds the time in transit. A live model
+ * and a replayed one produce the same events.
  *
- * Samples of an origin's sequence are a text, newest first: "9812@0 9714@1000 | 9600@9000" is
- * sequence 9812 when its numbers were taken, 9714 a second before, and 9600 nine seconds before,
- * with a gap behind which no rate is known.
+ * An origin's sequence samples are one string, newest first. "9812@0 9714@1000 | 9600@9000" means
+ * sequence 9812 at the last sample, 9714 a second earlier, and 9600 nine seconds earlier. The bar
+ * marks a gap across which the rate is unknown.
  */
 #ifndef FARSHORE_CORE_HANDOVER_H
 #define FARSHORE_CORE_HANDOVER_H
@@ -22,28 +21,26 @@
 #define HAND_OVER_SAMPLES 32 /* of an origin, at most */
 
 enum hand_over_part {
-    HAND_OVER_REGIONS,   /* EVT_PAST of each region that was judged */
-    HAND_OVER_STREAMS,   /* EVT_PAST_STREAM of each stream that is no mirror */
+    HAND_OVER_REGIONS,   /* EVT_PAST of each region that has a verdict */
+    HAND_OVER_STREAMS,   /* EVT_PAST_STREAM of each stream except mirrors */
     HAND_OVER_CONSUMERS, /* EVT_CONSUMER of each durable consumer that is known */
     HAND_OVER_SERVERS,   /* EVT_PAST_SERVER of each server that answered once */
     HAND_OVER_WORKLOADS, /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
     HAND_OVER_PARTS,
 };
 
-/* Tell all of one part, in the order of the model's tables. Stamps: at_ns alone, of the model. */
+/* Emit one part, in the order of the model's tables. Only at_ns is set, to the model's time. */
 void hand_over_emit(const struct model *model, enum hand_over_part part,
                     const struct event_sink *out);
 
-/*
- * Tell the run that this process makes as others see it: EVT_RUN, then EVT_STEP of its steps, of a
- * long plan those around the present one. Nothing when there is none.
- */
+/* Emit this process's run, if any: EVT_RUN, then an EVT_STEP for each step. For a long plan, only
+ * the steps around the current one are emitted. */
 void hand_over_run(const struct model *model, const struct event_sink *out);
 
 /*
- * Make an event older by what passed since it was told. Below 0 two clocks disagree, and it counts as
- * 0. False for what is not to be taken: a type that is never handed on, and a verdict's history that
- * claims to come from the future, for nobody knows how old it is.
+ * Add the time in transit to an event's ages. A negative time (clock skew) counts as 0. Returns
+ * false if the event must be ignored: its type is never handed over, or it is a verdict history
+ * from the future, whose age is unknown.
  */
 bool hand_over_age(struct event *event, int64_t passed_ns);
 

@@ -1,8 +1,8 @@
 /*
- * incident.h - which events a review stops at, and their words.
+ * incident.h - the events at which a review stops, and their descriptions.
  *
- * The recorder names them in a frame's index entry; of a frame that is still open they are found by
- * reading. Both ask here, so that they are the same.
+ * The recorder lists them in a frame's index entry, and a reader scans an unfinished frame for
+ * them. Both use this function, so that they agree.
  */
 #ifndef FARSHORE_CORE_INCIDENT_H
 #define FARSHORE_CORE_INCIDENT_H
@@ -11,7 +11,7 @@
 
 #include "farshore/core/event.h"
 
-#define INCIDENT_TEXT_BYTES 200 /* as much as an index entry takes */
+#define INCIDENT_TEXT_BYTES 200 /* the limit of an index entry */
 
 /* An incident ends when all regions have been OK for this long. */
 #define INCIDENT_CALM_NS (600 * INT64_C(1000000000))
@@ -21,7 +21,7 @@ struct incident {
     char text[INCIDENT_TEXT_BYTES];
 };
 
-/* False for an event that is none. */
+/* False if a review does not stop at the event. */
 bool incident_of(const struct event *event, struct incident *out);
 
 #endif

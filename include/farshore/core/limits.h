@@ -1,7 +1,7 @@
 /*
- * limits.h - how much the model may hold. Memory grows with what is used, never with these.
+ * limits.h - how much the model may hold. Memory grows with use, not with these limits.
  *
- * A row beyond a limit is not stored: it is counted in the table's overflow and shown (STYLE 7).
+ * A row beyond a limit is dropped, counted as overflow and reported (STYLE 7).
  */
 #ifndef FARSHORE_CORE_LIMITS_H
 #define FARSHORE_CORE_LIMITS_H
@@ -15,7 +15,7 @@ struct model_limits {
     uint32_t mirrors;
     uint32_t log_lines; /* changes of state kept for the events panel */
     uint32_t dns_records;
-    uint32_t dns_answers; /* of each record: all who are asked for it */
+    uint32_t dns_answers; /* queried servers for each record */
 };
 
 #define MODEL_LIMITS_DEFAULT                                                                       \

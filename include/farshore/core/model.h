@@ -22,24 +22,24 @@
 
 struct model;
 
-/* Rows that found no place, by table. */
+/* Dropped rows, by table. */
 struct model_overflow {
     uint64_t regions;
     uint64_t servers;
     uint64_t streams;
     uint64_t mirrors;
     uint64_t probes; /* write probes too */
-    uint64_t dns;    /* records, and who is asked for them */
+    uint64_t dns;    /* records and their servers */
     uint64_t texts;  /* raw configs and pushes too large to keep, subjects not compared */
     uint64_t memory; /* allocations that failed */
     uint64_t queue;  /* EVT_DROP's counts: lost before they were events */
 };
 
-/* NULL when the allocator gives nothing. limits NULL means MODEL_LIMITS_DEFAULT. */
+/* NULL if out of memory. limits may be NULL for MODEL_LIMITS_DEFAULT. */
 struct model *model_create(const struct fs_alloc *alloc, const struct model_limits *limits);
 void model_destroy(struct model *model);
 
-/* Take one event in. Never fails: what cannot be stored is counted. */
+/* Never fails: data that cannot be stored is counted as overflow. */
 void model_apply(struct model *model, const struct event *event);
 
 /* A hash over the whole state, the same on every machine for the same events. */
@@ -49,7 +49,9 @@ uint64_t model_digest(const struct model *model);
 int64_t model_mono_ns(const struct model *model);
 int64_t model_at_ns(const struct model *model);
 
-/* How old is what the bus' clock stamped then? Time that the machine slept since counts. */
+/*
+ * The age of a timestamp from the bus's clock, including the time that the machine was suspended.
+ */
 int64_t model_age_of_clock(const struct model *model, int64_t clock_mono_ns);
 
 /*
@@ -58,16 +60,18 @@ int64_t model_age_of_clock(const struct model *model, int64_t clock_mono_ns);
  */
 uint64_t model_changes(const struct model *model);
 
-/* Counts every line of the log, notes too: what grew since is what view_change() holds unread. */
+/*
+ * Counts all log lines, including notes. The increase is the number of new lines in view_change().
+ */
 uint64_t model_lines(const struct model *model);
 
 /* Grows with anything that a screen could show except the passing of time. */
 uint64_t model_revision(const struct model *model);
 
 /*
- * Grows with anything that could change a mirror's row, its place among the others or how many
- * there are, except the passing of time: answers of other kinds leave it alone, so that ten
- * thousand rows are sorted once for each list of streams and not once a frame.
+ * Grows with anything but time that could change a mirror's row, the rows' order or their number.
+ * Other replies leave it unchanged, so that 10,000 rows are sorted once per stream list, not once
+ * per frame.
  */
 uint64_t model_mirrors_revision(const struct model *model);
 

@@ -1,7 +1,8 @@
 /*
- * names.h - the enumerations that events and the model share, and their words.
+ * names.h - the enumerations that events and the model share, and their names.
  *
- * The words are what JSON, text and the screen show (ARCHITECTURE.md): "CAUGHT UP" with its space.
+ * JSON, text output and the screen all show the same name (ARCHITECTURE.md): "CAUGHT UP" with its
+ * space.
  */
 #ifndef FARSHORE_CORE_NAMES_H
 #define FARSHORE_CORE_NAMES_H
@@ -30,7 +31,7 @@ enum ask_kind {
     ASK_GATEWAYS,   /* GATEWAYZ */
     ASK_STATS,      /* STATSZ */
     ASK_VARS,       /* VARZ */
-    ASK_PUSH,       /* not asked: the server sent it by itself */
+    ASK_PUSH,       /* unsolicited */
     ASK_LEAF_NODES, /* LEAFZ */
     ASK_ROUTES,     /* ROUTEZ */
     ASK_KINDS,
@@ -51,8 +52,8 @@ enum advisory_kind {
     ADVISORY_QUORUM_LOST
 };
 
-/* By position and glyph before colour: `!!` act now, `!` watch, `?` unknown, `.` news, `=` checked.
- */
+/* Shown by position and glyph, not only colour: `!!` act now, `!` watch, `?` unknown, `.` info, `=`
+ * OK. */
 enum severity {
     SEV_OK,
     SEV_INFO,
@@ -85,7 +86,7 @@ enum mirror_state {
     MIRROR_CAUGHT_UP,
 };
 
-/* In order of severity; BLIND and UNKNOWN stand outside the order and are never OK. */
+/* In order of severity, except for BLIND and UNKNOWN, which never count as OK. */
 enum verdict {
     VERDICT_OK,
     VERDICT_DEGRADED,
@@ -98,7 +99,7 @@ enum verdict {
     VERDICT_UNKNOWN,
 };
 
-/* How far a shown value can be believed. */
+/* How reliable a displayed value is. */
 enum trust {
     TRUST_OK,
     TRUST_STALE,
@@ -106,20 +107,18 @@ enum trust {
     TRUST_UNKNOWN
 };
 
-/* A question that may have no answer yet. */
 enum tri {
     TRI_UNKNOWN,
     TRI_NO,
     TRI_YES
 };
 
-/* How severe a state is, for glyph and place before colour. */
 enum severity severity_of_verdict(enum verdict verdict);
 enum severity severity_of_server(enum server_state state);
 enum severity severity_of_link(enum link_state state);
 enum severity severity_of_mirror(enum mirror_state state);
 
-/* The words of one enumeration, for codecs: words[value]. */
+/* The names of one enumeration, indexed by value. */
 struct name_table {
     const char *const *words;
     size_t count;
@@ -138,18 +137,18 @@ extern const struct name_table names_mirror_state;
 extern const struct name_table names_verdict;
 extern const struct name_table names_trust;
 
-/* The word for a value; "?" for a value out of range (which a recording may hold). */
+/* Returns "?" for a value out of range, which a recording may contain. */
 const char *name_of(const struct name_table *table, unsigned value);
 
-/* The value for a word; false when there is none. */
+/* False if the name is unknown. */
 bool name_value(const struct name_table *table, const char *word, unsigned *value);
 
-/* What became of an origin that its mirror does not follow. */
+/* A change to an origin that its mirror does not replicate. */
 enum origin_break {
     ORIGIN_WHOLE,
     ORIGIN_PURGED,      /* emptied; the mirror still holds what it dropped */
     ORIGIN_THROWN_BACK, /* lost its newest messages, which the mirror has */
-    ORIGIN_RECREATED,   /* made again: its messages are other ones than the mirror's */
+    ORIGIN_RECREATED,   /* recreated: its messages differ from the mirror's */
 };
 
 extern const struct name_table names_origin_break;

@@ -1,5 +1,5 @@
 /*
- * names_probe.h - the enumerations of probes, witnesses and their words.
+ * names_probe.h - the enumerations of probes and witnesses (health signals), and their names.
  */
 #ifndef FARSHORE_CORE_NAMES_PROBE_H
 #define FARSHORE_CORE_NAMES_PROBE_H
@@ -11,46 +11,45 @@ enum probe_kind {
     PROBE_TCP
 };
 
-/* What a probe found. Any HTTP status is a sign of life, also an unwanted one. */
+/* Any HTTP status is a sign of life, even an unexpected one. */
 enum probe_result {
     PROBE_OK,
-    PROBE_SLOW,       /* as wanted, but later than it should */
+    PROBE_SLOW,       /* the expected response, but late */
     PROBE_UNEXPECTED, /* an answer, with another status or without the wanted text */
     PROBE_HTTP5XX,
     PROBE_REFUSED,
     PROBE_RESET, /* the connection ended without an answer */
     PROBE_TIMEOUT,
     PROBE_TLS,
-    PROBE_UNRESOLVED, /* the name has no address here: says nothing of the region */
-    PROBE_ERROR,      /* our own fault or one not foreseen: says nothing of the region */
+    PROBE_UNRESOLVED, /* name lookup failed; no evidence about the region */
+    PROBE_ERROR,      /* a local or unexpected error; no evidence about the region */
 };
 
-/* What a publish that stores nothing found (facts: the write probe). */
+/* The result of a write probe: a publish that the stream is expected to reject. */
 enum write_result {
-    WRITE_TAKEN,         /* the stream's leader refused the sequence: it takes writes */
-    WRITE_NO_RESPONDERS, /* nobody owns the subject, as far as this server knows */
+    WRITE_TAKEN,         /* the leader rejected the sequence, so it accepts writes */
+    WRITE_NO_RESPONDERS, /* this server knows no stream for the subject */
     WRITE_TIMEOUT,
     WRITE_ERROR,  /* the API answered with another error */
-    WRITE_DENIED, /* our login may not publish there */
+    WRITE_DENIED, /* our credentials may not publish there */
     WRITE_STORED, /* it was stored: a server that does not know the header */
 };
 
-/* A witness stands in one class; classes are independent ways to know. */
+/* Each witness belongs to one class. The classes are independent sources of evidence. */
 enum witness_class {
-    CLASS_A,       /* this console's own way */
-    CLASS_B,       /* another region's testimony */
+    CLASS_A,       /* this console's direct observation */
+    CLASS_B,       /* another region's report */
     CLASS_C,       /* a third party: an arbiter region, a probe from elsewhere */
-    CLASS_CONTROL, /* a canary of our own link */
+    CLASS_CONTROL, /* a check of our own network */
 };
 
 enum witness_says {
     SAYS_NOTHING, /* no sample, or too old: neither success nor failure */
     SAYS_UP,
-    SAYS_SICK, /* lives, but is not well */
+    SAYS_SICK, /* alive, but unhealthy */
     SAYS_SILENT,
 };
 
-/* How sure a verdict is. */
 enum confidence {
     CONFIDENCE_NONE,
     CONFIDENCE_LOW,

@@ -1,5 +1,5 @@
 /*
- * names_recorder.h - how the recording of what happens fares.
+ * names_recorder.h - the health of the recorder.
  *
  * Rules: as in names.h.
  */

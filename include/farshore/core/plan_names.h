@@ -104,7 +104,7 @@ enum plan_recipe {
     RECIPE_BY_VERSION, /* in place from 2.12 on, else restore */
     RECIPE_IN_PLACE,
     RECIPE_RESTORE,
-    RECIPE_SOURCES, /* only when asked for: sequences are numbered anew */
+    RECIPE_SOURCES, /* only on request: it renumbers the messages */
 };
 
 /*

@@ -1,5 +1,5 @@
 /*
- * plan_pending.h - what a plan lacks that time alone will bring. Pure.
+ * plan_pending.h - the facts that a plan is still waiting for. No I/O.
  */
 #ifndef FARSHORE_CORE_PLAN_PENDING_H
 #define FARSHORE_CORE_PLAN_PENDING_H
@@ -22,10 +22,9 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
                        struct plan_pending *out);
 
 /*
- * May a journal's promotion be added to the model? Only while the model has no successor for the origin,
- * and has the promoted stream as one that is no mirror and was not created after the run.
- *
- * ended_ns  of the run; UTC.
+ * May a journal's promotion be added to the model? Only if the model has no successor for the
+ * origin, and has the promoted stream as a non-mirror that was not created after the run. ended_ns
+ * is the run's end, in UTC.
  */
 bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
                           const char *successor, int64_t ended_ns);

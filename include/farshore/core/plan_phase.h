@@ -71,7 +71,7 @@ struct phases {
     uint32_t count;
     uint32_t steps[PHASES];
     uint32_t objects[PHASES]; /* the streams or consumers that a phase is about */
-    enum phase last;          /* of the last step but approvals */
+    enum phase last;          /* ignoring approvals */
 };
 
 /* Count the next step, and return its phase. */

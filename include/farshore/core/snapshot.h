@@ -1,15 +1,15 @@
 /*
- * snapshot.h - a model as JSON lines, and back.
+ * snapshot.h - write a model as JSON lines, and read it back.
  *
- * A recording's frame begins with one, so that it can be read without what came before. What an
- * observer hands on is less, and events: handover.h. model_digest() of the model that was written and of the one that was read
- * are the same, and so is everything that later events make of both.
+ * Each frame of a recording begins with a snapshot, so that it can be read on its own. The original
+ * and the copy have the same model_digest(), also after the same later events. An observer hands
+ * over less, as events: handover.h.
  *
  *   {"type":"state","of":"region","name":"rg1","role":"primary",…}
  *
- * Rows of a table come in order. A value that is 0, false, absent or the first word of its
- * enumeration is left out; null stands for "never" and for "no row". "in" is the row's parent, 0
- * where it is left out. Texts are cleaned on the way in, as at ingest.
+ * A table's rows are written in order. A value is omitted if it is 0, false, absent or the first of
+ * its enumeration. null means "never" or "no row". "in" is the row's parent, 0 if omitted. Strings
+ * are sanitized when they are read, as in events.
  */
 #ifndef FARSHORE_CORE_SNAPSHOT_H
 #define FARSHORE_CORE_SNAPSHOT_H
@@ -24,12 +24,12 @@
 void snapshot_write(const struct model *model, struct strbuf *out);
 
 /*
- * Take one line into a model that was made with the same limits and has seen nothing else.
+ * Read one line into a new model that has the writer's limits.
  *
- * Unknown keys and tables are passed over: a newer program wrote them. Nothing that a line can say
- * is trusted; a model that a line was refused by can only be destroyed.
+ * Unknown keys and tables, from a newer version, are skipped. Every value is validated; after an
+ * error the model can only be destroyed.
  *
- * Returns  ST_OK; ST_INVALID with the reason; ST_FULL beyond the limits; ST_NO_MEMORY.
+ * Returns ST_OK; ST_INVALID with the reason; ST_FULL beyond the limits; ST_NO_MEMORY.
  */
 enum fs_status snapshot_read_line(struct model *model, const char *line, size_t length,
                                   struct err *err);

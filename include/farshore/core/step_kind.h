@@ -22,8 +22,8 @@ enum step_trait {
 
     STEP_ASSUMES_DEATH = 1 << 6,      /* wrong if the old region is alive */
     STEP_NEEDS_OLD_REGION = 1 << 7,   /* reads or deletes a fenced origin */
-    STEP_FENCES = 1 << 8,             /* takes an origin's subjects away */
-    STEP_UNFENCES = 1 << 9,           /* gives them back */
+    STEP_FENCES = 1 << 8,             /* removes an origin's subjects */
+    STEP_UNFENCES = 1 << 9,           /* restores them */
     STEP_COMMITS_PROMOTION = 1 << 10, /* a promotion's point of no return */
     STEP_SETS_SUCCESSOR = 1 << 11,    /* sends the config of the stream that replaces an origin */
     STEP_OPENS_WRITES = 1 << 12,      /* that stream accepts the origin's subjects afterwards */
@@ -35,12 +35,12 @@ enum step_trait {
         1 << 16, /* publishes in a dead server's name: no reply, nothing to read back */
     STEP_KEEPS_NAMES = 1 << 17,  /* only plans that keep names have it: a resumed run is one, too */
     STEP_UPDATES_DEAD = 1 << 18, /* servers refuse it once they have flagged the region offline */
-    STEP_DELETES_ORIGIN = 1 << 19, /* while its region may be dead: it asks for that proof itself */
+    STEP_DELETES_ORIGIN = 1 << 19, /* the region may be dead; the step checks that itself */
     STEP_COPIES_DATA = 1 << 20,    /* a stream's messages are in flight while it runs */
     STEP_BEFORE_STREAMS = 1 << 21, /* the later steps of all streams wait for it */
     STEP_AFTER_STREAMS = 1 << 22,  /* it waits for all streams, and is left out if one failed */
     STEP_NEEDS_RECORD =
-        1 << 23, /* it destroys what only its move's record (move.h) has afterwards */
+        1 << 23, /* afterwards only the move's record (move.h) has what it destroys */
     STEP_IN_KUBERNETES = 1 << 25,  /* it is about an object of a cluster: plan_kube.h */
     STEP_BESIDE_STREAMS = 1 << 26, /* it does not wait for the streams, and DNS waits for it */
     STEP_CUSTOM =

@@ -1,8 +1,10 @@
 /*
- * verb.h - what a verb of `farshore plan` and `farshore run` is: its steps, its traits and its wording.
+ * verb.h - what a verb of `farshore plan` and `farshore run` is: its steps, its traits and its
+ * wording.
  *
- * A verb is one line of VERB_LIST (plan_names.h) and one struct verb beside the code that plans it. Its
- * traits decide which guards apply (guard_impl.h), which options it takes, and its confirmation phrase.
+ * A verb is one line of VERB_LIST (plan_names.h) and one struct verb beside the code that plans it.
+ * Its traits decide which guards apply (guard_impl.h), which options it takes, and its confirmation
+ * phrase. Its effect on the model is a separate set: enum run_trait.
  */
 #ifndef FARSHORE_CORE_VERB_H
 #define FARSHORE_CORE_VERB_H
@@ -21,7 +23,7 @@ enum verb_trait {
 
     /* What it does. */
     VERB_PROMOTES = 1 << 3,       /* the mirrors in `to` become streams */
-    VERB_LOSES_MESSAGES = 1 << 4, /* what they lack is lost: the plan shows the loss */
+    VERB_LOSES_MESSAGES = 1 << 4, /* unmirrored messages are lost; the plan shows that */
     VERB_DEMOTES = 1 << 5,        /* fenced origins are saved, deleted and recreated as mirrors */
     VERB_RETURNS_HOME = 1 << 6,   /* the writes end in `from` */
     VERB_RECREATES_CONSUMERS = 1 << 7, /* of a dead origin; takes --unknown-floors */
@@ -54,7 +56,8 @@ struct plan_ctx;
 
 struct verb {
     unsigned traits;
-    /* Fill in the plan's streams, or its lack. NULL: it is about no stream. */
+    /* Fill in the plan's streams, or the reason why there are none. NULL if the verb has no
+     * streams. */
     void (*select)(struct plan_ctx *ctx);
     /* Add its steps, in order. */
     void (*add_steps)(struct plan_ctx *ctx);

@@ -1,9 +1,9 @@
 /*
- * view.h - the model as people ask about it: rows with ages, rates and trust worked out.
+ * view.h - read access to the model: rows with computed ages, rates and trust.
  *
- * Everything here is computed on read from samples; nothing is stored and nothing changes the
- * model. Texts are borrowed from the model until the next model_apply(). Index ranges run from 0 to
- * the table's count. A value is never shown without its trust: struct value carries both.
+ * Views are computed from samples on each read, and never change the model. Strings are borrowed
+ * until the next model_apply(). Indexes run from 0 to below the table's count. struct value pairs a
+ * number with its trust, and both are always shown together.
  */
 #ifndef FARSHORE_CORE_VIEW_H
 #define FARSHORE_CORE_VIEW_H
@@ -23,17 +23,17 @@
 struct session_view {
     const char *version, *mode, *context, *operator_name, *host; /* NULL before EVT_START */
     int64_t data_age_ns; /* since any server answered; -1 never */
-    int64_t interval_ns; /* how often servers are asked */
+    int64_t interval_ns; /* the polling interval */
     int64_t late_ns;     /* longest lateness of a tick in the last 10 s: the console's own stall */
     int64_t hold_ns;     /* of silence, until DOWN */
-    int64_t lag_warn_ns, rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0: not told */
+    int64_t lag_warn_ns, rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 not set */
     enum verdict own_link;
-    uint32_t connections_up, connections_all; /* one a configured region */
+    uint32_t connections_up, connections_all; /* one for each configured region */
 };
 
 struct region_view {
     const char *name;
-    enum region_role role; /* as the streams live: turned round after a switchover */
+    enum region_role role; /* the current role: swapped after a switchover */
     bool is_configured;
     enum verdict verdict;
     int64_t for_ns, since_at_ns;
@@ -42,12 +42,12 @@ struct region_view {
     struct value clients;           /* connections, all servers together */
     int64_t clients_delta_60s;      /* against a minute ago; 0 when not known */
     enum conn_state conn;           /* our own connection to it */
-    const char *conn_reason;        /* why it is not up, or up and useless; NULL when well */
-    const char *login_fault;        /* why no server takes or answers its login; NULL well */
-    const char *via;                /* whose connection its answers come by now; NULL none */
-    int64_t streams_interval_ns;    /* how often its streams are asked for now */
+    const char *conn_reason;        /* why it is down or unusable; NULL if healthy */
+    const char *login_fault;        /* why its credentials fail; NULL if they work */
+    const char *via;                /* the region whose connection carries its replies; NULL none */
+    int64_t streams_interval_ns;    /* the current polling interval of its streams */
     bool is_slowed;                 /* slower than configured, to spare the servers */
-    char reason[VIEW_REASON_BYTES]; /* what the verdict rests on, one line */
+    char reason[VIEW_REASON_BYTES]; /* the basis of the verdict, in one line */
 };
 
 struct server_view {
@@ -76,10 +76,10 @@ struct link_view {
 };
 
 struct meta_view {
-    const char *leader;        /* NULL unless a server says so itself, freshly, with a quorum */
-    const char *leader_region; /* NULL when leader is */
-    const char *last_leader;   /* the last one that was true; NULL never */
-    int64_t for_ns;            /* how long leader (or its absence) has been so */
+    const char *leader;        /* NULL unless a server recently claimed it, with a quorum */
+    const char *leader_region; /* NULL without a leader */
+    const char *last_leader;   /* the last confirmed leader; NULL never */
+    int64_t for_ns;            /* since the leader last changed */
     int64_t leader_age_ns;     /* of the reply that says it; -1 never */
     struct value size, alive, quorum;
     enum tri has_quorum;

@@ -18,7 +18,7 @@
 
 /* The most urgent first. */
 enum alarm_kind {
-    ALARM_UNFINISHED,  /* a run began to move the stream, and no run is at work now */
+    ALARM_UNFINISHED,  /* a run began to move the stream, and no run is active */
     ALARM_MISPLACED,   /* the stream has no leader, and its placement names a silent region */
     ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
     ALARM_MOVED,       /* the stream changed region, and no run of farshore moved it */
@@ -46,7 +46,7 @@ struct alarms_view {
 };
 void view_alarms(const struct model *model, struct alarms_view *out);
 
-/* One sentence that names the stream; `more` alarms of its kind are counted at the end. */
+/* One line that names the stream, and ends with the count of `more` alarms of its kind. */
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more);
 
 /* The worst alarm in few words, "UNPROTECTED ORDERS +2"; "" when there is none. */

@@ -24,10 +24,10 @@ struct coverage_view {
 void view_coverage(const struct model *model, struct coverage_view *out);
 
 /*
- * Does an entry of accept_loss speak of a stream?
+ * Does an entry of accept_loss match a stream?
  *
- * entry  "account/stream", `bytes` long; a last * takes any ending.
- * name   "account/stream". An entry may give the account's name or its key: callers try both.
+ * entry  "account/stream", `bytes` long; a final * matches any ending.
+ * name   "account/stream". An entry may have the account's name or its key, so callers try both.
  */
 bool coverage_accepts(const char *entry, size_t bytes, const char *name);
 

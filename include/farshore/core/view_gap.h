@@ -1,10 +1,10 @@
 /*
- * view_gap.h - how long nobody takes a stream's writes while it changes its place.
+ * view_gap.h - for how long a stream's writes are paused while it moves.
  *
- * A switchover, and the one in a failback, takes the subjects from a living stream ("fence.NAME") and
- * gives them to another one ("promote.NAME", "open.NAME"). The gap is counted from the begin of the
- * first step, right before its request, to the end of the other one, which has read that it is so:
- * writers see a little less. In a failover nobody wrote before, so that there is none to count.
+ * A switchover, also within a failback, removes a live stream's subjects ("fence.NAME") and gives
+ * them to another stream ("promote.NAME", "open.NAME"). The gap runs from just before the first
+ * step's request until the second step has verified its result, so publishers see a slightly
+ * shorter one. The outage before a failover is not counted.
  *
  * Rules and lifetimes: view_run.h.
  */
@@ -14,20 +14,18 @@
 #include "farshore/core/view_run.h"
 
 struct gap_view {
-    uint32_t open, over; /* streams that nobody takes writes for, and that have them again */
-    int64_t open_ns;     /* the longest of those that are open */
-    int64_t median_ns, worst_ns; /* of those that are over */
+    uint32_t open, over;         /* streams whose writes are paused; have resumed */
+    int64_t open_ns;             /* the longest open gap */
+    int64_t median_ns, worst_ns; /* of the gaps that are over */
     const char *worst;           /* the stream of worst_ns; NULL none is over */
     bool is_swap;                /* of a failover: the outage before it is not counted */
 };
 
-/* False: the run takes no writes from anybody, or has not begun to. */
+/* False if the run has not paused any writes. */
 bool view_gap(const struct model *model, enum run_place place, struct gap_view *out);
 
-/*
- * Of one stream, at the step that took its writes as long as nobody has them, and at the one that gave
- * them back. is_open: it goes on. -1: the step says nothing of it.
- */
+/* One stream's gap. The fence step reports it while it is open (*is_open), and the step that
+ * resumed the writes reports it afterwards. Otherwise -1. */
 int64_t view_step_gap(const struct model *model, enum run_place place, uint32_t step,
                       bool *is_open);
 

@@ -1,10 +1,9 @@
 /*
- * view_kept.h - what a failover needs of things that may be dead by then, each with its age.
+ * view_kept.h - cached data that a failover needs after its source has died, with ages.
  *
- * Configurations, consumers with their ack floors, and the last push of each server: sampled while
- * they live, or handed on by an observer (EVT_PAST_STREAM and its like). A plan reads them here and
- * nowhere else. Texts are borrowed from the model until the next model_apply(); raw ones are the
- * server's own bytes.
+ * The data is stream configs, consumers with their ack floors, and each server's last STATSZ. It is
+ * sampled by this process or handed over by an observer (events_handover.h). Plans read it only
+ * here. Strings are borrowed until the next model_apply(); raw ones are the server's own bytes.
  */
 #ifndef FARSHORE_CORE_VIEW_KEPT_H
 #define FARSHORE_CORE_VIEW_KEPT_H
@@ -19,22 +18,22 @@
 /* The config of an origin of mirrors, or of a mirror (of the first 4,000). */
 struct kept_config {
     const char *raw;
-    int64_t age_ns;     /* since a server last told it */
-    const char *before; /* as it was before a fence; NULL: its subjects are its own, or unknown */
+    int64_t age_ns;         /* since a server last reported it */
+    const char *before;     /* the config before a fence; NULL if not fenced, or unknown */
     const char *successor;  /* the stream that was promoted in its place; NULL none */
-    uint64_t successor_seq; /* the last message that this one had of it */
+    uint64_t successor_seq; /* the successor's last sequence at promotion */
 };
 
 /* False: never seen. */
 bool view_kept_config(const struct model *model, const char *account, const char *stream,
                       struct kept_config *out);
 
-/* When a stream of any account was made, the first one of that name; UTC, 0: never seen. */
+/* The creation time (UTC) of the first stream of this name in any account; 0 if never seen. */
 int64_t view_stream_created(const struct model *model, const char *stream);
 
 struct kept_consumer {
     const char *account, *stream, *consumer;
-    const char *raw;                 /* its config; NULL never told */
+    const char *raw;                 /* its config; NULL unknown */
     uint64_t ack_seq, delivered_seq; /* of the stream */
     int64_t unacked, pending;
     int64_t created_ns;  /* UTC; 0 unknown */
@@ -42,16 +41,16 @@ struct kept_consumer {
     bool is_from_leader; /* else they may lag behind: messages would be delivered again */
 };
 
-/* Durable consumers of streams that are no mirrors, in no order. */
+/* The durable consumers of all streams except mirrors, unordered. */
 size_t view_kept_consumers(const struct model *model);
 void view_kept_consumer(const struct model *model, size_t index, struct kept_consumer *out);
 
-/* ---- who keeps it beside us ---- */
+/* ---- the observer ---- */
 
 enum observer_state {
     OBSERVER_UNKNOWN, /* not asked, or not answered yet */
-    OBSERVER_NONE,    /* nobody ever wrote, or there is no bucket */
-    OBSERVER_OLD,     /* it wrote last longer ago than it ever waits */
+    OBSERVER_NONE,    /* no heartbeat was ever written, or there is no bucket */
+    OBSERVER_OLD,     /* its heartbeat is overdue */
     OBSERVER_ALIVE,
 };
 extern const struct name_table names_observer_state;
@@ -64,12 +63,12 @@ struct observer_view {
     enum observer_state state;
     int64_t age_ns;                 /* since it wrote; -1 never */
     const char *host, *version;     /* NULL unknown: only the bucket's own numbers were seen */
-    const char *also;               /* host of another one that stands by; NULL none */
+    const char *also;               /* host of a second, idle observer; NULL none */
     int64_t started_ns;             /* UTC; 0 unknown */
     enum recorder_health recording; /* of a known host */
     const char *trouble;            /* NULL none */
-    enum severity severity;         /* worth a warning? That there is none is no fault */
-    char text[OBSERVER_TEXT_BYTES]; /* all of it for people: "on watch1, wrote 3s ago" */
+    enum severity severity;         /* having no observer is not a fault */
+    char text[OBSERVER_TEXT_BYTES]; /* a summary: "on watch1, wrote 3s ago" */
 };
 
 void view_observer(const struct model *model, struct observer_view *out);

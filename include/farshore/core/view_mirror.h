@@ -1,5 +1,5 @@
 /*
- * view_mirror.h - mirrors as people ask about them: lag, contact, limits, and what would be lost.
+ * view_mirror.h - a mirror's lag, contact and limits, and what a failover would lose.
  *
  * Rules and lifetimes: view.h, which includes this.
  */
@@ -22,11 +22,11 @@ enum mirror_limit {
     LIMIT_SEEN,         /* metadata: seen-critical */
     LIMIT_TIME,         /* objectives.lag_warn */
     LIMIT_BAD,          /* its metadata cannot be read as limits */
-    LIMIT_UNDETERMINED, /* behind since before we looked: whether that is too far is not known */
-    LIMIT_BREAK,        /* its origin was thrown back or made anew: what it holds is not its */
+    LIMIT_UNDETERMINED, /* already lagging when first seen, so the full lag is unknown */
+    LIMIT_BREAK,        /* its origin was rolled back or recreated */
 };
 
-/* Messages of an origin that its mirror has passed, and yet does not hold. */
+/* Messages that a mirror lacks although its last sequence is beyond them. */
 struct shortfall {
     int64_t low, high;
     bool has_head; /* some are older than the mirror's first */
@@ -36,8 +36,8 @@ struct shortfall {
 
 struct loss_view {
     bool is_known;
-    bool is_partial;          /* unknown because the mirror takes a part alone */
-    bool is_growing;          /* the origin still takes writes by the last sample */
+    bool is_partial;          /* unknown because the mirror has a filter */
+    bool is_growing;          /* the origin still accepted writes at the last sample */
     int64_t low, high;        /* messages; high < 0: unknown. low also holds if !is_known */
     struct shortfall missing; /* of those, what is not lag */
     int64_t growing_per_s;    /* 0 unless is_growing */
@@ -54,21 +54,21 @@ struct mirror_view {
     struct value lag_msgs;   /* origin's last_seq − mirror's; never the server's own lag */
     struct value lag_ns;     /* from the origin's own sequence history */
     bool is_lag_at_least;    /* older than the history reaches: lag_ns is a lower bound */
-    struct value contact_ns; /* since the mirror heard of its origin; UNKNOWN = never */
+    struct value contact_ns; /* since the last contact with the origin; UNKNOWN: never */
     struct value server_lag; /* what the server says: frozen when the origin dies */
     struct value rate_per_s; /* origin's writes */
-    struct value holes;      /* messages that the mirror lacks beside the lag, at least (counts) */
+    struct value holes;      /* missing messages apart from the lag, at least */
     struct value msgs, last_seq, origin_last_seq;
     struct loss_view loss;
-    enum origin_break origin_break; /* what the origin went through that its copy did not */
-    int64_t rewritten;              /* thrown back: wrote so many in place of what its copy has */
-    int64_t ahead;                  /* messages that it had before its origin, asked later, has */
+    enum origin_break origin_break; /* a change to the origin that was not mirrored */
+    int64_t rewritten;              /* after a rollback: sequences that the origin reused */
+    int64_t ahead;                  /* messages by which it is ahead of a later origin sample */
     int64_t lag_limit_msgs;         /* of its metadata (core/monitor.h); -1 none */
     int64_t seen_limit_ns;
-    bool is_unprotected; /* its origin and all mirrors of that are in one region */
-    bool has_bad_limit;  /* its metadata gives one that cannot be read */
+    bool is_unprotected; /* the origin and all its mirrors are in one region */
+    bool has_bad_limit;  /* a limit in its metadata is invalid */
     const char *error;   /* the server's, NULL none */
-    const char *hint;    /* what may be the cause, where no server says; NULL none */
+    const char *hint;    /* a likely cause, if no server reports one; NULL none */
 };
 
 size_t view_mirrors(const struct model *model);

@@ -1,9 +1,9 @@
 /*
- * view_return.h - a region whose streams moved is to return: what its servers need, and what they show.
+ * view_return.h - the return of a failed-over region: what its servers need, and what they report.
  *
- * A returning server takes writes on the subjects that it knew when it died, once its streams have a
- * leader. Started alone it has none, but for streams with a single replica. Texts are borrowed from
- * the model until its next event.
+ * Once its streams have a leader, a returning server accepts writes on the subjects that it had
+ * when it died. If it is started alone, only streams with a single replica get a leader. Strings
+ * are borrowed until the model's next event.
  */
 #ifndef FARSHORE_CORE_VIEW_RETURN_H
 #define FARSHORE_CORE_VIEW_RETURN_H
@@ -19,8 +19,8 @@
 enum return_moment {
     RETURN_AS_ALWAYS, /* no stream of it is known to be elsewhere */
     RETURN_READY,     /* silent: nothing was started yet */
-    RETURN_UNDER_WAY, /* one server answers, alone: it is its turn */
-    RETURN_LATE,      /* more answer, and not each shows the fence */
+    RETURN_UNDER_WAY, /* exactly one server responds */
+    RETURN_LATE,      /* several respond, and not all show the fence */
     RETURN_SHOWN,     /* each of its servers answers and shows the fence */
     RETURN_UNKNOWN,   /* a run moved streams away from it, and which ones is not known here */
 };
@@ -30,15 +30,15 @@ struct return_view {
     enum return_moment moment;
     const char *region;
     const char *successor_region; /* where its streams are now; NULL: not seen */
-    const char *run_host;         /* of RETURN_UNKNOWN: where that run was made; NULL unknown */
+    const char *run_host;         /* RETURN_UNKNOWN: the host of that run; NULL unknown */
     uint32_t servers, alive;
     uint32_t reported;            /* of them: that listed their streams since */
     uint32_t shown;               /* of those: that show the fence of what they hold */
     uint32_t streams, everywhere; /* that moved; of them the fenced ones that each server holds */
     uint32_t deleted;             /* of them: that kept their names, so that servers erase them */
-    uint32_t singles;             /* of them with one replica, for which alone is no protection */
+    uint32_t singles;             /* of them: with one replica, so writable on a lone server */
     const char *single;           /* one of those; NULL none */
-    enum tri has_quorum;          /* has the meta group one? */
+    enum tri has_quorum;          /* of the meta group */
 };
 
 /* region  below view_regions(). */
@@ -48,10 +48,10 @@ struct return_server_view {
     const char *name, *version;
     bool is_alive;
     enum tri has_gateway;  /* to another region */
-    enum tri is_current;   /* with the meta group, by its leader's word */
+    enum tri is_current;   /* with the meta group, according to its leader */
     bool is_reported;      /* it listed its streams since it is back */
     uint32_t fenced, open; /* of its streams; a deleted one that it lists is open */
-    bool is_stuck;         /* healthy, and it does not take the fence: restart it */
+    bool is_stuck;         /* healthy, but does not apply the fence: restart it */
 };
 /* Walk the region's servers by name: *at begins with 0; false at the end. */
 bool view_return_server(const struct model *model, size_t region, size_t *at,

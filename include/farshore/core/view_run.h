@@ -1,11 +1,10 @@
 /*
- * view_run.h - who changes the servers now, and how far it is: what progress, the STOPPED form, top
- * lines and the wallboard are drawn from.
+ * view_run.h - the current runs and their progress, for forms, the top lines and the wallboard.
  *
- * The model keeps two runs, each the newest of its kind, with up to RUN_STEPS_MOST of its steps:
- * this process' own (RUN_HERE; also one that it found unfinished in a journal of this machine), and
- * another's (RUN_ELSEWHERE), as far as our logins may read. What is no longer heard of stays, with
- * its age. Texts are borrowed from the model until the next model_apply().
+ * The model keeps two runs, each with up to RUN_STEPS_MOST steps. RUN_HERE is this process's newest
+ * run, or an unfinished one from a local journal. RUN_ELSEWHERE is the newest run of another
+ * process, as far as our credentials may read it. A run that stops reporting stays, with its age.
+ * Strings are borrowed until the next model_apply().
  */
 #ifndef FARSHORE_CORE_VIEW_RUN_H
 #define FARSHORE_CORE_VIEW_RUN_H
@@ -23,8 +22,9 @@
 #define RUN_OVERDUE_NS (7 * INT64_C(1000000000)) /* two heartbeats of its lock are missing */
 #define RUN_LOST_NS (15 * INT64_C(1000000000))   /* as long as a lock's holder may be silent */
 #define RUN_QUIET_NS                                                                               \
-    (600 * INT64_C(1000000000)) /* the same where its lock's heartbeats are not heard */
-#define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000)) /* then another's that never ended is past */
+    (600 * INT64_C(1000000000)) /* the same, if the lock's heartbeats do not reach us */
+/* then another process's open run is ignored */
+#define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000))
 
 enum run_place {
     RUN_HERE,
@@ -35,18 +35,17 @@ enum run_place {
 struct run_view {
     const char *run, *verb;           /* "20261123T031244Z-failover-9f3a", "failover" */
     unsigned traits;                  /* of the verb: enum run_trait */
-    const char *from, *to;            /* as the writes go: run_switch_route(); NULL unknown */
+    const char *from, *to;            /* the direction of the writes; NULL unknown */
     const char *operator_name, *host; /* NULL unknown */
     enum act_state state;
     int64_t begun_ns, begun_at_ns; /* since it began, and when (UTC) */
     int64_t for_ns, since_at_ns;   /* in this state */
-    int64_t contact_ns;            /* since anything was heard of it; 0 of RUN_HERE */
-    int64_t
-        reported_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
-    bool is_lost;     /* it was RUNNING when it was last heard, RUN_LOST_NS or RUN_QUIET_NS ago */
+    int64_t contact_ns;            /* since its last report; 0 for RUN_HERE */
+    int64_t reported_ns;           /* RUN_HERE: since this process last posted its state */
+    bool is_lost;                  /* RUNNING, and silent for RUN_LOST_NS or RUN_QUIET_NS */
     bool is_overdue;  /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     const char *text; /* how it ended, or why it stopped; NULL none */
-    const char *reason, *sentence; /* why it is done, and what confirmed it; NULL unknown */
+    const char *reason, *sentence; /* the reason and the confirmation phrase; NULL unknown */
     uint32_t steps;                /* of its plan */
     uint32_t known;                /* those that view_run_step() has */
     uint32_t done, running, unsure, refused, not_started; /* of those that are known */
@@ -54,31 +53,27 @@ struct run_view {
     bool is_parallel; /* several steps are open, or later ones are done: `current` is no progress */
 };
 
-/*
- * From where to where a run takes the writes. The words of a failback's plan are about the old streams:
- * its `from` is the region that they come home to. Both change places then; done twice they are as before.
- */
+/* Convert between a plan's from/to and the direction of the writes. They differ only in a failback,
+ * whose `from` is the region that the streams return to. A second call undoes the first. */
 void run_switch_route(const char *verb, const char **from, const char **to);
 
-/* False: no such run was ever told. */
+/* False if no such run is known. */
 bool view_run(const struct model *model, enum run_place place, struct run_view *out);
 
-/*
- * Both as they count: `run` is NULL where there is none, where the same run was told anew at the other
- * place since, and where a later one made it past.
- */
+/* The runs that still matter. `run` is NULL if there is none, if the same run was reported later at
+ * the other place, or if a later run has superseded it. */
 void view_runs(const struct model *model, struct run_view runs[RUN_PLACES]);
 
-/* What was done last: the newest run, here or elsewhere, that has ended. False: none is known. */
+/* The newest run that has ended, here or elsewhere. False if none is known. */
 bool view_last_run(const struct model *model, struct run_view *out);
 
 struct run_step_view {
-    const char *id, *title; /* "fence.AGENTESE", "move AGENTESE's subjects aside"; "?" not told */
+    const char *id, *title; /* "fence.AGENTESE", and a line for people; "?" unknown */
     enum act_step_state state;
     int64_t code;                /* the servers' err_code; 0 none */
     int64_t took_ns;             /* RUNNING: so far; 0 unknown */
     int64_t for_ns, since_at_ns; /* in this state, and since when (UTC); -1 and 0 unknown */
-    const char *text;            /* what came of it; NULL none */
+    const char *text;            /* the result; NULL none */
 };
 
 /* step is below `known` of the run. */
@@ -91,10 +86,9 @@ bool view_knows_step(const struct model *model, const struct evt_step *event);
 /* The lock, as it was read last. */
 struct holder_view {
     enum lock_state state;
-    const char *operator_name, *host,
-        *run;         /* who has it, or had it when it was last heard of; NULL nobody */
-    int64_t beat_ns;  /* since the holder's last heartbeat; -1 unknown */
-    const char *text; /* why nothing is known; NULL */
+    const char *operator_name, *host, *run; /* the last known holder; NULL none */
+    int64_t beat_ns;                        /* since the holder's last heartbeat; -1 unknown */
+    const char *text;                       /* why the state is unknown; else NULL */
 };
 
 void view_holder(const struct model *model, struct holder_view *out);
@@ -111,13 +105,13 @@ bool view_approval(const struct model *model, struct approval_view *out);
 
 #define ACTING_TEXT_BYTES 224
 
-/* Who acts, in one line. */
+/* A one-line summary of the active run. */
 struct acting_view {
-    bool is_acting;         /* somebody changes the servers, and was heard of lately */
+    bool is_acting;         /* a run is active, and has reported recently */
     bool is_here;           /* the text is about our own run */
     bool needs_approval;    /* that run waits for a second person; SEV_WARN */
-    enum severity severity; /* SEV_OK nobody; SEV_INFO acting; SEV_WARN lost sight of, or stopped */
-    /* "ana on bastion-2: failover rg1 -> rg2, step 3 of 12"; "" nobody, and nothing is open */
+    enum severity severity; /* SEV_OK no run; SEV_INFO active; SEV_WARN lost or stopped */
+    /* "ana on bastion-2: failover rg1 -> rg2, step 3 of 12"; "" if no run is active or open. */
     char text[ACTING_TEXT_BYTES];
     char brief[64]; /* "ana: failover 3/12" */
 };

@@ -1,13 +1,13 @@
 /*
- * view_subjects.h - which subject tells who takes a stream's writes.
+ * view_subjects.h - the subject on which each stream is probed for writes.
  *
- * Every stream that is or was the origin of a mirror, and every stream that was a mirror and is
- * none any more, has one: its first subject that parks nothing, each wildcard replaced by a token
- * of ours ("a.*.b" is "a.farshore-probe.b", "a.>" is "a.farshore-probe"). It is what clients
- * publish to, so it stays the same when the stream is fenced (its subjects are "_FENCED.<stream>.>"
- * then) and when another stream owns it after a promotion.
+ * Every current or former origin has one, and so does every former mirror. It is the stream's first
+ * subject that is not a parking subject, with each wildcard replaced by a token: "a.*.b" becomes
+ * "a.farshore-probe.b", and "a.>" becomes "a.farshore-probe". Clients publish there, so it stays
+ * the same when the stream is fenced (its subjects are then "_FENCED.<stream>.>") and when a
+ * promoted stream owns it.
  *
- * Source  ARCHITECTURE.md "Write probes"
+ * See:   ARCHITECTURE.md "Write probes"
  */
 #ifndef FARSHORE_CORE_VIEW_SUBJECTS_H
 #define FARSHORE_CORE_VIEW_SUBJECTS_H
@@ -25,7 +25,7 @@
 enum subject_lack {
     SUBJECT_KNOWN,
     SUBJECT_UNSEEN, /* its config was never seen, or has no subjects */
-    SUBJECT_PARKED, /* only parking subjects were ever seen: it was fenced before we looked */
+    SUBJECT_PARKED, /* it was already fenced when first seen */
     SUBJECT_UNFIT,  /* too long, or not plain text */
 };
 
@@ -55,7 +55,7 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
 /* Grows whenever view_subjects() may give something else. */
 uint64_t view_subjects_revision(const struct model *model);
 
-/* Is it one that a fence leaves a stream with? Its own ones are not known from it. */
+/* Is this the subject that a fence gives a stream? It does not reveal the original subjects. */
 bool subject_is_parking(const char *subject, size_t length);
 
 /*

@@ -39,10 +39,10 @@ enum topology view_topology(const struct model *model);
 /* The name for people: "super-cluster". */
 const char *topology_name(enum topology topology);
 
-/* One sentence on what the loss of a region would mean. */
+/* One line on what the loss of a region would mean. */
 const char *topology_region_loss(enum topology topology);
 
-/* Why farshore cannot move streams between these regions, as a sentence; NULL where it can. */
+/* Why farshore cannot move streams between these regions; NULL if it can. */
 const char *view_topology_refusal(const struct model *model);
 
 /* ---- links, by the index of view_link() ---- */

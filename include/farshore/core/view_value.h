@@ -10,7 +10,7 @@
 
 #define VIEW_HISTORY 12 /* cells of the small bars: the last 60 s in steps of 5 s */
 
-/* A number with how old and how believable it is; nobody may print one without the other. */
+/* A number with its age and trust. Never print the number alone. */
 struct value {
     int64_t number;
     int64_t age_ns;

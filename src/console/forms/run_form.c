@@ -1,9 +1,8 @@
 /*
- * run_form.c - a run as a form: its progress, and where it stopped.
+ * run_form.c - the form that shows a run's progress, or where the run stopped.
  *
- * Why:   while it runs one thing is asked: how far is it? Once it stopped another one: what is true now?
- * How:   the model's own account, so that a recording shows the same. A bar, and one line for each
- *        phase; under it, in full, each step that runs, is unsure or was refused.
+ * How:   it reads only the model, so a replay shows the same. It has a bar and one line for each
+ *        phase; under a phase are its steps that are running, unsure or refused.
  * See:   core/view_run.h; plan_form.c
  */
 #include "run_form.h"
@@ -20,7 +19,7 @@
 #include "farshore/core/verb.h"
 #include "farshore/core/view_gap.h"
 
-#define BEFORE_SHOWN 60    /* steps before the present one that are listed */
+#define BEFORE_SHOWN 60    /* steps listed before the current one */
 #define OPEN_STEPS_SHOWN 4 /* under one phase */
 #define JOURNAL_MARK "Journal"
 
@@ -87,8 +86,8 @@ static void add_step(const struct model *model, enum run_place place, uint32_t i
     strbuf_destroy(&text);
 }
 
-/* The one that is made, or with which it goes on; `known`: all are done. */
-static uint32_t present_step(const struct model *model, enum run_place place,
+/* The step that is running or will run next; run->known if all are done. */
+static uint32_t current_step(const struct model *model, enum run_place place,
                              const struct run_view *run)
 {
     struct run_step_view step = {.state = ACT_STEP_DONE};
@@ -109,7 +108,7 @@ static void add_steps(const struct model *model, enum run_place place, const str
     uint32_t first = present > BEFORE_SHOWN ? present - BEFORE_SHOWN : 0;
     char text[64];
 
-    if (present == run->known) { /* the last ones are as good as any */
+    if (present == run->known) { /* all are done: list the last steps */
         first = run->known > FORM_LINES - 10 ? run->known - (FORM_LINES - 10) : 0;
     }
     if (first > 0) {
@@ -122,7 +121,6 @@ static void add_steps(const struct model *model, enum run_place place, const str
     }
 }
 
-/* How far the steps of one phase are. */
 struct phase_progress {
     uint32_t done, running, unsure, refused;
     uint32_t failed[OPEN_STEPS_SHOWN]; /* the first steps that are UNSURE or REFUSED */
@@ -204,7 +202,7 @@ static void add_phases(const struct model *model, enum run_place place, const st
     }
 }
 
-/* Where it is, also for who sees nothing but the title. */
+/* The title includes the progress, because it may be all that is visible. */
 static void set_title(const struct run_view *run, uint32_t present, struct ui_form *out)
 {
     char verb[24] = "RUN";
@@ -224,8 +222,8 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
                    run->is_lost ? "NO CONTACT" : name_of(&names_act_state, run->state), at);
 }
 
-/* What is left to say of a run that is done; "" nothing. */
-static const char *rest_of(const char *text)
+/* The final text of a completed run without "every step is done"; may be empty. */
+static const char *final_remark(const char *text)
 {
     static const char all[] = "every step is done";
 
@@ -243,7 +241,7 @@ static void add_state(const struct run_view *run, struct ui_form *out)
                                                [ACT_STOPPED] = SEV_WARN,
                                                [ACT_REFUSED] = SEV_CRIT,
                                                [ACT_GIVEN_UP] = SEV_INFO};
-    const char *rest = run->state == ACT_DONE ? rest_of(run->text)
+    const char *rest = run->state == ACT_DONE ? final_remark(run->text)
                        : run->text != NULL    ? run->text
                                               : "";
     struct ui_form_line head = {.severity = severities[run->state],
@@ -282,7 +280,7 @@ static void add_gap(const struct model *model, enum run_place place, struct ui_f
     }
 }
 
-/* Of a run that moved streams: clients stay where they are, unless a step led them along. */
+/* After a run that moved streams without a DNS step, warn that clients were not redirected. */
 static void add_clients(const struct model *model, enum run_place place, const struct run_view *run,
                         struct ui_form *out)
 {
@@ -345,7 +343,7 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
                     "No run is in progress, and no earlier run is known.");
         return false;
     }
-    uint32_t present = present_step(model, place, &run);
+    uint32_t present = current_step(model, place, &run);
     set_title(&run, present, out);
     add_state(&run, out);
     add_gap(model, place, out);
@@ -368,7 +366,7 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
 
 void run_form_report(const struct model *model, enum run_place place, struct strbuf *out)
 {
-    static struct ui_form form; /* large, and one thread draws */
+    static struct ui_form form; /* static because it is large; only one thread draws */
     struct run_view run;
     struct run_step_view step;
 
@@ -396,7 +394,7 @@ void run_form_stream(const struct model *model, enum run_place place, char *out,
     if (!view_run(model, place, &run) || run.state != ACT_STOPPED) {
         return;
     }
-    uint32_t at = present_step(model, place, &run);
+    uint32_t at = current_step(model, place, &run);
     if (at < run.known) {
         view_run_step(model, place, at, &step);
         size_t length = 0;

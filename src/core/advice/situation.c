@@ -1,8 +1,7 @@
 /*
- * situation.c - what the table of steps has to know, read from the model.
+ * situation.c - read the facts for next_step() from the model.
  *
- * Rules: only what is known now; a mirror whose origin was never seen is taken for one of the
- *        primary's.
+ * Rules: a mirror whose origin was never seen is assumed to mirror a stream of the primary.
  * See:   next_step.c
  */
 #include <string.h>
@@ -24,10 +23,10 @@
 #include "next_step.h"
 #include "topology_advice.h"
 
-#define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* then nobody waits for it any more */
-#define START_NS (30 * NS_PER_S)          /* in which the servers of a region come back */
+#define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* a stopped run is ignored after this */
+#define START_NS (30 * NS_PER_S)          /* time for all servers of a region to return */
 
-static enum link_state worse(enum link_state a, enum link_state b)
+static enum link_state worse_link_state(enum link_state a, enum link_state b)
 {
     static const int order[] = {
         [LINK_UNKNOWN] = 0, [LINK_UP] = 1, [LINK_DEGRADED] = 2, [LINK_DOWN] = 3};
@@ -38,12 +37,12 @@ static enum link_state link_between(const struct model *model, uint32_t a, uint3
 {
     const struct link_row *there = model_find_link(model, a, b);
     const struct link_row *back = model_find_link(model, b, a);
-    return worse(there != NULL ? there->state : LINK_UNKNOWN,
-                 back != NULL ? back->state : LINK_UNKNOWN);
+    return worse_link_state(there != NULL ? there->state : LINK_UNKNOWN,
+                            back != NULL ? back->state : LINK_UNKNOWN);
 }
 
-/* The origin is heard, and of the mirror nothing. */
-static bool is_unheard(const struct model *model, const struct mirror_row *mirror)
+/* True if the origin is reported, but its mirror is not. */
+static bool is_mirror_unreported(const struct model *model, const struct mirror_row *mirror)
 {
     const struct stream_row *origin = &model->streams[mirror->origin];
     int64_t interval_ns = judge_streams_interval(model, origin->region);
@@ -52,7 +51,7 @@ static bool is_unheard(const struct model *model, const struct mirror_row *mirro
            model_age(model, origin->sample_mono_ns) <= MISSES * interval_ns;
 }
 
-/* Of the mirrors of one origin in other regions than its own, the first: each origin once. */
+/* True for an origin's first mirror in another region, so that each origin counts once. */
 static bool is_first_away(const struct model *model, const struct mirror_row *mirror, uint32_t home)
 {
     uint32_t at = model->streams[mirror->origin].first_mirror;
@@ -63,7 +62,7 @@ static bool is_first_away(const struct model *model, const struct mirror_row *mi
     return at != ROW_NONE && &model->mirrors[at] == mirror;
 }
 
-/* Further behind than it may be, by its own metadata or by the objective. */
+/* True if the lag exceeds the mirror's own limit, or else the objective. */
 static bool is_late(const struct model *model, const struct mirror_row *mirror)
 {
     bool is_at_least;
@@ -76,9 +75,9 @@ static bool is_late(const struct model *model, const struct mirror_row *mirror)
                                            : model->lag_warn_ns > 0 && lag_ns > model->lag_warn_ns;
 }
 
-/* What a person has to look at, in words; NULL nothing. */
-static const char *sickness_of(const struct model *model, const struct mirror_row *mirror,
-                               bool is_waking)
+/* A problem that needs an operator; NULL none. */
+static const char *mirror_problem(const struct model *model, const struct mirror_row *mirror,
+                                  bool is_waking)
 {
     bool is_deleted = model->streams[mirror->stream].gone_mono_ns != NEVER;
     if (mirror->error != NULL && (is_deleted || !is_waking)) {
@@ -101,16 +100,16 @@ static void count_stream(struct stream_count *streams, const char *name)
     streams->first = streams->count++ == 0 ? name : streams->first;
 }
 
-/* A mirror, beside the region of its origin. The configured standby is the target before others. */
-static void take_mirror_in(const struct model *model, const struct mirror_row *mirror,
-                           uint32_t home, uint32_t standby, uint32_t targets[SITUATION_REGIONS],
-                           struct situation *out)
+/* Count a mirror for its origin's region. The configured standby is preferred as the target. */
+static void count_mirror(const struct model *model, const struct mirror_row *mirror, uint32_t home,
+                         uint32_t standby, uint32_t targets[SITUATION_REGIONS],
+                         struct situation *out)
 {
     const struct stream_row *stream = &model->streams[mirror->stream];
     struct step_region *region = &out->regions[home];
     uint32_t at = stream->region;
     const struct stream_row *origin = &model->streams[mirror->origin];
-    /* A mirror that is left beside the one that took over is nothing to promote. */
+    /* Once one mirror was promoted, the origin's other mirrors need no promotion. */
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
         moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL);
@@ -133,7 +132,7 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     }
     if (mirror->state == MIRROR_ASLEEP) {
         region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
-    } else if (mirror->state == MIRROR_STALLED || is_unheard(model, mirror)) {
+    } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {
@@ -144,7 +143,7 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
     }
     const char *sickness =
-        out->sick == NULL ? sickness_of(model, mirror, region->asleep > 0) : NULL;
+        out->sick == NULL ? mirror_problem(model, mirror, region->asleep > 0) : NULL;
     if (sickness != NULL) {
         out->sick = stream->stream;
         out->sickness = sickness;
@@ -163,7 +162,7 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
         uint32_t home = model->streams[mirror->origin].region;
         home = home == ROW_NONE ? primary : home;
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
-            take_mirror_in(model, mirror, home, standby, targets, out);
+            count_mirror(model, mirror, home, standby, targets, out);
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {
@@ -192,7 +191,7 @@ static bool is_copied_elsewhere(const struct model *model, const struct stream_r
     return false;
 }
 
-/* Unless the servers' versions or a known config rule it out: the plan has the last word. */
+/* True unless the servers' versions or a known config rule it out. The plan checks in full. */
 static bool can_reclaim(const struct stream_row *row, bool is_from_2_10, bool is_from_2_12)
 {
     struct json_span config = json_span_text(row->raw_config);
@@ -252,8 +251,8 @@ static void read_displaced(const struct model *model, struct situation *out)
     }
 }
 
-/* Streams that were promoted: where they are now, and whether there alone. */
-static void read_heirs(const struct model *model, struct situation *out)
+/* Where the promoted streams are now, and whether they have a copy elsewhere. */
+static void read_successors(const struct model *model, struct situation *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
@@ -281,7 +280,7 @@ static void read_heirs(const struct model *model, struct situation *out)
     }
 }
 
-/* Servers of a region that answer, with JetStream, and that have shut it off. */
+/* Count each region's servers: responding, with JetStream, and with JetStream disabled. */
 static void read_servers(const struct model *model, struct situation *out)
 {
     uint32_t able[SITUATION_REGIONS] = {0};
@@ -314,8 +313,9 @@ static void read_servers(const struct model *model, struct situation *out)
 }
 
 /*
- * Does somebody's change lead users away from all regions? Also while it spreads: to wait would not help.
- * Of a name with somebody before it only its page tells where users go, and so the verdict.
+ * Does the record point to no configured region? A change that is still propagating counts, because
+ * waiting would not help. For a proxied name only the verdict, which is based on HTTP, shows the
+ * target.
  */
 static bool is_foreign(const struct model *model, uint32_t index,
                        const struct dns_record_view *view)
@@ -326,7 +326,7 @@ static bool is_foreign(const struct model *model, uint32_t index,
     return view->verdict == DNS_FOREIGN || is_spreading;
 }
 
-/* The test of G29. It goes through all streams, so it is made only if a record points elsewhere. */
+/* The test of G29. It scans all streams, so it runs only if a record points elsewhere. */
 static void read_flip_blocker(const struct model *model, uint32_t home, struct situation *out)
 {
     bool is_guessed = writers_are_guessed(model, home);
@@ -339,7 +339,7 @@ static void read_flip_blocker(const struct model *model, uint32_t home, struct s
     }
 }
 
-/* Where DNS leads users, and where they belong. */
+/* Where DNS points, and where it should point. */
 static void read_dns(const struct model *model, struct situation *out)
 {
     uint32_t home = dns_home(model);
@@ -358,7 +358,7 @@ static void read_dns(const struct model *model, struct situation *out)
             out->dns_foreign_values = record.values;
         }
         out->are_users_home = out->are_users_home && text_equal(out->dns_home->name, record.region);
-        /* Where somebody differs for good, the zone's own servers tell where users go. */
+        /* If the answers disagree, the authoritative servers decide. */
         const char *leads = record.region != NULL ? record.region : record.to;
         bool is_coming = out->dns_home == NULL || text_equal(out->dns_home->name, record.to);
         if (record.to != NULL && is_coming) {
@@ -403,7 +403,8 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     out->kept = out->keeper != NULL ? model->streams[stream].stream : NULL;
 }
 
-/* Is the lock's bucket where servers answer? Not before all of them have told their streams. */
+/* Is the lock's bucket in a region that responds? Not TRI_NO until all servers have listed their
+ * streams. */
 static enum tri has_lock(const struct model *model, const char **home)
 {
     uint32_t reported = 0;
@@ -478,10 +479,8 @@ static void read_unfinished(struct situation *out)
     }
 }
 
-/*
- * Whoever goes on with it ends what it began: the newest of all runs that move streams, if that stopped. One
- * that was done later has made another world of it.
- */
+/* Only the newest run that changes the writer can be resumed, if it stopped. A later run makes the
+ * plans of earlier ones obsolete. */
 static void read_runs(const struct model *model, struct situation *out)
 {
     struct run_view runs[RUN_PLACES];
@@ -511,11 +510,11 @@ static void read_runs(const struct model *model, struct situation *out)
     }
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&
         newest->for_ns < OPEN_NS) {
-        bool is_living = (newest->traits & RUN_MOVES_LIVE) != 0;
+        bool is_live_move = (newest->traits & RUN_MOVES_LIVE) != 0;
         const struct step_region *from = find_region(out, newest->from);
         bool is_moot = is_up(from) && from->successor == NULL; /* it is back, and has its streams */
-        out->open_run = is_living ? newest->run : NULL;
-        out->open_failover = is_living || is_moot ? NULL : newest->run;
+        out->open_run = is_live_move ? newest->run : NULL;
+        out->open_failover = is_live_move || is_moot ? NULL : newest->run;
     }
 }
 
@@ -539,7 +538,7 @@ void situation_read(const struct model *model, struct situation *out)
         read_region(model, i, roles, &out->regions[i]);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
-    read_heirs(model, out);
+    read_successors(model, out);
     read_mirrors(model, roles.standby, out);
     read_displaced(model, out);
     view_alarms(model, &out->alarms);
@@ -552,7 +551,7 @@ void situation_read(const struct model *model, struct situation *out)
     view_coverage(model, &out->coverage);
     read_servers(model, out);
     for (uint32_t i = 0; i < out->region_count; i++) {
-        /* It goes through all mirrors: of the others only the one that the step is about is asked. */
+        /* This scans all mirrors. For other regions, it is computed only if the step names them. */
         if (out->regions[i].has_origins && out->regions[i].verdict == VERDICT_DOWN) {
             view_total_loss(model, i, &out->regions[i].loss);
         }

@@ -1,5 +1,5 @@
 /*
- * incident.c - which events a review stops at, and their words.
+ * incident.c - the events at which a review stops, and their descriptions.
  */
 #include "farshore/core/incident.h"
 
@@ -23,10 +23,10 @@ static const char *or_nothing(const char *text)
     return text != NULL ? text : "";
 }
 
-/* What was told long after it happened is no incident of its moment. */
+/* A run or step that is reported this late does not belong at that point of the timeline. */
 #define ACTION_NEWS_NS (10 * INT64_C(1000000000))
 
-/* Texts begin with what is done: the timeline's words come from there. */
+/* The text begins with the verb or step id, from which the timeline takes its label. */
 static bool action_of(const struct event *event, struct incident *out)
 {
     out->kind = "action";

@@ -1,8 +1,8 @@
 /*
- * names.c - the words of every enumeration that events and the model share.
+ * names.c - the names of the enumerations that events and the model share.
  *
- * Why:   JSON, text and the screen must spell a state alike; ARCHITECTURE.md fixes the words.
- * Rules: a table's order is its enumeration's order; a test walks both ends.
+ * Why:   JSON, text and the screen must spell a state alike; ARCHITECTURE.md lists the names.
+ * Rules: a table has the order of its enumeration; a test checks both ends.
  */
 #include "farshore/core/names.h"
 

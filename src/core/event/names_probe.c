@@ -1,5 +1,5 @@
 /*
- * names_probe.c - the words of probes and witnesses, and of the recorder.
+ * names_probe.c - the names of the states of probes, witnesses and the recorder.
  *
  * Rules: as in names.c.
  */

@@ -1,5 +1,5 @@
 /*
- * plan_names.c - the words of plans, guards and locks.
+ * plan_names.c - the names in plans, guards and locks, and the run traits of each verb.
  *
  * Rules: as in names.c.
  */

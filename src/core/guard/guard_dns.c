@@ -1,8 +1,8 @@
 /*
- * guard_dns.c - may users be led to that region, and is it known what their records are?
+ * guard_dns.c - may DNS be pointed to the target region, and are the records known?
  *
- * Rules: a plan that changes no record, and a run whose flips are over, hears nothing of these guards. A
- *        provider that does not answer stops a flip by itself, and never a failover: its streams come first.
+ * Rules: these guards do not apply if no record is left to change. A provider that does not respond
+ *        stops the verb flip, but never a failover, whose streams come first.
  * See:   guard_impl.h; plan_flip.c; tests/unit/core/guard/test_guard_dns.c
  */
 #include <string.h>
@@ -21,12 +21,12 @@ static bool has_flip(const struct guard_ctx *ctx)
            (plan_is_only_dns(ctx->plan) || guard_will(ctx, STEP_CHANGES_DNS));
 }
 
-static bool is_moving(const struct plan_lead *lead)
+static bool will_change(const struct plan_lead *lead)
 {
     return lead->lack == NULL && !lead->is_there;
 }
 
-/* ---- who else changes them ---- */
+/* ---- other controllers of the records ---- */
 
 static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
 {
@@ -111,7 +111,7 @@ static void check_steering(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (!is_moving(lead)) {
+        if (!will_change(lead)) {
             continue;
         }
         const struct dns_row *row = find_ownership(ctx, lead);
@@ -156,7 +156,9 @@ const struct guard guard_steering = {
 
 /* ---- the streams ---- */
 
-/* Does a step of this plan see it take writes, or move it away, before anybody is led there? */
+/*
+ * Does a step of this plan verify that the stream accepts writes, or move it away, before the flip?
+ */
 static bool is_verified(const struct plan *plan, const struct stream_row *row)
 {
     size_t length = strlen(row->stream);
@@ -174,7 +176,9 @@ static bool is_verified(const struct plan *plan, const struct stream_row *row)
     return false;
 }
 
-/* Streams that steps of this plan see take writes: those that come home are no streams of that region before. */
+/*
+ * The streams that this plan verifies. Those that return in a failback are not in the region yet.
+ */
 static int64_t count_verified(const struct plan *plan)
 {
     int64_t count = 0;
@@ -268,7 +272,7 @@ static void check_records(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     bool is_alone = plan_is_only_dns(plan);
-    const struct plan_lead *loose = NULL; /* somebody may come in between */
+    const struct plan_lead *unconditional = NULL; /* a record without a conditional update */
     struct ready_number count;
     int64_t moving = 0;
     int64_t age_ns = -1;
@@ -279,17 +283,19 @@ static void check_records(struct guard_ctx *ctx)
                         lead->name, ": ", lead->lack,
                         is_alone ? "" : "; the record is left unchanged");
         }
-        moving += is_moving(lead) ? 1 : 0;
-        loose = is_moving(lead) && !lead->is_compared ? lead : loose;
+        moving += will_change(lead) ? 1 : 0;
+        unconditional = will_change(lead) && !lead->is_compared ? lead : unconditional;
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
     if (!guard_has_found(ctx) && plan->lead_count > 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving),
-             moving == 1 ? " DNS record changes" : " DNS records change", loose != NULL ? "; " : "",
-             loose != NULL ? loose->provider : "",
-             loose != NULL ? " is not known to update conditionally, so each record is read again "
-                             "just before its change"
-                           : "");
+             moving == 1 ? " DNS record changes" : " DNS records change",
+             unconditional != NULL ? "; " : "",
+             unconditional != NULL ? unconditional->provider : "",
+             unconditional != NULL
+                 ? " is not known to update conditionally, so each record is read again "
+                   "just before its change"
+                 : "");
     }
 }
 
@@ -340,7 +346,7 @@ static void check_ttl(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && !lead->is_alias && ttl_of(ctx, lead) >= 0) {
+        if (will_change(lead) && !lead->is_alias && ttl_of(ctx, lead) >= 0) {
             longest = longest == NULL || ttl_of(ctx, lead) > ttl_of(ctx, longest) ? lead : longest;
             if (ttl_of(ctx, lead) > TTL_MOST_S) {
                 find_ttl(ctx, lead);
@@ -352,11 +358,11 @@ static void check_ttl(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && lead->is_alias) {
+        if (will_change(lead) && lead->is_alias) {
             FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
                  " is an alias: its TTL is that of its target, which was not read");
             guard_set_check(ctx, GUARD_NOT_CHECKED);
-        } else if (is_moving(lead) && ttl_of(ctx, lead) < 0) {
+        } else if (will_change(lead) && ttl_of(ctx, lead) < 0) {
             NOT_CHECKED(ctx, lead->name, ": neither ", lead->provider,
                         " nor an authoritative server has reported the TTL");
         }
@@ -378,7 +384,7 @@ const struct guard guard_ttl = {
     .warn = "A TTL is longer: resolvers send clients to the old region for that long.",
 };
 
-/* ---- the way that users go ---- */
+/* ---- public endpoints ---- */
 
 static const struct probe_row *find_probe(const struct guard_ctx *ctx, const struct plan_lead *lead)
 {
@@ -421,9 +427,9 @@ static void check_reached(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        const struct probe_row *probe = is_moving(lead) ? find_probe(ctx, lead) : NULL;
+        const struct probe_row *probe = will_change(lead) ? find_probe(ctx, lead) : NULL;
         if (probe == NULL) {
-            unprobed += is_moving(lead) ? 1 : 0;
+            unprobed += will_change(lead) ? 1 : 0;
         } else if (find_unreached(ctx, lead, probe)) {
             failed++;
         } else {

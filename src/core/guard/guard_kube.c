@@ -45,7 +45,7 @@ static const char *names_text(struct names *names)
     return names->text.text;
 }
 
-static bool is_move(const struct guard_ctx *ctx)
+static bool moves_streams(const struct guard_ctx *ctx)
 {
     return !verb_has(ctx->plan->verb, VERB_ONLY_KUBERNETES);
 }
@@ -53,7 +53,7 @@ static bool is_move(const struct guard_ctx *ctx)
 /* For a step that is known to fail. */
 static enum guard_state failing_state(const struct guard_ctx *ctx)
 {
-    return is_move(ctx) ? GUARD_WARN : GUARD_STOP;
+    return moves_streams(ctx) ? GUARD_WARN : GUARD_STOP;
 }
 
 static int64_t list_age_ns(const struct guard_ctx *ctx, const char *region, enum kube_kind kind)
@@ -142,7 +142,7 @@ static bool has_issue(const struct kube_plan *kube, enum kube_issue issue)
 }
 
 /* Is one of these steps asked for, in a cluster that can be used? Else G39 says why not. */
-static bool is_asked(const struct guard_ctx *ctx, unsigned steps)
+static bool has_usable_steps(const struct guard_ctx *ctx, unsigned steps)
 {
     const struct kube_plan *kube = ctx->plan->kube;
     return kube != NULL && (kube->steps & steps) != 0 && kube->target.unusable == NULL;
@@ -346,7 +346,7 @@ static void check_workloads(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number count, later;
-    if (!is_asked(ctx, KUBE_DO_SCALE)) {
+    if (!has_usable_steps(ctx, KUBE_DO_SCALE)) {
         return;
     }
     const char *target = plan->kube->target.region;
@@ -391,7 +391,7 @@ static void check_backup(struct guard_ctx *ctx)
 {
     const struct kube_plan *kube = ctx->plan->kube;
     struct ready_number age;
-    if (!is_asked(ctx, KUBE_DO_RESTORE)) {
+    if (!has_usable_steps(ctx, KUBE_DO_RESTORE)) {
         return;
     }
     report_issue(ctx, KUBE_ISSUE_NO_BACKUP, GUARD_WARN);

@@ -1,14 +1,14 @@
 /*
- * moved.c - a region whose streams were fenced or promoted elsewhere: is it back, and does it write?
+ * moved.c - has a failed-over or fenced region returned, and does it accept writes?
  *
- * Why:   a returning server begins with the subjects that it knew when it died. Its streams may elect
- *        a leader before the fence reaches them, some versions lose a fence, and others never apply
- *        one while their health says ok.
- * How:   each server's own list of configs is counted, of streams that have an heir or a parking
- *        subject. What a stream had when it was back is where it ended; what lies behind was written
- *        to it since.
- * Rules: alive is enough for the alarm; FENCED needs the word of every server that answers. Clocks
- *        are compared by the middle of the silence: no skew is as long as that.
+ * Why:   a returning server starts with the subjects that it had when it died. Its streams may
+ *        elect a leader before the fence reaches them. Some versions lose a fence, and others never
+ *        apply it although they report healthy.
+ * How:   in each server's own list of configs, count the streams that have a successor or a parking
+ *        subject. A stream's last sequence on its return is its end; later messages are split-brain
+ *        writes.
+ * Rules: any sign of life raises the alarm; FENCED needs a report from every responding server.
+ *        Timestamps are compared with the middle of the outage, which tolerates clock skew.
  * See:   include/farshore/core/view_moved.h; tests/unit/core/health/test_moved.c, test_strays.c
  */
 #include "moved.h"
@@ -26,9 +26,10 @@
 #include "farshore/core/view_gap.h"
 #include "witness_impl.h"
 
-#define PAST_NS (30 * NS_PER_S)  /* the observer's numbers are up to so old in a calm */
-#define START_NS (30 * NS_PER_S) /* in which the servers of a region come back */
-#define ROUND_NS (12 * NS_PER_S) /* of configs: what a run made is told for certain by then */
+#define HANDOVER_AGE_MAX_NS                                                                        \
+    (30 * NS_PER_S)              /* the greatest age of the observer's numbers when healthy */
+#define START_NS (30 * NS_PER_S) /* time for all servers of a region to return */
+#define ROUND_NS (12 * NS_PER_S) /* by then a poll of the configs shows a run's changes */
 
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin)
 {
@@ -60,20 +61,20 @@ bool moved_is_left_behind(const struct model *model, const struct stream_row *ro
     return moved_stays(row) && home != ROW_NONE && model->regions[home].successors > 0;
 }
 
-/* ---- what comes in ---- */
+/* ---- input ---- */
 
 /*
- * The first write since it is back. Replicas that had not applied all of their log told an end that
- * was too low; what a mirror had, or we saw before, was there, too, and a message more may have been.
- * Only the leader's own word is sure: it may as well have lost messages.
+ * Handle the first write since the return. A replica that had not applied its whole log reported
+ * too low an end, so raise it to what a mirror or an earlier sample had; the real end may be higher
+ * still. Only the leader's report is certain, because the stream may also have lost messages.
  */
 static void note_first_stray(const struct model *model, struct stream_row *row,
                              const struct evt_stream *event)
 {
-    bool has_leader_told = row->is_from_leader && row->region != ROW_NONE &&
-                           row->sample_mono_ns >= model->regions[row->region].back_mono_ns;
+    bool has_leader_reported = row->is_from_leader && row->region != ROW_NONE &&
+                               row->sample_mono_ns >= model->regions[row->region].back_mono_ns;
     uint64_t had = row->last_seq > row->successor_seq ? row->last_seq : row->successor_seq;
-    if (has_leader_told || row->end.seq == 0) {
+    if (has_leader_reported || row->end.seq == 0) {
         return;
     }
     row->end.is_unsure = true;
@@ -87,7 +88,7 @@ void moved_note_sample(const struct model *model, struct stream_row *row,
 {
     int64_t age_ns = row->seen_mono_ns == NEVER ? 0 : model->mono_ns - row->seen_mono_ns;
     int64_t interval_ns = judge_streams_interval(model, row->region);
-    bool is_back = age_ns > MISSES * interval_ns && (!row->is_past || age_ns > PAST_NS);
+    bool is_back = age_ns > MISSES * interval_ns && (!row->is_past || age_ns > HANDOVER_AGE_MAX_NS);
     bool is_known = row->successor != NULL && row->end.away_at_ns != 0;
     if (is_back && !is_known) {
         row->end.away_at_ns = wide_add(model->at_ns, -age_ns / 2);
@@ -107,12 +108,12 @@ void moved_settle_end(struct stream_row *row)
 {
     struct moved_end *end = &row->end;
     if (end->before_ns >= end->away_at_ns || end->away_at_ns > end->after_ns) {
-        return; /* nothing was told, or of another return */
+        return; /* no report, or one about another outage */
     }
     if (end->after_seq == end->before_seq + 1) {
         end->seq = end->before_seq;
         end->is_unsure = false;
-    } else if (end->is_unsure || end->seq == 0) { /* of those in between nobody knows any more */
+    } else if (end->is_unsure || end->seq == 0) { /* the messages in between are gone */
         end->seq = end->seq > end->before_seq ? end->seq : end->before_seq;
         end->seq = end->seq < end->after_seq ? end->seq : end->after_seq - 1;
         end->is_unsure = true;
@@ -163,11 +164,12 @@ void moved_note_config(struct model *model, struct stream_row *row,
     if (server == ROW_NONE || event->subjects == NULL || has_handed_on) {
         return;
     }
-    struct moved_words *words = &model->servers[server].moved_taken;
+    struct moved_words *reports = &model->servers[server].moved_taken;
     bool is_parked = subject_is_parking(event->subjects, strlen(event->subjects));
-    words->fenced += is_parked ? 1 : 0;
-    words->split += !is_parked && row->successor != NULL ? 1 : 0;
-    words->unserved += is_parked && row->successor == NULL && row->first_mirror != ROW_NONE ? 1 : 0;
+    reports->fenced += is_parked ? 1 : 0;
+    reports->split += !is_parked && row->successor != NULL ? 1 : 0;
+    reports->unserved +=
+        is_parked && row->successor == NULL && row->first_mirror != ROW_NONE ? 1 : 0;
 }
 
 void moved_note_list(struct model *model, uint32_t server, const struct evt_streams *event)
@@ -180,17 +182,17 @@ void moved_note_list(struct model *model, uint32_t server, const struct evt_stre
     row->moved_taken = (struct moved_words){0};
 }
 
-/* ---- judging ---- */
+/* ---- evaluation ---- */
 
-/* Has the server told its configs since its region came back? */
-static bool has_told(const struct model *model, const struct server_row *row)
+/* Has the server reported its configs since its region returned? */
+static bool has_reported_configs(const struct model *model, const struct server_row *row)
 {
     return row->moved_mono_ns != NEVER &&
            row->moved_mono_ns >= model->regions[row->region].back_mono_ns;
 }
 
-/* Words of all servers of a region that answer. */
-struct words {
+/* The sum of the reports of a region's responding servers. */
+struct reports {
     struct moved_words all;
     uint32_t servers, known, reported, fenced, split;
     uint32_t stale, current; /* that list a deleted stream; that follow the meta leader */
@@ -198,41 +200,41 @@ struct words {
     const struct server_row *stale_server;
 };
 
-static struct words words_of(const struct model *model, uint32_t region)
+static struct reports sum_reports(const struct model *model, uint32_t region)
 {
-    struct words words = {0};
+    struct reports reports = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->name == NULL || row->region != region || !row->has_jetstream) {
             continue;
         }
-        words.known++;
+        reports.known++;
         if (row->state != SERVER_UP) {
             continue;
         }
-        words.servers++;
+        reports.servers++;
         enum tri is_current =
             model_has_system_account(model) ? judge_is_current(model, i) : model->meta.has_quorum;
-        words.current += is_current == TRI_YES ? 1 : 0;
-        if (!has_told(model, row)) {
+        reports.current += is_current == TRI_YES ? 1 : 0;
+        if (!has_reported_configs(model, row)) {
             continue;
         }
-        words.reported++;
-        words.stale_server = row->stale > 0 && words.stale++ == 0 ? row : words.stale_server;
-        words.all.fenced += row->moved.fenced;
-        words.all.split += row->moved.split;
-        words.all.unserved += row->moved.unserved;
-        words.fenced += row->moved.fenced > 0 && row->moved.split == 0 ? 1 : 0;
-        words.server = row->moved.split > 0 && words.split == 0 ? row->name : words.server;
-        words.split += row->moved.split > 0 ? 1 : 0;
+        reports.reported++;
+        reports.stale_server = row->stale > 0 && reports.stale++ == 0 ? row : reports.stale_server;
+        reports.all.fenced += row->moved.fenced;
+        reports.all.split += row->moved.split;
+        reports.all.unserved += row->moved.unserved;
+        reports.fenced += row->moved.fenced > 0 && row->moved.split == 0 ? 1 : 0;
+        reports.server = row->moved.split > 0 && reports.split == 0 ? row->name : reports.server;
+        reports.split += row->moved.split > 0 ? 1 : 0;
     }
-    return words;
+    return reports;
 }
 
 static enum moved_state state_of(const struct model *model, uint32_t region)
 {
     const struct region_row *row = &model->regions[region];
-    struct words words = words_of(model, region);
+    struct reports reports = sum_reports(model, region);
     bool is_alive =
         judge_answers(model, region) || (row->conn == CONN_UP && !witness_is_login_wrong(row));
     if (!is_alive) {
@@ -240,32 +242,33 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
             row->successors > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
         return has_left ? MOVED_AWAY : MOVED_NOTHING;
     }
-    bool has_fences = row->successors > 0 || words.all.fenced > 0;
-    if (has_fences && words.all.split > 0) {
+    bool has_fences = row->successors > 0 || reports.all.fenced > 0;
+    if (has_fences && reports.all.split > 0) {
         return MOVED_SPLIT;
     }
-    if (words.stale > 0) {
+    if (reports.stale > 0) {
         return MOVED_STALE;
     }
-    /* Of a stream's servers those that answer; one that starts lists nothing at first. */
+    /* A server that is starting lists no streams at first. */
     bool is_starting =
-        words.servers < words.known && model_age(model, row->back_mono_ns) < START_NS;
+        reports.servers < reports.known && model_age(model, row->back_mono_ns) < START_NS;
     if (!has_fences) { /* a deleted stream shows no fence: a server must have caught up instead */
         bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING;
-        bool is_clean = words.servers > 0 && words.reported == words.servers &&
-                        words.current == words.servers && !is_starting;
+        bool is_clean = reports.servers > 0 && reports.reported == reports.servers &&
+                        reports.current == reports.servers && !is_starting;
         return is_returning && !is_clean ? MOVED_UNREPORTED : MOVED_NOTHING;
     }
-    bool is_led_only = row->is_slowed || !model_has_system_account(model);
-    uint32_t wanted = is_led_only ? row->successors : row->successor_replicas;
-    if (words.reported < words.servers || words.servers == 0 || is_starting ||
-        words.all.fenced < wanted) {
+    bool is_leaders_only = row->is_slowed || !model_has_system_account(model);
+    uint32_t wanted = is_leaders_only ? row->successors : row->successor_replicas;
+    if (reports.reported < reports.servers || reports.servers == 0 || is_starting ||
+        reports.all.fenced < wanted) {
         return MOVED_UNREPORTED;
     }
-    return words.all.unserved > 0 ? MOVED_UNSERVED : MOVED_FENCED;
+    return reports.all.unserved > 0 ? MOVED_UNSERVED : MOVED_FENCED;
 }
 
-/* Whose stream moved; ROW_NONE: none that did. One that was never seen is taken for the primary's. */
+/* The region that a failed-over stream left, else ROW_NONE. An unseen origin counts as the
+ * primary's. */
 static uint32_t home_of(const struct model *model, const struct stream_row *row)
 {
     if (row->successor == NULL || row->gone_mono_ns != NEVER) {
@@ -274,15 +277,15 @@ static uint32_t home_of(const struct model *model, const struct stream_row *row)
     return row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
 }
 
-/* As far as its own region knows: one without an heir. */
+/* True for a probed stream that is not a mirror and has no successor. */
 static bool is_writer(const struct stream_row *row)
 {
     return row->account != NULL && row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
            row->mirror == ROW_NONE && row->successor == NULL && row->wants_probe;
 }
 
-/* Who was only told of a promotion never saw the mirror become a stream that takes writes. */
-static void want_heir(struct model *model, const struct stream_row *row)
+/* Probe the successor. A process that only read of the promotion did not see the mirror change. */
+static void probe_successor(struct model *model, const struct stream_row *row)
 {
     uint32_t successor = model_find_stream(model, row->account, row->successor);
     if (successor != ROW_NONE) {
@@ -314,7 +317,8 @@ static void count_displaced(struct model *model, struct stream_row *row)
     }
 }
 
-/* Streams of each region that have an heir, how many of its servers hold one, and those that write there. */
+/* Count each region's failed-over streams, their replicas, and the streams that accept writes
+ * there. */
 void moved_count(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
@@ -331,7 +335,7 @@ void moved_count(struct model *model)
             struct region_row *region = &model->regions[home];
             region->successors++;
             region->successor_replicas += row->replicas > 0 ? row->replicas : 1;
-            want_heir(model, row);
+            probe_successor(model, row);
         }
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
@@ -342,7 +346,8 @@ void moved_count(struct model *model)
     }
 }
 
-static void say(struct model *model, const struct region_row *row, enum moved_state before)
+static void log_state_change(struct model *model, const struct region_row *row,
+                             enum moved_state before)
 {
     bool is_news = before == MOVED_AWAY || before == MOVED_NOTHING;
     switch (row->moved) {
@@ -410,10 +415,8 @@ bool moved_is_reclaiming(const struct model *model, uint32_t region)
     return false;
 }
 
-/*
- * The run's own steps report those fences, and configs lag behind them. A run that stopped, that leaves a
- * stream without a writer for long, or that is no longer heard from, hides nothing.
- */
+/* The run's own steps report those fences, and the configs lag. A run suppresses no alarm if it has
+ * stopped, no longer reports, or leaves a stream without a writer for long. */
 bool moved_is_run_moving(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
@@ -433,7 +436,8 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
 }
 
 /* While a run moves streams there is no new alarm, except for two writers and for a region that returns. */
-static enum moved_state hold(const struct model *model, uint32_t region, enum moved_state now)
+static enum moved_state suppress_during_run(const struct model *model, uint32_t region,
+                                            enum moved_state now)
 {
     enum moved_state before = model->regions[region].moved;
     bool is_alarm = now != MOVED_SPLIT && before != MOVED_AWAY &&
@@ -447,12 +451,12 @@ void moved_judge(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         struct region_row *row = &model->regions[i];
-        enum moved_state state = hold(model, i, state_of(model, i));
+        enum moved_state state = suppress_during_run(model, i, state_of(model, i));
         if (state != row->moved) {
             enum moved_state before = row->moved;
             row->moved = state;
             model_begin_since(model, &row->moved_since);
-            say(model, row, before);
+            log_state_change(model, row, before);
         }
     }
 }
@@ -497,24 +501,24 @@ static void add_up(int64_t *sum, int64_t number)
 void view_moved(const struct model *model, size_t region_index, struct moved_view *out)
 {
     const struct region_row *row = &model->regions[region_index];
-    struct words words = words_of(model, (uint32_t)region_index);
+    struct reports reports = sum_reports(model, (uint32_t)region_index);
     struct moved_stream_view stream;
     *out = (struct moved_view){.state = row->moved,
                                .for_ns = wide_count(model->mono_ns - row->moved_since.mono_ns),
                                .since_at_ns = row->moved_since.at_ns,
                                .streams = row->successors,
-                               .servers = words.servers,
-                               .fenced = words.fenced,
-                               .split = words.split,
-                               .server = words.server,
+                               .servers = reports.servers,
+                               .fenced = reports.fenced,
+                               .split = reports.split,
+                               .server = reports.server,
                                .displaced = row->displaced,
-                               .stale = words.stale};
+                               .stale = reports.stale};
     if (!model_has_system_account(model)) {
         out->servers = out->fenced = out->split = out->stale = 0;
         out->server = NULL;
-    } else if (words.stale_server != NULL) {
-        out->stale_server = words.stale_server->name;
-        out->stale_stream = words.stale_server->stale_stream;
+    } else if (reports.stale_server != NULL) {
+        out->stale_server = reports.stale_server->name;
+        out->stale_stream = reports.stale_server->stale_stream;
     }
     for (size_t at = 0; row->successors > 0 && view_moved_stream(model, &at, &stream);) {
         if (strcmp(stream.region, row->name) != 0) {
@@ -531,7 +535,7 @@ enum severity severity_of_moved(enum moved_state state)
 {
     switch (state) {
     case MOVED_NOTHING:
-    case MOVED_AWAY: /* its verdict tells */
+    case MOVED_AWAY: /* the region's verdict covers this */
         return SEV_OK;
     case MOVED_UNREPORTED:
     case MOVED_SPLIT:
@@ -567,7 +571,7 @@ void view_moved_trouble(const struct model *model, struct moved_trouble *out)
 void view_moved_server(const struct model *model, size_t index, struct moved_server_view *out)
 {
     const struct server_row *row = &model->servers[model->server_order[index]];
-    bool is_reported = has_told(model, row);
+    bool is_reported = has_reported_configs(model, row);
     *out = (struct moved_server_view){.fenced = is_reported ? row->moved.fenced : 0,
                                       .split = is_reported ? row->moved.split : 0,
                                       .stale = is_reported ? row->stale : 0,

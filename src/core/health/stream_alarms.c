@@ -19,7 +19,7 @@
 #include "judge.h"
 #include "moved.h"
 
-#define RUN_DELAY_NS (5 * NS_PER_S)        /* in which a colleague's run becomes known here */
+#define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
 #define CONSUMERS_ROUND_NS (10 * NS_PER_S)
 
@@ -100,7 +100,7 @@ static void log_alarm(struct model *model, const struct alarm_view *alarm, uint3
     CHANGE(model, SEV_WARN, text);
 }
 
-static void judge_move(struct model *model, struct stream_row *row)
+static void evaluate_move(struct model *model, struct stream_row *row)
 {
     const struct stream_row *origin =
         row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
@@ -153,7 +153,7 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
            !judge_is_loss_accepted(model, row->account, row->stream);
 }
 
-static void judge_streams(struct model *model)
+static void evaluate_streams(struct model *model)
 {
     struct pair pair = {.roles = model_roles(model)};
     if (pair.roles.primary != ROW_NONE && pair.roles.standby != ROW_NONE) {
@@ -174,7 +174,7 @@ static void judge_streams(struct model *model)
             first = alarm_of(model, row, ALARM_UNPROTECTED);
         }
         if (row->moved_from != NULL) {
-            judge_move(model, row);
+            evaluate_move(model, row);
         }
     }
     if (raised > 0) {
@@ -187,22 +187,22 @@ static void judge_streams(struct model *model)
 /* ---- clients that wait on a fenced stream ---- */
 
 /* moved_is_run_moving() walks all steps of a run, so its last result is reused. */
-struct moving {
+struct move_cache {
     uint32_t region; /* ROW_NONE: no result yet */
     bool is_moving;
 };
 
-static bool is_run_moving(const struct model *model, uint32_t region, struct moving *last)
+static bool is_run_moving(const struct model *model, uint32_t region, struct move_cache *last)
 {
     if (last->region != region) {
-        *last = (struct moving){region, moved_is_run_moving(model, region)};
+        *last = (struct move_cache){region, moved_is_run_moving(model, region)};
     }
     return last->is_moving;
 }
 
-static void judge_consumers(struct model *model)
+static void evaluate_consumers(struct model *model)
 {
-    struct moving last = {ROW_NONE, false};
+    struct move_cache last = {ROW_NONE, false};
     struct alarm_view first = {0};
     uint32_t raised = 0;
     for (uint32_t i = 0; i < model->consumer_count; i++) {
@@ -229,8 +229,8 @@ static void judge_consumers(struct model *model)
 
 void alarms_judge(struct model *model)
 {
-    judge_streams(model);
-    judge_consumers(model);
+    evaluate_streams(model);
+    evaluate_consumers(model);
 }
 
 /* ---- views ---- */
@@ -247,7 +247,7 @@ static bool is_misplaced(const struct model *model, const struct stream_row *row
            json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
 }
 
-static bool is_run_at_work(const struct model *model)
+static bool is_run_active(const struct model *model)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
@@ -284,7 +284,7 @@ static bool read_unfinished(const struct model *model, const struct move_row *mo
                             .from = move->from,
                             .verb = move->verb};
     if (out->account == NULL || out->region == NULL || out->from == NULL || out->verb == NULL ||
-        is_run_at_work(model) || is_still_home(model, move, out->account)) {
+        is_run_active(model) || is_still_home(model, move, out->account)) {
         return false;
     }
     run_switch_route(out->verb, &out->from, &out->region);
@@ -304,12 +304,13 @@ static bool next_flagged(const struct model *model, size_t *at, struct alarm_vie
     }
     while (*at - model->consumer_count < 2 * (size_t)model->stream_count) {
         size_t index = (*at)++ - model->consumer_count;
-        bool is_move = index < model->stream_count;
-        const struct stream_row *row = &model->streams[index - (is_move ? 0 : model->stream_count)];
+        bool is_moved_alarm = index < model->stream_count;
+        const struct stream_row *row =
+            &model->streams[index - (is_moved_alarm ? 0 : model->stream_count)];
         bool is_raised =
-            is_move ? row->is_move_raised && row->moved_from != NULL : row->is_unprotected;
+            is_moved_alarm ? row->is_move_raised && row->moved_from != NULL : row->is_unprotected;
         if (is_raised && row->account != NULL) {
-            *out = alarm_of(model, row, is_move ? ALARM_MOVED : ALARM_UNPROTECTED);
+            *out = alarm_of(model, row, is_moved_alarm ? ALARM_MOVED : ALARM_UNPROTECTED);
             return true;
         }
     }

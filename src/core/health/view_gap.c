@@ -1,8 +1,8 @@
 /*
- * view_gap.c - how long nobody takes a stream's writes while it changes its place.
+ * view_gap.c - for how long a stream's writes are paused while it moves.
  *
- * How:   by the times of the run's own steps, so that a recording has it, too. Streams move side by
- *        side, so a stream's steps are found by their ids.
+ * How:   from the times of the run's steps, so that it also works in a replay. Streams move in
+ *        parallel, so a stream's steps are looked up by role and name.
  * See:   include/farshore/core/view_gap.h; tests/unit/core/query/test_gap.c
  */
 #include "farshore/core/view_gap.h"
@@ -32,8 +32,8 @@ static const char *paused_stream(const struct run_row *row, uint32_t step)
     return was_in_use ? stream : NULL;
 }
 
-/* When a fence's request left, within the moment that its step looked before; NEVER unknown, or not. */
-static int64_t taken_ns(const struct run_step_row *fence)
+/* When the fence step began, just before its request; NEVER if unknown or not fenced. */
+static int64_t fence_start_ns(const struct run_step_row *fence)
 {
     if (fence->since.mono_ns == NEVER || fence->state == ACT_STEP_NOT_STARTED ||
         fence->state == ACT_STEP_REFUSED) {
@@ -42,12 +42,12 @@ static int64_t taken_ns(const struct run_step_row *fence)
     return fence->since.mono_ns - (fence->state != ACT_STEP_RUNNING ? fence->took_ns : 0);
 }
 
-/* -1: unknown, or no writes were taken. */
+/* -1 if unknown, or if the writes were not paused. */
 static int64_t gap_of(const struct model *model, const struct run_row *row, uint32_t fence,
                       uint32_t resume, bool *is_open)
 {
     const struct run_step_row *last = resume != ROW_NONE ? &row->steps[resume] : NULL;
-    int64_t from_ns = taken_ns(&row->steps[fence]);
+    int64_t from_ns = fence_start_ns(&row->steps[fence]);
     *is_open = last == NULL || last->state != ACT_STEP_DONE;
     if (from_ns == NEVER || last == NULL || (!*is_open && last->since.mono_ns == NEVER)) {
         return -1;
@@ -55,22 +55,22 @@ static int64_t gap_of(const struct model *model, const struct run_row *row, uint
     return wide_count((*is_open ? model->mono_ns : last->since.mono_ns) - from_ns);
 }
 
-struct ended {
+struct closed_gap {
     int64_t ns;
     const char *stream;
 };
 
 static bool is_shorter(const void *rows, uint32_t a, uint32_t b)
 {
-    const struct ended *first = (const struct ended *)rows + a;
-    const struct ended *second = (const struct ended *)rows + b;
+    const struct closed_gap *first = (const struct closed_gap *)rows + a;
+    const struct closed_gap *second = (const struct closed_gap *)rows + b;
     return first->ns != second->ns ? first->ns < second->ns : a < b;
 }
 
 bool view_gap(const struct model *model, enum run_place place, struct gap_view *out)
 {
     const struct run_row *row = pausing_run(model, place);
-    struct ended *ended = NULL;
+    struct closed_gap *closed_gap = NULL;
     uint32_t capacity = 0;
     bool has_memory = true;
     *out = (struct gap_view){.is_swap = row != NULL && (row->traits & RUN_RECLAIMS_NAMES) != 0};
@@ -86,21 +86,21 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
             out->open++;
             out->open_ns = wide_later(out->open_ns, gap_ns);
         } else if (gap_ns >= 0 && has_memory) {
-            has_memory = table_add(model->alloc, (void **)&ended, &out->over, &capacity,
-                                   sizeof(*ended)) != NULL;
+            has_memory = table_add(model->alloc, (void **)&closed_gap, &out->over, &capacity,
+                                   sizeof(*closed_gap)) != NULL;
             if (has_memory) {
-                ended[out->over - 1] = (struct ended){gap_ns, stream};
+                closed_gap[out->over - 1] = (struct closed_gap){gap_ns, stream};
             }
         }
     }
     out->over = has_memory ? out->over : 0; /* the median of a part would be wrong */
-    if (out->over > 0 && ended != NULL) {
-        table_sort(ended, out->over, sizeof(ended[0]), is_shorter);
-        out->median_ns = (ended[(out->over - 1) / 2].ns + ended[out->over / 2].ns) / 2;
-        out->worst_ns = ended[out->over - 1].ns;
-        out->worst = ended[out->over - 1].stream;
+    if (out->over > 0 && closed_gap != NULL) {
+        table_sort(closed_gap, out->over, sizeof(closed_gap[0]), is_shorter);
+        out->median_ns = (closed_gap[(out->over - 1) / 2].ns + closed_gap[out->over / 2].ns) / 2;
+        out->worst_ns = closed_gap[out->over - 1].ns;
+        out->worst = closed_gap[out->over - 1].stream;
     }
-    alloc_release(model->alloc, ended, capacity * sizeof(*ended));
+    alloc_release(model->alloc, closed_gap, capacity * sizeof(*closed_gap));
     return out->open + out->over > 0;
 }
 

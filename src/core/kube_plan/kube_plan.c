@@ -1,9 +1,9 @@
 /*
  * kube_plan.c - the Kubernetes part of a plan, and the verbs that have no other part.
  *
- * How:   the actions are chosen before any step is added, so that they can be probed even while the rest
- *        of the plan lacks something. The verb then adds them at their places.
- * Rules: a cluster that cannot be used has its actions left out by name; it never leaves a move without a plan.
+ * How:   the actions are chosen before any step is added, so that they can be probed even while the
+ *        rest of the plan is incomplete. The verb then adds them in order.
+ * Rules: the actions of an unusable cluster are listed as left out; they never prevent a move.
  * See:   include/farshore/core/plan_kube_facts.h; tests/unit/core/kube_plan/test_kube_plan.c
  */
 #include <string.h>

@@ -17,7 +17,7 @@ struct kube_ctx {
     struct kube_plan *kube;
     struct kube_pair pair;      /* `standby` is the target, whatever its role */
     bool is_move;               /* else the verb is about Kubernetes alone */
-    struct kube_action nowhere; /* stands in when memory runs out */
+    struct kube_action nowhere; /* a dummy that is returned when memory runs out */
 };
 
 /* The members of a step's body; see struct kube_step. */

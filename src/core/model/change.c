@@ -1,5 +1,5 @@
 /*
- * change.c - the log of changes of state, a ring of lines.
+ * change.c - the log of state changes, a ring buffer of lines.
  *
  * Why:   the events panel, --plain and --watch show the same lines, live and in replay.
  */

@@ -1,10 +1,10 @@
 /*
- * config_kept.c - the raw configs that a plan is made from, as long as one may need them.
+ * config_kept.c - cache the raw stream configs that a plan may need.
  *
- * Why:   an origin that died tells nothing any more, one that is fenced tells parking subjects, and
- *        one whose mirror was promoted has no mirror: all three are needed to go on.
- * How:   a row keeps its config, the one before a fence beside it, and the name of its heir.
- * Rules: of thousands of mirrors the configs are not kept: they live and can be asked.
+ * Why:   plans need the configs of origins that are dead, that report only parking subjects after a
+ *        fence, or whose mirror was promoted.
+ * How:   a row keeps its config, its config before a fence, and its successor's name.
+ * Rules: with thousands of mirrors, their configs are not cached: they can be queried live.
  * See:   include/farshore/core/view_kept.h; tests/unit/core/model/test_config_kept.c
  */
 #include <string.h>
@@ -41,7 +41,7 @@ void config_keep(struct model *model, struct stream_row *row, const char *raw, i
     bool is_many =
         row->mirror != ROW_NONE && model->mirror_count > MIRRORS_MOST && !row->traits.has_filter;
     if (raw == NULL || (is_many && row->raw_config == NULL)) {
-        return; /* what was told before stays, and grows old */
+        return; /* keep the cached config and its age */
     }
     bool is_parked = config_is_parked(raw);
     if (is_parked && row->raw_config != NULL && !config_is_parked(row->raw_config)) {

@@ -14,7 +14,7 @@ struct consumer_key {
     uint32_t stream;
 };
 
-static bool match(const void *context, uint32_t row)
+static bool match_consumer(const void *context, uint32_t row)
 {
     const struct consumer_key *key = context;
     const struct consumer_row *consumer = &key->model->consumers[row];
@@ -26,14 +26,14 @@ static uint64_t hash_of(uint32_t stream, const char *name)
     return hash_finish(hash_text(hash_u64(HASH_SEED, stream), name));
 }
 
-static uint32_t find(const struct model *model, uint32_t stream, const char *name)
+static uint32_t find_consumer(const struct model *model, uint32_t stream, const char *name)
 {
     struct consumer_key key = {.model = model, .name = name, .stream = stream};
-    return index_find(&model->consumer_index, hash_of(stream, name), match, &key);
+    return index_find(&model->consumer_index, hash_of(stream, name), match_consumer, &key);
 }
 
-/* False without memory; never after one was taken out. */
-static bool link_in(struct model *model, uint32_t consumer)
+/* False if out of memory, which cannot happen right after an unlink. */
+static bool link_consumer(struct model *model, uint32_t consumer)
 {
     struct consumer_row *row = &model->consumers[consumer];
     struct stream_row *stream = &model->streams[row->stream];
@@ -46,7 +46,7 @@ static bool link_in(struct model *model, uint32_t consumer)
     return true;
 }
 
-static void take_out(struct model *model, uint32_t consumer)
+static void unlink_consumer(struct model *model, uint32_t consumer)
 {
     const struct consumer_row *row = &model->consumers[consumer];
     uint32_t *at = &model->streams[row->stream].first_consumer;
@@ -64,12 +64,13 @@ bool consumer_adopt(struct model *model, uint32_t consumer)
     const struct consumer_row *row = &model->consumers[consumer];
     return model_is_name(row->name) && row->stream < model->stream_count &&
            model->streams[row->stream].account != NULL &&
-           find(model, row->stream, row->name) == ROW_NONE && link_in(model, consumer);
+           find_consumer(model, row->stream, row->name) == ROW_NONE &&
+           link_consumer(model, consumer);
 }
 
 uint32_t consumer_take(struct model *model, uint32_t stream, const char *name)
 {
-    uint32_t found = find(model, stream, name);
+    uint32_t found = find_consumer(model, stream, name);
     if (found != ROW_NONE) {
         return found;
     }
@@ -87,7 +88,7 @@ uint32_t consumer_take(struct model *model, uint32_t stream, const char *name)
         return ROW_NONE;
     }
     model->consumers[model->consumer_count] = row;
-    if (!link_in(model, model->consumer_count)) {
+    if (!link_consumer(model, model->consumer_count)) {
         model_free_text(model, &model->consumers[model->consumer_count].name);
         model->overflow.memory++;
         return ROW_NONE;
@@ -99,13 +100,13 @@ void consumer_forget(struct model *model, uint32_t consumer)
 {
     struct consumer_row *row = &model->consumers[consumer];
     uint32_t last = model->consumer_count - 1;
-    take_out(model, consumer);
+    unlink_consumer(model, consumer);
     model_free_text(model, &row->name);
     model_set_raw(model, &row->raw, NULL);
     if (consumer != last) {
-        take_out(model, last);
+        unlink_consumer(model, last);
         *row = model->consumers[last];
-        (void)link_in(model, consumer);
+        (void)link_consumer(model, consumer);
     }
     model->consumer_count = last;
 }
@@ -113,7 +114,7 @@ void consumer_forget(struct model *model, uint32_t consumer)
 void consumers_forget_stream(struct model *model, uint32_t stream)
 {
     bool has_any = model->streams[stream].first_consumer != ROW_NONE;
-    /* Not by the chain: its order is another one in a copy that was read. */
+    /* Do not follow the chain: its order differs after a snapshot is loaded. */
     for (uint32_t i = model->consumer_count; has_any && i-- > 0;) {
         if (model->consumers[i].stream == stream) {
             consumer_forget(model, i);

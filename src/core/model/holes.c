@@ -1,14 +1,13 @@
 /*
- * holes.c - what a mirror lacks of its origin beside its lag, by counts.
+ * holes.c - estimate from counts which messages a mirror lacks, apart from its lag.
  *
- * Why:   servers before 2.10 lose messages in mirrors; nobody says so, and a promotion makes it
- *        final. Lists of sequences cost too much for thousands of streams, counts come for free.
- * How:   what is missing between a stream's first and last sequence is a hole. A mirror without
- *        holes lacks nothing from its first on. One with holes lacks at most those, and at least as
- *        many as are left when all of the origin's own holes (deleted messages) are taken to be in
- *        the same places. Both samples may be of different moments: each is consistent in itself.
- * Rules: what lies before the mirror's first is never certain: limits of its own drop it, and the
- *        origin may have dropped the same since it was asked.
+ * Why:   servers before 2.10 silently lose messages in mirrors, and a promotion makes that final.
+ *        Lists of sequences are too costly for thousands of streams; counts are free.
+ * How:   a hole is a missing sequence between a stream's first and last. From its first sequence
+ *        on, a mirror lacks at most its holes, and at least its holes minus the origin's (deleted
+ *        messages). The two samples need not be simultaneous.
+ * Rules: messages before the mirror's first are never certainly lost: its own limits may have
+ *        removed them, and so may the origin's since it was sampled.
  * See:   tests/unit/core/model/test_holes.c
  */
 #include "holes.h"
@@ -20,7 +19,7 @@ int64_t holes_inner(const struct holes_side *side)
     if (side->msgs <= 0 || side->last_seq < side->first_seq) {
         return 0;
     }
-    uint64_t beyond = side->last_seq - side->first_seq; /* the span, but for its first */
+    uint64_t beyond = side->last_seq - side->first_seq; /* the span minus one */
     uint64_t rest = (uint64_t)side->msgs - 1;
     return beyond > rest ? wide_signed(beyond - rest) : 0;
 }
@@ -51,7 +50,7 @@ void holes_between(const struct holes_side *origin, const struct holes_side *mir
         return;
     }
     int64_t own = holes_inner(mirror);
-    /* Those of its holes that may lie where the origin has nothing. */
+    /* The mirror's holes may be outside the origin's range. */
     int64_t elsewhere =
         wide_add(above(first, mirror->first_seq), above(mirror->last_seq, origin->last_seq));
     int64_t excused = wide_add(holes_inner(origin), elsewhere);

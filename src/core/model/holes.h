@@ -1,5 +1,5 @@
 /*
- * holes.h - what a mirror lacks of its origin beside its lag, by counts.
+ * holes.h - estimate from counts which messages a mirror lacks, apart from its lag.
  */
 #ifndef FARSHORE_CORE_HOLES_H
 #define FARSHORE_CORE_HOLES_H
@@ -7,15 +7,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A stream by its counts. */
 struct holes_side {
     uint64_t first_seq, last_seq;
     int64_t msgs;
 };
 
-/* Messages of the origin, of those that the mirror has passed, that it has not. */
+/* Messages that the mirror lacks although its last sequence is beyond them. */
 struct holes {
-    int64_t low, high; /* equal: known exactly; counts alone tell no more than that */
+    int64_t low, high; /* bounds; equal if the number is exact */
     int64_t head;      /* of high: before the mirror's first */
 };
 

@@ -1,10 +1,10 @@
 /*
- * memory.c - texts and tables of the model, bounded and counted.
+ * memory.c - bounded allocation of the model's strings and tables.
  *
- * Why:   events come from outside, also from recordings that nobody vouches for: what they can make
- *        the model keep must have an end, and what was not kept must show.
- * How:   names and small texts are cut at NAME_MAX_BYTES, raw ones refused beyond theirs and beyond
- *        what all may take; tables grow by parts, never to their limits at once.
+ * Why:   events and recordings are untrusted, so the memory that they can claim is limited, and
+ *        dropped data is counted.
+ * How:   names and short strings are truncated at NAME_MAX_BYTES. Raw strings are rejected beyond a
+ *        single and a total limit. Tables grow in steps.
  * See:   tests/unit/core/sources/test_model.c
  */
 #include <string.h>
@@ -80,7 +80,9 @@ bool model_make_room(struct model *model, void **rows, uint32_t count, uint32_t 
     if (count < *capacity) {
         return true;
     }
-    /* By half above a few thousand rows: a table of 10,000 must not reserve twice its need. */
+    /*
+     * Grow by a quarter from 1,024 rows on, so that a large table does not reserve twice its size.
+     */
     uint32_t grown = *capacity == 0     ? FIRST_ROWS
                      : *capacity < 1024 ? *capacity * 2
                                         : *capacity + *capacity / 4;
