@@ -1,5 +1,5 @@
 /*
- * model.c - what every part of core reads of the model: its clock, its counters, regions and links.
+ * model.c - the model's clock, counters, regions and links, which all of core reads.
  */
 #include "farshore/core/model.h"
 

@@ -1,9 +1,8 @@
 /*
- * model_impl.h - the model's tables, for the files of core that fold, judge and read them.
+ * model_impl.h - the model's tables, for the files of core that update, evaluate and read them.
  *
- * Texts in rows are owned by the row (model_set_text). Row numbers are stable while the row lives.
- * What is stored: samples, and states with the time they began (since). What is not: ages and
- * rates, which views work out when they are read.
+ * A row owns its strings (model_set_text), and keeps its number while it lives. Rows store samples,
+ * and states with their start time (since). Views compute ages and rates on read.
  */
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
@@ -47,14 +46,14 @@
 struct model {
     const struct fs_alloc *alloc;
     struct model_limits limits;
-    int64_t mono_ns;  /* of the last event, and the time slept before it */
-    int64_t slept_ns; /* the machine was suspended so long: events leave it out */
+    int64_t mono_ns;  /* of the last event, plus slept_ns */
+    int64_t slept_ns; /* total suspend time, which the events' clock omits */
     int64_t at_ns, tick_mono_ns, judged_mirrors_ns;
     struct gap gaps[GAPS]; /* the latest ones; gap_next is overwritten next */
     uint32_t gap_next;
     uint64_t changes, revision;
-    uint64_t lines;            /* that the log ever took, notes too */
-    uint64_t streams_revision; /* of answers about streams only */
+    uint64_t lines;            /* all log lines so far, including notes */
+    uint64_t streams_revision; /* counts only replies about streams */
     uint64_t subjects_revision;
     struct model_overflow overflow;
     char *version, *mode, *context, *operator_name, *host;
@@ -64,10 +63,10 @@ struct model {
     int64_t rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 none known */
     int64_t late_ns, late_mono_ns;
     int64_t last_answer_mono_ns;
-    int64_t begun_mono_ns;   /* when it was configured first; NEVER */
-    int64_t hearing_mono_ns; /* since when somebody answers again, after nobody did */
+    int64_t begun_mono_ns;   /* when it was first configured; NEVER */
+    int64_t hearing_mono_ns; /* when replies resumed after a total silence */
     int64_t raw_bytes;       /* of all raw texts */
-    uint32_t event_region;   /* in whose JetStream domain the current event's names are; ROW_NONE */
+    uint32_t event_region;   /* the current event's names are in its domain; ROW_NONE */
     struct region_row *regions;
     uint32_t region_count, region_capacity;
     struct server_row *servers;
@@ -93,11 +92,12 @@ struct model {
     uint32_t probe_count, probe_capacity;
     struct write_row *writes;
     uint32_t write_count, write_capacity;
-    struct contact contacts[CONTACT_REGIONS][CONTACT_REGIONS]; /* of mirrors in, to origins in */
+    /* [the mirrors' region][the origins' region] */
+    struct contact contacts[CONTACT_REGIONS][CONTACT_REGIONS];
     /* Mirrors by the regions of their origin and of themselves; derived by roles.c. */
     uint32_t mirrored[CONTACT_REGIONS][CONTACT_REGIONS];
-    int64_t refill_mono_ns; /* what came later is of after our last stand-still; NEVER */
-    struct transition_row *transitions;          /* a ring of TRANSITIONS; NULL before the first */
+    int64_t refill_mono_ns;             /* later data is from after our last stall; NEVER */
+    struct transition_row *transitions; /* a ring of TRANSITIONS; NULL before the first */
     uint64_t transition_count, transition_floor; /* those below are not kept */
     struct recorder_notes recorder;
     struct observer_row observer;
@@ -105,8 +105,8 @@ struct model {
     uint32_t consumer_count, consumer_capacity;
     struct index consumer_index; /* by stream and name */
     struct sourcing_table sourcing;
-    struct run_row *runs;       /* one a place */
-    struct holder_row *holders; /* of the lock: one, once something is known */
+    struct run_row *runs;       /* one for each enum run_place */
+    struct holder_row *holders; /* of the lock: one row, once its state is known */
     struct move_row *moves;     /* that runs have stored and not finished */
     uint32_t run_count, run_capacity, holder_count, holder_capacity, move_count, move_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */
@@ -130,7 +130,7 @@ void model_set_raw(struct model *model, char **slot, const char *text);
 /* Is this a name that a row can have? */
 bool model_is_name(const char *name);
 
-/* Room for one more row of size bytes; false (counted) when memory is out. */
+/* Make room for one more row of `size` bytes. False, and counted, if out of memory. */
 bool model_make_room(struct model *model, void **rows, uint32_t count, uint32_t *capacity,
                      size_t size);
 
@@ -154,19 +154,17 @@ enum region_role model_role_of(const struct model *model, struct role_pair roles
 struct link_row *model_link(struct model *model, uint32_t from, uint32_t to);
 const struct link_row *model_find_link(const struct model *model, uint32_t from, uint32_t to);
 
-/* What of time that passed in a gap of our own ends at the tick that finds it. */
+/* Record a stall of this process, which ends at the tick that detects it. */
 void model_note_gap(struct model *model, int64_t begin_ns, int64_t end_ns);
 
-/*
- * Time since mono_ns as rules count it: what passed while we stood still ourselves is left out, so
- * that a stand-still neither makes anybody silent nor anything old look fresh.
- */
+/* The time since mono_ns without this process's own stalls, so that a stall does not make a server
+ * look silent. Health rules use this age. */
 int64_t model_age(const struct model *model, int64_t mono_ns);
 
 void model_begin_since(const struct model *model, struct since *since);
 
-#define QUEUED_NS (3 * INT64_C(1000000000)) /* longer than any window of an ask: its reply waited */
-/* When a reply was true at the latest: one that waited for us is as old as its question. */
+#define QUEUED_NS (3 * INT64_C(1000000000)) /* longer than any reply window: the reply was queued */
+/* When a reply was valid. A reply that was queued counts as old as its request. */
 int64_t model_time_of_reply(const struct model *model, int64_t rtt_ns, int64_t late_ns);
 
 /* The newest run of this process, or of others; NULL none. */
@@ -184,13 +182,13 @@ int64_t series_delta(const struct series *series);
 
 /* ---- change.c ---- */
 
-/* Texts put together without printf: parts end with NULL. */
+/* Log the concatenation of parts, which ends with NULL. */
 void change_log(struct model *model, enum severity severity, const char *const *parts);
 /* The row that the next line goes into; NULL when memory is out. */
 struct change_row *change_next_row(struct model *model);
 void change_note(struct model *model, enum severity severity, const char *const *parts);
 
-/* A line for the operator that is no change of state. */
+/* Log a line that is not a state change. */
 #define NOTE(model, severity, ...) change_note((model), (severity), TEXT_PARTS(__VA_ARGS__))
 #define CHANGE(model, severity, ...) change_log((model), (severity), TEXT_PARTS(__VA_ARGS__))
 

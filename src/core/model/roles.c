@@ -1,11 +1,10 @@
 /*
- * roles.c - which region has the streams, and which one their mirrors: not always as configured.
+ * roles.c - which region has the origins and which the mirrors, whatever the configuration says.
  *
- * Why:   after a switchover the next disaster is the other region's. What is judged of the standby then
- *        holds for the one that the configuration calls primary.
- * How:   the configured roles stand as long as one stream of the primary has a mirror in the standby,
- *        or none has one the other way round.
- *        In a stretch cluster a stream is in several regions, so neither role applies to streams.
+ * Why:   after a switchover, the checks of the standby must apply to the configured primary.
+ * How:   the roles are swapped only if no stream of the primary has a mirror in the standby, and
+ *        one of the standby has a mirror in the primary. In a stretch cluster a stream spans
+ *        regions, so neither role applies.
  * See:   model_impl.h; tests/unit/core/model/test_roles.c
  */
 #include "wiring.h"
@@ -62,12 +61,12 @@ struct role_pair model_roles(const struct model *model)
     if (wiring_is_stretched(model)) {
         return (struct role_pair){ROW_NONE, ROW_NONE};
     }
-    const struct role_pair reported = {model_region_of_role(model, ROLE_PRIMARY),
-                                       model_region_of_role(model, ROLE_STANDBY)};
-    bool is_turned = reported.primary != ROW_NONE && reported.standby != ROW_NONE &&
-                     !has_mirrors(model, reported.primary, reported.standby) &&
-                     has_mirrors(model, reported.standby, reported.primary);
-    return is_turned ? (struct role_pair){reported.standby, reported.primary} : reported;
+    const struct role_pair configured = {model_region_of_role(model, ROLE_PRIMARY),
+                                         model_region_of_role(model, ROLE_STANDBY)};
+    bool is_swapped = configured.primary != ROW_NONE && configured.standby != ROW_NONE &&
+                      !has_mirrors(model, configured.primary, configured.standby) &&
+                      has_mirrors(model, configured.standby, configured.primary);
+    return is_swapped ? (struct role_pair){configured.standby, configured.primary} : configured;
 }
 
 enum region_role model_role_of(const struct model *model, struct role_pair roles, uint32_t region)

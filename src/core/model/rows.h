@@ -1,8 +1,6 @@
 /*
- * rows.h - the rows of regions, the observer, the recorder and the log, and what all rows are made of.
- *
- * What is stored: samples, and states with the time they began (since). What is not: ages and
- * rates, which views work out when they are read.
+ * rows.h - the rows of regions, the observer, the recorder and the log, and the parts that all rows
+ * share.
  */
 #ifndef FARSHORE_CORE_ROWS_H
 #define FARSHORE_CORE_ROWS_H
@@ -24,15 +22,16 @@
 #define CONTACT_STALLED_NS (3 * INT64_C(500000000)) /* 1.5 s: heartbeats come each second */
 #define LAG_BEHIND_NS INT64_C(1000000000)
 #define PEER_ALIVE_NS (3 * INT64_C(1000000000))
-#define GAP_NS (3 * INT64_C(1000000000)) /* between two ticks: we stood still ourselves */
-/* Behind a stand-still: until then comes what had waited in queues, and tells of before. */
+/* a longer time between ticks is a stall of this process */
+#define GAP_NS (3 * INT64_C(1000000000))
+/* For this long after a stall, the data that arrives may have been queued during it. */
 #define DELIVERED_NS (500 * INT64_C(1000000))
 #define RETURN_NS (5 * INT64_C(1000000000)) /* gateways connect a second or two after a start */
 #define NEVER INT64_MIN
 #define CLAIMS 4
 #define FLAPS 8
 #define CHANGE_TEXT_BYTES 144
-#define GAPS 4                           /* stand-stills of our own that ages leave out */
+#define GAPS 4                           /* stalls of this process that ages leave out */
 #define MONO_MAX_NS (INT64_MAX / 4)      /* of an event; sums of times then never overflow */
 #define INTERVAL_MIN_NS INT64_C(1000000) /* 1 ms */
 #define INTERVAL_MAX_NS (3600 * INT64_C(1000000000))
@@ -41,7 +40,7 @@
 #define RAW_ALL_MAX_BYTES (INT64_C(16) << 20) /* all of them together */
 #define TRANSITIONS 32
 #define TRANSITION_BYTES 4096
-#define TRANSITION_TAIL_BYTES 24 /* room for what says that not all fit */
+#define TRANSITION_TAIL_BYTES 24 /* room for the truncation notice */
 #define STATE_BUCKET "KV_FARSHORE_STATE"
 
 /* A state and when it began. */
@@ -84,8 +83,8 @@ struct region_row {
     bool is_configured;
     enum conn_state conn;
     char *conn_reason;
-    bool is_met;          /* the server behind our connection has said that it is of this region */
-    int64_t conn_mono_ns; /* when it last became up, or was up no more; NEVER while it never was */
+    bool is_met;          /* the connected server has confirmed that it is in this region */
+    int64_t conn_mono_ns; /* when it last went up or down; NEVER if it was never up */
     uint32_t via;         /* region whose connection brought the last answer */
     int64_t last_mono_ns; /* of the last answer of any of its servers */
     int64_t back_mono_ns; /* when answers began again after a silence; NEVER */
@@ -93,32 +92,31 @@ struct region_row {
     int64_t streams_interval_ns;
     bool is_slowed;
     bool is_lost;   /* for longer than a reply takes */
-    bool was_apart; /* others lost it while it lived, and none has seen it since */
+    bool was_apart; /* other regions lost it while it was alive, and have not seen it since */
     enum verdict verdict;
     struct since since;
-    struct conclusion said;    /* the last one of a single moment */
+    struct conclusion said;    /* the latest conclusion, without hold-down */
     int64_t watch_mono_ns;     /* since when silence counts: we watched, and were not blind */
     int64_t seen_mono_ns;      /* of the last sign of life that any witness saw; NEVER */
-    int64_t quiet_mono_ns;     /* when witnesses that remember last called it silent; NEVER */
+    int64_t quiet_mono_ns;     /* when witnesses with a history last reported it silent; NEVER */
     int64_t quiet_life_ns;     /* its last sign of life as they knew it then; NEVER */
     int64_t unseen_mono_ns;    /* until when it may have lived unseen, as of then; NEVER */
     int64_t silence_mono_ns;   /* when the present silence began; NEVER while there is none */
-    int64_t elsewhere_mono_ns; /* since when others alone see it alive; NEVER */
-    int64_t others_mono_ns;    /* since when a class beside A watches it; NEVER */
-    int64_t watched_mono_ns;   /* when one last did; NEVER */
-    int64_t past_mono_ns;      /* when another process' past was taken over; NEVER */
-    int64_t trouble_mono_ns;   /* when it was last in doubt; NEVER */
-    int64_t cut_mono_ns;       /* since when somebody has lost it; NEVER while nobody has */
-    int64_t alone_mono_ns;     /* since when we alone reach it; NEVER */
+    int64_t elsewhere_mono_ns; /* since when only indirect witnesses see it alive; NEVER */
+    int64_t others_mono_ns;    /* since when a class other than A watches it; NEVER */
+    int64_t watched_mono_ns;   /* when such a class last did; NEVER */
+    int64_t past_mono_ns;      /* when a handover was applied; NEVER */
+    int64_t trouble_mono_ns;   /* when it was last unhealthy; NEVER */
+    int64_t cut_mono_ns;       /* since when some witness has lost it; NEVER */
+    int64_t alone_mono_ns;     /* since when only this process reaches it; NEVER */
     int64_t edge_mono_ns;      /* when that last changed; NEVER */
     int64_t flaps[FLAPS];      /* when it was lost, the latest ones; NEVER */
     uint32_t flap_next;
     char reason[VIEW_REASON_BYTES];
     struct series clients;
-    enum moved_state moved; /* its streams were fenced or promoted elsewhere */
-    uint32_t successors,
-        successor_replicas; /* its streams that others took over; on how many servers */
-    uint32_t writers;       /* streams with a copy elsewhere, now or once, that write here */
+    enum moved_state moved;                  /* its streams were fenced or promoted elsewhere */
+    uint32_t successors, successor_replicas; /* its failed-over streams, and their replicas */
+    uint32_t writers;                        /* current or former origins that accept writes here */
     struct since moved_since;
     uint32_t
         displaced; /* streams that were deleted here and continue elsewhere under their names */
@@ -136,20 +134,20 @@ struct transition_row {
     char inputs[TRANSITION_BYTES];
 };
 
-/* What the observer said of itself last. */
+/* The observer's last heartbeat. */
 struct observer_row {
-    char *host, *version, *also, *trouble; /* host NULL: nobody is known */
+    char *host, *version, *also, *trouble; /* host NULL: no observer is known */
     int64_t started_ns;
     int64_t mono_ns; /* when it wrote; NEVER */
     uint32_t bucket; /* the stream that it writes to, or ROW_NONE */
     enum recorder_health recording;
-    bool is_asked; /* something was said, be it that there is nobody */
+    bool is_asked; /* the bucket was read, even if it names no observer */
 };
 
-/* What the recorder and the operator told of themselves. */
+/* The recorder's health, and the operator's last mark and screen. */
 struct recorder_notes {
     enum recorder_health health;
-    struct since since; /* NEVER before the first word */
+    struct since since; /* NEVER before the first report */
     char *file, *reason;
     int64_t lost;
     char *mark; /* the last one; NULL none */

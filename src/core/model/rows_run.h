@@ -1,7 +1,7 @@
 /*
- * rows_run.h - the rows of who changes the servers: runs, their steps, the lock's holder.
+ * rows_run.h - the rows of runs, their steps and the lock's holder.
  *
- * Tables without a row for a state that was written before there were runs.
+ * These tables are empty after a snapshot from a version without runs.
  */
 #ifndef FARSHORE_CORE_ROWS_RUN_H
 #define FARSHORE_CORE_ROWS_RUN_H
@@ -13,7 +13,7 @@
 #define ACT_STEP_STATES (ACT_STEP_REFUSED + 1)
 
 struct run_step_row {
-    char *id, *title, *text; /* id NULL: not told */
+    char *id, *title, *text; /* id NULL: unknown */
     enum act_step_state state;
     bool has_state; /* its id is unknown, but another step's event had its state */
     int64_t code, took_ns;
@@ -21,14 +21,14 @@ struct run_step_row {
     struct step_class class; /* derived from the id */
 };
 
-/* One a place: the newest of it. */
+/* The newest run of one enum run_place. */
 struct run_row {
     char *run, *verb, *from, *to, *operator_name, *host, *text, *reason, *sentence;
     enum act_state state;
     bool is_here;
     int64_t steps_all;
     struct since since;
-    int64_t received_mono_ns; /* of one that is here: when this process told its state last */
+    int64_t received_mono_ns; /* of its last report, also by this process */
     struct run_step_row *steps;
     uint32_t step_count, step_capacity;
     unsigned traits; /* enum run_trait; derived from the verb */
@@ -39,7 +39,7 @@ struct run_row {
     struct index by_role, by_stream;
 };
 
-/* None before the first word of the lock. */
+/* There is no row until the lock's state was first reported. */
 struct holder_row {
     enum lock_state state;
     char *operator_name, *host, *run, *text;

@@ -24,14 +24,14 @@ struct transfer_tables {
 struct gateway_row {
     uint32_t remote; /* region */
     bool is_up;      /* in the server's last complete reply */
-    bool is_listed;  /* in the reply that is being taken in */
+    bool is_listed;  /* in the reply that is being applied */
     int64_t rtt_ns, rtt_mono_ns;
     int64_t up_mono_ns; /* when it was connected */
     int64_t msgs, bytes, pending_bytes, mono_ns;
-    int64_t in_msgs, in_taken; /* of all inbounds together; of the reply that is being taken in */
-    int64_t in_mono_ns;        /* when in_msgs was counted; NEVER */
-    int64_t received_mono_ns;  /* when messages were last seen to have come in; NEVER */
-    int64_t received_span_ns;  /* they may have come so much earlier */
+    int64_t in_msgs, in_taken;       /* sum of all inbounds; the same for the reply being applied */
+    int64_t in_mono_ns;              /* when in_msgs was counted; NEVER */
+    int64_t received_mono_ns;        /* when messages were last seen to have come in; NEVER */
+    int64_t received_span_ns;        /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
     struct gateway_counters counted;
@@ -43,7 +43,7 @@ struct server_wiring {
     bool has_unknown_peers;             /* it is connected to a server of no configured region */
     uint32_t lists;                     /* complete replies, counted up to 2 */
     int64_t links_mono_ns;              /* of the last one */
-    int64_t links_taken, unknown_taken; /* of the reply that is being taken in */
+    int64_t links_taken, unknown_taken; /* of the reply that is being applied */
 };
 
 /* What a server's own configs say of streams that were fenced or promoted elsewhere. */
@@ -60,18 +60,18 @@ struct server_row {
     uint32_t region;
     bool has_jetstream, is_lameduck, has_shut_down;
     bool is_disabled;      /* it had JetStream and has shut it off */
-    int64_t last_mono_ns;  /* last answer by any way */
-    int64_t past_mono_ns;  /* last one that another farshore heard before us; NEVER */
-    int64_t reply_mono_ns; /* when the reply that comes in now was true; NEVER not known */
+    int64_t last_mono_ns;  /* last reply over any connection */
+    int64_t past_mono_ns;  /* last reply that another process handed over; NEVER */
+    int64_t reply_mono_ns; /* when the current reply was valid; NEVER unknown */
     int64_t own_mono_ns;   /* last answer over its own region's connection */
     int64_t bye_mono_ns;
     int64_t rtt_ns, rtt_mono_ns;
-    int64_t push_mono_ns; /* its last STATSZ of its own accord, which all servers hear; NEVER */
+    int64_t push_mono_ns; /* of its last unsolicited STATSZ, a broadcast; NEVER */
     int64_t stats_mono_ns, start_ns, connections, subscriptions, slow_consumers, cpu_milli_pct;
     int64_t mem_bytes;
     struct series clients;
     int64_t gateways_mono_ns; /* last complete GATEWAYZ reply */
-    int64_t gateways_taken;   /* outbounds of the reply that is being taken in */
+    int64_t gateways_taken;   /* outbounds in the reply that is being applied */
     int64_t inbounds_taken;
     struct gateway_row *gateways; /* outbound */
     uint32_t gateway_count, gateway_capacity;
@@ -80,7 +80,7 @@ struct server_row {
     int64_t leads_mono_ns; /* last one with at least all streams that it leads */
     int64_t leads_prev_mono_ns;
     int64_t meta_mono_ns; /* last view of the meta group */
-    char *meta_leader;    /* that it believes in */
+    char *meta_leader;    /* according to this server */
     struct moved_words moved,
         moved_taken;             /* of its last list of configs; of the one that comes in */
     int64_t moved_mono_ns;       /* of that list; NEVER */
@@ -113,7 +113,7 @@ struct peer_row {
     int64_t active_ns, lag;
 };
 
-/* What a server that names itself leader says of the meta group. */
+/* The meta group as reported by a server that claims to be its leader. */
 struct claim {
     uint32_t server; /* ROW_NONE: free */
     int64_t mono_ns, first_mono_ns;
@@ -122,9 +122,9 @@ struct claim {
     uint32_t peer_count, peer_capacity;
 };
 
-/* Peers that were taken in since the last EVT_META of the server that lists them. */
+/* The peers that a server has listed since its last EVT_META. */
 struct filling {
-    uint32_t server; /* ROW_NONE: nobody's */
+    uint32_t server; /* ROW_NONE: unused */
     struct peer_row *peers;
     uint32_t peer_count, peer_capacity;
 };
@@ -137,9 +137,9 @@ struct meta_state {
     struct since since;
     enum tri has_quorum;
     int64_t size, quorum, alive; /* of the last claim that was judged; size 0: never */
-    int64_t sized_mono_ns;       /* when a size was said first */
+    int64_t sized_mono_ns;       /* when a size was first reported */
     int64_t judged_mono_ns;
-    bool is_alive_counted; /* alive is our own count, without the word of a true leader */
+    bool is_alive_counted; /* alive is our own count, not a confirmed leader's */
     enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
 };
 
@@ -154,7 +154,7 @@ struct gateway_row *server_take_gateway(struct model *model, struct server_row *
 /* The row of a name, added when new; ROW_NONE when there is no room or no region. */
 uint32_t server_take(struct model *model, const char *name, const char *cluster);
 
-/* It was restarted in another cluster: the one that it left must not look alive because of it. */
+/* The server was restarted in another cluster, and must not make its old region look alive. */
 void server_move(struct model *model, uint32_t server, uint32_t region);
 
 /* Index a row that was read from a snapshot; a free one needs nothing. */

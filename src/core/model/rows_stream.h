@@ -28,10 +28,11 @@ struct account_table {
 
 /* Of a stream whose region was away and came back. */
 struct moved_end {
-    uint64_t seq;       /* its last message of before; 0 none, or it was not away */
+    uint64_t seq;       /* its last message before the outage; 0 none, or no outage */
     int64_t away_at_ns; /* UTC: in the middle of its silence; 0 none */
-    bool is_unsure;     /* writes came before its leader had told seq */
-    /* As a keeper told: the last message of before that is left, the first one behind it; 0 none. */
+    bool is_unsure;     /* writes arrived before its leader had reported seq */
+    /* From the fence watchdog: the last remaining message before the outage and the first after it;
+     * 0 none. */
     uint64_t before_seq, after_seq;
     int64_t before_ns, after_ns;
 };
@@ -53,36 +54,36 @@ struct stream_row {
     int64_t prev_mono_ns;   /* of the sample before; NEVER */
     uint64_t prev_seq;      /* last_seq of the sample before */
     bool is_from_leader;
-    bool is_past;             /* another farshore saw the numbers, we none since they were taken */
+    bool is_past;             /* the numbers were handed over, and we have no newer sample */
     bool drops_on_purge_only; /* retention is by limits, and no age is among them */
     bool drops_on_age;        /* or it may also expire */
-    uint32_t sample_server;   /* whose numbers they are; ROW_NONE: nobody's that is known */
-    int64_t past_mono_ns;     /* when those of the other farshore were taken */
+    uint32_t sample_server;   /* the source of the numbers; ROW_NONE unknown */
+    int64_t past_mono_ns;     /* when the handed-over numbers were sampled */
     int64_t msgs, bytes, last_ts_ns, deleted, consumers;
     uint64_t first_seq, last_seq;
     struct history history; /* of last_seq, kept for origins of mirrors */
     int64_t peak_per_s;     /* its highest rate of the last 60 s, worked out once a sample */
     enum origin_break origin_break; /* the last one that was seen */
-    uint8_t replicas;               /* 0 not told */
-    int64_t thrown_mono_ns;         /* when it fell back; NEVER */
-    uint64_t thrown_from_seq;       /* where it was before */
-    uint64_t replica_seq;           /* the highest that a replica beside its leader told lately */
+    uint8_t replicas;               /* 0 unknown */
+    int64_t thrown_mono_ns;         /* when it was rolled back; NEVER */
+    uint64_t thrown_from_seq;       /* its sequence before the rollback */
+    uint64_t replica_seq;           /* the highest that a follower reported recently */
     int64_t replica_mono_ns;        /* when; NEVER */
-    int64_t applying_mono_ns;       /* since when its leader has less than that; NEVER */
-    uint64_t thrown_seq;            /* its sequence after it fell back */
+    int64_t applying_mono_ns;       /* since when its leader is below replica_seq; NEVER */
+    uint64_t thrown_seq;            /* its sequence after the rollback */
     char *raw_config;               /* of origins, and of mirrors while they are few */
     char *raw_before;               /* the same before a fence; NULL: not fenced, or not seen */
     char *successor;                /* the mirror that was promoted in its place; NULL none */
-    uint64_t successor_seq;         /* where that one ended when it was a mirror last */
+    uint64_t successor_seq;         /* the successor's last sequence as a mirror */
     int64_t successor_at_ns;        /* UTC: when we saw that; 0 unknown */
     struct moved_end end;           /* where it ended when its region went away */
-    int64_t config_mono_ns;         /* when a server last told it; NEVER */
+    int64_t config_mono_ns;         /* when a server last reported the config; NEVER */
     char *sources;                  /* names that it sources, joined by blanks; NULL none */
     int64_t bare_mono_ns;   /* since when nothing copies this stream of the primary; NEVER */
     uint64_t subjects_hash; /* that all its servers say; 0 not known. See subject_drift.h */
     uint8_t subjects_reports;
-    bool is_copied;   /* a mirror or a sourcing stream of the standby takes from it */
-    bool is_restored; /* from a snapshot, and not opened: nobody writes to it */
+    bool is_copied;   /* a mirror or a sourcing stream in the standby copies it */
+    bool is_restored; /* from a snapshot, and not yet open for writes */
     bool wants_probe; /* is or was an origin, or was promoted: view_subjects.h */
     enum subject_lack subject_lack;
     char *subject; /* that a write probe uses; NULL while none is known */
@@ -122,17 +123,17 @@ struct mirror_row {
     uint32_t origin;  /* stream row; a placeholder when never seen */
     uint32_t sibling; /* next mirror of the same origin, or ROW_NONE */
     char *external, *error;
-    int64_t report_mono_ns; /* of the leader's words; NEVER */
+    int64_t report_mono_ns; /* of the leader's last report; NEVER */
     int64_t lag, active_ns;
-    int64_t contact_mono_ns;      /* when it last heard its origin; NEVER */
+    int64_t contact_mono_ns;      /* its last contact with the origin; NEVER */
     int64_t gap_end_mono_ns;      /* when the origin was sampled again after a silence; NEVER */
     struct monitor_limits limits; /* of its stream's metadata */
-    bool is_partial;              /* its filter passes over messages of the origin */
+    bool is_partial;              /* its filter skips messages of the origin */
     bool renames;                 /* it stores some of them under other subjects */
     enum mirror_state state;
     struct since since;
-    uint64_t thrown_held_seq; /* its own when its origin fell back behind it; 0 never */
-    uint64_t held_seq;        /* its own when it last said that it is a mirror */
+    uint64_t thrown_held_seq; /* its sequence when the origin was rolled back below it; 0 never */
+    uint64_t held_seq;        /* its sequence when it was last reported as a mirror */
     int64_t lags[STEPS];      /* highest of each step; -1 unknown */
     int64_t lag_step;
     bool is_gone;
@@ -141,9 +142,9 @@ struct mirror_row {
     uint8_t counted_from, counted_to;
 };
 
-/* When mirrors in one region last heard their origins in another. */
+/* The last contact of one region's mirrors with their origins in another region. */
 struct contact {
-    int64_t report_mono_ns;  /* when they last said so; NEVER */
+    int64_t report_mono_ns;  /* of their last report; NEVER */
     int64_t contact_mono_ns; /* NEVER */
 };
 
@@ -163,11 +164,11 @@ struct split_row {
     uint32_t stream;
     uint32_t count;
     uint64_t old_hash; /* what all said before; 0 not known */
-    bool is_said;      /* in the log */
+    bool is_said;      /* already logged */
     struct split_entry entries[SPLIT_SERVERS];
 };
 
-/* A durable consumer of an origin. Rows lie close together: the last one fills a hole. */
+/* A durable consumer of an origin. The table is dense: the last row replaces a removed one. */
 struct consumer_row {
     char *name;
     uint32_t stream;
@@ -175,7 +176,7 @@ struct consumer_row {
     bool is_from_leader;
     bool has_clients; /* its stream is fenced, and pull requests wait or a subscriber is bound */
     bool is_stranded; /* that is an alarm: the report is recent, and no run explains the fence */
-    uint8_t lists;    /* of its stream's leader since one named it, that one too */
+    uint8_t lists;    /* lists from its stream's leader, counting from the last that had it */
     int64_t created_ns, unacked, pending;
     int64_t mono_ns; /* of the numbers */
     uint64_t ack_seq, delivered_seq;
@@ -219,7 +220,7 @@ bool consumer_adopt(struct model *model, uint32_t consumer);
 /* Does a raw config have parking subjects alone? */
 bool config_is_parked(const char *raw);
 
-/* A stream's config as it was at that time; raw NULL: it was not told. */
+/* Cache a stream's config as of mono_ns. raw is NULL if the report had none. */
 void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns);
 void config_forget(struct model *model, struct stream_row *row);
 

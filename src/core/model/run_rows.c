@@ -55,7 +55,7 @@ bool run_has_stream(const struct run_row *run, const char *stream)
     return index_find(&run->by_stream, hash_key(&key), match_stream, &key) != ROW_NONE;
 }
 
-/* Of steps with the same key the first is found, in whichever order they were reported. */
+/* Among steps with one key, the index keeps the lowest, whatever the order of the reports. */
 static void add_key(struct model *model, struct index *index, index_match *match,
                     const struct step_key *key, uint32_t step)
 {

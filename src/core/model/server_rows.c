@@ -91,7 +91,7 @@ uint32_t server_take(struct model *model, const char *name, const char *cluster)
         return found;
     }
     if (model_is_api_endpoint(name) == model_has_system_account(model)) {
-        return ROW_NONE; /* handed over by a process that watches in the other way */
+        return ROW_NONE; /* handed over by a process in the other monitoring mode */
     }
     uint32_t region = model_region(model, cluster);
     if (region == ROW_NONE) {
@@ -113,7 +113,7 @@ uint32_t server_take(struct model *model, const char *name, const char *cluster)
     uint32_t next_free = has_free ? row->next_free : ROW_NONE;
     memset(row, 0, sizeof(*row));
     row->region = ROW_NONE;
-    row->next_free = next_free; /* as it was, should it not be taken */
+    row->next_free = next_free; /* keep the free list intact if this fails */
     model_set_text(model, &row->name, name);
     if (row->name == NULL) {
         return ROW_NONE;
@@ -189,7 +189,7 @@ struct gateway_row *server_take_gateway(struct model *model, struct server_row *
 
 /* ---- versions ---- */
 
-static bool counts(const struct server_row *row, uint32_t skip)
+static bool is_counted(const struct server_row *row, uint32_t skip)
 {
     return row->name != NULL && row->region != skip && row->has_jetstream &&
            row->state == SERVER_UP;
@@ -206,7 +206,7 @@ static struct tally tally_versions(const struct model *model, uint32_t skip,
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         struct version version;
-        if (!counts(row, skip)) {
+        if (!is_counted(row, skip)) {
             continue;
         }
         if (!version_parse(row->version, &version)) {

@@ -1,8 +1,8 @@
 /*
  * wiring.c - how the regions are joined, and which JetStream each one belongs to.
  *
- * Rules: until a server reports that it has no gateway, the regions are taken for a super-cluster.
- *        Recordings from before EVT_WIRING therefore fold as they always did.
+ * Rules: a super-cluster is assumed until a server reports that it has no gateway, so recordings
+ *        from before EVT_WIRING replay unchanged.
  * See:   core/sources/source_wiring.c; tests/unit/core/query/test_topology.c
  */
 #include "wiring.h"

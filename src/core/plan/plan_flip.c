@@ -1,15 +1,16 @@
 /*
- * plan_flip.c - steps that lead the users to a region: its configured targets into each DNS record.
+ * plan_flip.c - steps that point each DNS record to its configured targets in a region.
  *
- * Why:   clients find their region by name. Nobody may be sent where no stream takes the writes, and no
- *        record may become what the configuration does not know.
- * How:   a step a provider, or a record where it changes one at a time. Its body has each record as it was
- *        read and as it is to be; the driver writes only over what was read. What that driver needs beside is
- *        the value `details`: the hash covers names, values and TTLs, and the run whose earlier
- *        state is restored. That state is the value `restores`.
- * Rules: a record that leads there already is left alone; one that was not told, is empty or has no target
- *        is its own lack, for guards to judge.
- * See:   actions/step_flip.c; guard_dns.c; docs/OPERATIONS.md "The DNS flip"; tests/unit/core/plan/test_plan_flip.c
+ * Why:   clients find their region by name. They must not be sent where no stream accepts writes,
+ *        and a record must not get a value that the configuration lacks.
+ * How:   one step for each provider, or for each record if the provider has no atomic batch. The
+ *        body has each record as read and as desired; the driver overwrites only what was read. The
+ *        value `details` has the driver's other data, and `restores` the earlier state to restore.
+ *        The hash covers names, values, TTLs and the run whose state is restored.
+ * Rules: a record that already points there is left alone. One that is unread, empty or without a
+ *        target gets a `lack`, which the guards evaluate.
+ * See:   actions/step_flip.c; guard_dns.c; docs/OPERATIONS.md "The DNS flip";
+ *        tests/unit/core/plan/test_plan_flip.c
  */
 #include <string.h>
 
@@ -25,7 +26,7 @@
 const char *plan_dns_points_to(const struct plan *plan)
 {
     return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from
-                                                   : plan->to; /* home is where it comes from */
+                                                   : plan->to; /* a failback returns to `from` */
 }
 
 bool plan_is_only_dns(const struct plan *plan)
@@ -44,7 +45,7 @@ bool lead_is_host(const char *url, const char *name)
     size_t length = strlen(name);
     length -= length > 0 && name[length - 1] == '.' ? 1 : 0;
     return host != NULL && length > 0 && strncmp(host + 3, name, length) == 0 &&
-           strchr(":/?#", host[3 + length]) != NULL; /* or its end */
+           strchr(":/?#", host[3 + length]) != NULL; /* also matches the final NUL */
 }
 
 static bool is_same_name(const char *name, const char *typed)
@@ -54,8 +55,8 @@ static bool is_same_name(const char *name, const char *typed)
            (name[length] == '\0' || strcmp(name + length, ".") == 0);
 }
 
-/* Of a flip's names, each is one record of every type. */
-static bool is_asked(const struct plan_request *request, const struct plan_record *record)
+/* A name that is given to flip selects its records of every type. */
+static bool is_selected(const struct plan_request *request, const struct plan_record *record)
 {
     bool is_named = !verb_has(request->verb, VERB_ONLY_DNS) || request->stream_count == 0;
     for (size_t i = 0; i < request->stream_count && !is_named; i++) {
@@ -91,7 +92,7 @@ static const char *keep_set(struct plan *plan, const char *const *values, size_t
     return plan_keep_end(plan, &text);
 }
 
-/* The one is never made of the other: an alias has neither TTL nor values of its own. */
+/* An alias cannot become a plain record, or the reverse: it has no TTL or values of its own. */
 static const char *lack_of_kind(struct plan *plan, const struct plan_record *record,
                                 const struct plan_target *target)
 {
@@ -105,8 +106,8 @@ static const char *lack_of_kind(struct plan *plan, const struct plan_record *rec
                 ": change the record by hand first");
 }
 
-static void take_doubt(struct plan *plan, const struct plan_record *record,
-                       const struct plan_target *target, struct plan_lead *lead)
+static void take_health_note(struct plan *plan, const struct plan_record *record,
+                             const struct plan_target *target, struct plan_lead *lead)
 {
     const struct plan_doubt *doubt =
         record->doubts != NULL && target != NULL ? &record->doubts[target - record->targets] : NULL;
@@ -116,7 +117,7 @@ static void take_doubt(struct plan *plan, const struct plan_record *record,
     }
 }
 
-/* What the provider would refuse behind a move of all streams is said before it. */
+/* Report now what the provider would otherwise refuse after all streams have moved. */
 static const char *lack_of(struct plan *plan, const struct plan_record *record,
                            const struct plan_lead *lead, const struct plan_target *target)
 {
@@ -169,16 +170,16 @@ static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
     lead->is_compared = record->is_compared;
     lead->is_alias = record->value_count > 0 && alias_is(record->values[0]);
     lead->lack = lack_of(plan, record, lead, target);
-    take_doubt(plan, record, target, lead);
+    take_health_note(plan, record, target, lead);
     lead->is_there = lead->lack == NULL && text_equal(lead->before, lead->after);
 }
 
-static bool is_moving(const struct plan_lead *lead)
+static bool will_change(const struct plan_lead *lead)
 {
     return lead->lack == NULL && !lead->is_there;
 }
 
-static bool is_of(const struct plan_lead *lead, const struct plan_record *record)
+static bool is_same_record(const struct plan_lead *lead, const struct plan_record *record)
 {
     return strcmp(lead->name, record->name) == 0 && strcmp(lead->type, record->type) == 0 &&
            strcmp(lead->provider, record->provider) == 0;
@@ -187,24 +188,24 @@ static bool is_of(const struct plan_lead *lead, const struct plan_record *record
 static const struct plan_lead *find_lead(const struct plan *plan, const struct plan_record *record)
 {
     for (uint32_t i = 0; i < plan->lead_count; i++) {
-        if (is_of(&plan->leads[i], record)) {
+        if (is_same_record(&plan->leads[i], record)) {
             return &plan->leads[i];
         }
     }
     return NULL;
 }
 
-/* A switch leads all of its records at once: they go there together, or none of them does. */
-static void judge_switch(struct plan_ctx *ctx, struct plan_lead *lead)
+/* A health check switches all of its records at once, so the plan must move all of them or none. */
+static void check_switch(struct plan_ctx *ctx, struct plan_lead *lead)
 {
     const struct plan_facts *facts = ctx->facts;
     struct plan *plan = ctx->plan;
     const char *id = plan_find_record(facts, lead)->switch_id;
-    for (size_t i = 0; id != NULL && is_moving(lead) && i < facts->record_count; i++) {
+    for (size_t i = 0; id != NULL && will_change(lead) && i < facts->record_count; i++) {
         const struct plan_record *other = &facts->records[i];
         const struct plan_lead *along =
             text_equal(other->switch_id, id) ? find_lead(plan, other) : lead;
-        if (along == NULL || !is_moving(along)) {
+        if (along == NULL || !will_change(along)) {
             lead->lack =
                 JOIN(plan, "its health check ", id, " also switches ", other->name, " ",
                      other->type, ", which this plan does not point to ", plan_dns_points_to(plan));
@@ -216,7 +217,7 @@ static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
 {
     struct plan *plan = ctx->plan;
     const struct plan_restore *restore = find_restore(plan, plan_find_record(ctx->facts, lead));
-    if (restore == NULL || !is_moving(lead) || restore->text[0] == '\0') {
+    if (restore == NULL || !will_change(lead) || restore->text[0] == '\0') {
         return;
     }
     lead->restore_text = plan_keep(plan, restore->text);
@@ -227,12 +228,12 @@ static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
     }
 }
 
-/* The same holds for the routing controls of a provider, and all of its records. */
-static void judge_controls(struct plan_ctx *ctx, struct plan_lead *lead)
+/* A provider's routing controls also move all of its records at once. */
+static void check_controls(struct plan_ctx *ctx, struct plan_lead *lead)
 {
     struct plan *plan = ctx->plan;
     bool has_controls = text_equal(lead->how, HOW_ROUTING_CONTROL);
-    for (size_t i = 0; has_controls && is_moving(lead) && i < ctx->facts->record_count; i++) {
+    for (size_t i = 0; has_controls && will_change(lead) && i < ctx->facts->record_count; i++) {
         const struct plan_record *other = &ctx->facts->records[i];
         if (strcmp(other->provider, lead->provider) == 0 && find_lead(plan, other) == NULL) {
             lead->lack = JOIN(plan, "its routing controls also move ", other->name, " ",
@@ -246,24 +247,24 @@ void plan_take_leads(struct plan_ctx *ctx)
     const struct plan_facts *facts = ctx->facts;
     const struct plan_request *request = ctx->request;
     struct plan *plan = ctx->plan;
-    /* Where a part of the streams moves alone, their users stay with the others. */
+    /* If only some streams move, DNS stays with the others. */
     bool is_partial = !verb_has(plan->verb, VERB_ONLY_DNS) && request->stream_count > 0;
     if (!verb_has(plan->verb, VERB_CHANGES_DNS) || request->is_without_dns || is_partial) {
         return;
     }
     for (size_t i = 0; i < facts->record_count; i++) {
-        if (is_asked(request, &facts->records[i])) {
+        if (is_selected(request, &facts->records[i])) {
             add_lead(ctx, &facts->records[i]);
         }
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
-        judge_switch(ctx, &plan->leads[i]);
-        judge_controls(ctx, &plan->leads[i]);
+        check_switch(ctx, &plan->leads[i]);
+        check_controls(ctx, &plan->leads[i]);
         take_restore(ctx, &plan->leads[i]);
     }
 }
 
-/* ---- those who take the writes ---- */
+/* ---- the streams that accept writes ---- */
 
 static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum writer_state state)
 {
@@ -286,7 +287,7 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
         .config_age_ns = -1};
     stream->mirror = stream->successor = stream->origin;
     stream->subjects = row->subject != NULL ? JOIN(plan, "[", plan_quote(plan, row->subject), "]")
-                                            : "[]"; /* none can be asked: a guard says so */
+                                            : "[]"; /* cannot be probed; a guard reports that */
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -313,7 +314,7 @@ void plan_take_writers(struct plan_ctx *ctx)
 
 /* ---- steps ---- */
 
-/* What the lead restores; NULL nothing. */
+/* The earlier state that the record's change restores; NULL none. */
 static const struct plan_restore *restore_of(const struct plan_ctx *ctx,
                                              const struct plan_lead *lead)
 {
@@ -322,15 +323,15 @@ static const struct plan_restore *restore_of(const struct plan_ctx *ctx,
 }
 
 static void put_record(const struct plan_ctx *ctx, struct json_out *out,
-                       const struct plan_lead *lead, bool is_back)
+                       const struct plan_lead *lead, bool is_undo)
 {
     json_open(out, NULL, '{');
     json_text(out, "name", lead->name);
     json_text(out, "type", lead->type);
     json_int(out, "ttl_s", lead->ttl_s);
-    json_raw(out, "before", is_back ? lead->after : lead->before);
-    json_raw(out, "after", is_back ? lead->before : lead->after);
-    const struct plan_restore *restore = is_back ? NULL : restore_of(ctx, lead);
+    json_raw(out, "before", is_undo ? lead->after : lead->before);
+    json_raw(out, "after", is_undo ? lead->before : lead->after);
+    const struct plan_restore *restore = is_undo ? NULL : restore_of(ctx, lead);
     if (restore != NULL) {
         json_int(out, "after_ttl_s", restore->ttl_s);
         json_text(out, "restore", restore->run);
@@ -352,7 +353,7 @@ const struct plan_record *plan_find_record(const struct plan_facts *facts,
 {
     static const struct plan_record none;
     for (size_t i = 0; i < facts->record_count; i++) {
-        if (is_of(lead, &facts->records[i])) {
+        if (is_same_record(lead, &facts->records[i])) {
             return &facts->records[i];
         }
     }
@@ -370,8 +371,8 @@ static bool is_restoring(const struct plan_ctx *ctx, size_t first)
     return false;
 }
 
-/* The template of its request; is_back: of the one that takes it back. */
-static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
+/* The template of the step's request, or with is_undo of the request that undoes it. */
+static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_undo)
 {
     struct plan *plan = ctx->plan;
     struct strbuf text;
@@ -380,15 +381,15 @@ static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
     json_text(&out, "provider", plan->leads[first].provider);
     json_open(&out, "records", '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
-            put_record(ctx, &out, &plan->leads[i], is_back);
+        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
+            put_record(ctx, &out, &plan->leads[i], is_undo);
         }
     }
     json_close(&out, ']');
-    if (!is_back) {
+    if (!is_undo) {
         json_raw(&out, "details", "{details}");
     }
-    if (!is_back && is_restoring(ctx, first)) {
+    if (!is_undo && is_restoring(ctx, first)) {
         json_raw(&out, "restores", "{restores}");
     }
     json_close(&out, '}');
@@ -403,7 +404,7 @@ static const char *print_details(struct plan_ctx *ctx, size_t first)
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
+        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
             const char *detail = plan_find_record(ctx->facts, &plan->leads[i])->detail;
             json_raw(&out, NULL, detail != NULL ? detail : "null");
         }
@@ -420,7 +421,7 @@ static const char *print_restores(struct plan_ctx *ctx, size_t first)
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
+        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
             const struct plan_restore *restore = restore_of(ctx, &plan->leads[i]);
             json_open(&out, NULL, '{');
             if (restore != NULL) {
@@ -441,7 +442,7 @@ static const char *name_records(struct plan_ctx *ctx, size_t first)
     char more[NUMBER_TEXT_BYTES];
     int64_t count = 0;
     for (size_t i = first; i < plan->lead_count; i++) {
-        count += is_moving(&plan->leads[i]) && is_together(ctx, first, i) ? 1 : 0;
+        count += will_change(&plan->leads[i]) && is_together(ctx, first, i) ? 1 : 0;
     }
     number_print_i64(more, count - 1);
     return JOIN(plan, plan->leads[first].name, " ", plan->leads[first].type,
@@ -495,11 +496,11 @@ void plan_add_cutover(struct plan_ctx *ctx)
     plan_add_kube_steps(ctx, STEP_BESIDE_STREAMS);
     plan_part_custom.add(ctx, CUSTOM_BEFORE_DNS);
     for (size_t i = 0; i < plan->lead_count; i++) {
-        size_t first = 0; /* of those that go along with it */
-        while (first < i && !(is_moving(&plan->leads[first]) && is_together(ctx, first, i))) {
+        size_t first = 0; /* the first record of the same step */
+        while (first < i && !(will_change(&plan->leads[first]) && is_together(ctx, first, i))) {
             first++;
         }
-        if (is_moving(&plan->leads[i]) && first == i) {
+        if (will_change(&plan->leads[i]) && first == i) {
             add_flip(ctx, i);
         }
     }
@@ -576,7 +577,8 @@ void plan_take_virtual(struct plan_ctx *ctx)
     }
 }
 
-/* Without records it still states the loss and probes the streams, for those who move clients otherwise. */
+/* Without records the plan still shows the loss and probes the streams, for clients that move by
+ * other means. */
 void plan_add_virtual(struct plan_ctx *ctx)
 {
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);

@@ -1,7 +1,7 @@
 /*
- * plan_lack.c - why no step can be planned for a stream, in words; a guard stops the plan for it.
+ * plan_lack.c - the reasons why a stream cannot be planned; a guard then stops the plan.
  *
- * See: plan_streams.c; tests/unit/core/plan/test_plan.c
+ * See:   plan_streams.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
 
@@ -127,9 +127,9 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     }
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);
-        bool is_moving = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);
-        lack = is_moving ? plan_lack_of_move(stream, raws) : lack;
-        return is_moving && lack == NULL ? plan_lack_of_consumers(ctx, stream) : lack;
+        bool is_live_move = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);
+        lack = is_live_move ? plan_lack_of_move(stream, raws) : lack;
+        return is_live_move && lack == NULL ? plan_lack_of_consumers(ctx, stream) : lack;
     }
     return NULL;
 }

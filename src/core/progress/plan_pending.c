@@ -1,7 +1,7 @@
 /*
- * plan_pending.c - what a plan lacks that time alone will bring.
+ * plan_pending.c - the facts that a plan is still waiting for.
  *
- * See: include/farshore/core/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
+ * See:   include/farshore/core/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
  */
 #include "farshore/core/plan_pending.h"
 

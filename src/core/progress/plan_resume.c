@@ -1,10 +1,10 @@
 /*
- * plan_resume.c - the streams of an interrupted run, as its own steps tell them.
+ * plan_resume.c - recover the streams of an interrupted run from its steps.
  *
- * Why:   in the middle of a restore the mirror is gone, and a plan that is made anew knows nothing of
- *        it. Its guards are judged all the same: who has the subjects, is the old region still away?
- * How:   what the model tells of a stream counts; what it does not, the steps' requests do. The journal
- *        has no list of streams: those that its steps name are the run's, and no others are judged.
+ * Why:   during a restore the mirror is gone, so a new plan omits the stream. The guards must still
+ *        check who owns its subjects, and whether the old region is still down.
+ * How:   the model's facts come first, and the steps' requests supply the rest. The journal has no
+ *        list of streams, so only those that its steps name are checked.
  * See:   plan.h; tests/unit/core/plan/test_plan_resume.c
  */
 #include <string.h>
@@ -33,16 +33,17 @@ static const char *find_origin(const struct plan_step *step)
     return is_named ? name + account + 1 : name;
 }
 
-/* heir: what takes its place. On its way home a fenced origin does: then it stands the other way round. */
+/* Find or add the stream. In a failback the successor is the fenced origin, so the names are
+ * swapped. */
 static struct plan_stream *find_stream(struct plan *plan, const struct plan_step *step,
                                        const char *origin)
 {
     const char *account = step->account, *successor = step->stream;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
-        bool is_turned =
+        bool is_swapped =
             text_equal(stream->mirror, origin) && text_equal(stream->origin, successor);
-        if ((is_turned || strcmp(stream->origin, origin) == 0) &&
+        if ((is_swapped || strcmp(stream->origin, origin) == 0) &&
             strcmp(stream->account, account) == 0) {
             return stream;
         }
@@ -71,8 +72,8 @@ static bool is_named(const struct plan_stream *stream, const struct plan_step *s
     return at < count;
 }
 
-/* Streams that the run was never about, and what is lost of them. */
-static void leave_others(struct plan *plan, const struct plan_step *steps, size_t count)
+/* Remove the streams that are not part of the run, and their loss. */
+static void drop_other_streams(struct plan *plan, const struct plan_step *steps, size_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -98,7 +99,7 @@ static void leave_others(struct plan *plan, const struct plan_step *steps, size_
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count)
 {
     bool is_any = plan->stream_count > 0;
-    leave_others(plan, steps, count);
+    drop_other_streams(plan, steps, count);
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
         is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM);
@@ -109,7 +110,8 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
             continue;
         }
         if (strcmp(stream->origin, origin) == 0) {
-            stream->name = plan_keep(plan, strchr(step->id, '.') + 1); /* as it was waived */
+            /* the name that waivers use */
+            stream->name = plan_keep(plan, strchr(step->id, '.') + 1);
             stream->successor = plan_keep(plan, step->stream);
             stream->mirror = stream->mirror != NULL ? stream->mirror : stream->successor;
         }

@@ -140,7 +140,7 @@ static bool has_consumers(const struct model *model, uint32_t region)
     return true;
 }
 
-/* A connection that is still being made may yet reach a region that everybody else has lost. */
+/* A pending connection may still reach a region that all other witnesses have lost. */
 static bool has_replies(const struct agreement *agreement, const struct model *model,
                         enum agreement_use use)
 {

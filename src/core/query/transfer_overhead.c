@@ -29,7 +29,7 @@
 #define TLS_RECORD_BYTES 16384
 
 /* What no server reports is assumed. */
-#define WILDCARD_BYTES 8 /* of the text that a wildcard stands for */
+#define WILDCARD_BYTES 8 /* of the text that a wildcard matches */
 #define UNKNOWN_SUBJECT_BYTES 16
 #define OTHER_SUBJECTS_BYTES 32 /* subject and reply: 15 to 30 for Raft, 50 to 80 for requests */
 

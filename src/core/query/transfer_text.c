@@ -26,7 +26,7 @@ void transfer_print_amount(char out[TRANSFER_TEXT_BYTES], int64_t micros, int de
     int64_t unit = power_of_ten(decimals);
     int64_t steps = wide_add(wide_count(micros), step / 2) / step;
     size_t length = number_print_i64(out, steps / unit);
-    if (decimals > 0) { /* the leading 1 keeps the zeros, and gives way to the point */
+    if (decimals > 0) { /* the leading 1 keeps the zeros; the point overwrites it */
         number_print_i64(out + length, unit + steps % unit);
         out[length] = '.';
     }

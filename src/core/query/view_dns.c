@@ -1,7 +1,7 @@
 /*
- * view_dns.c - DNS records and their answers, as screens and status ask for them.
+ * view_dns.c - DNS records and their answers, for screens and status.
  *
- * See: include/farshore/core/view_dns.h; judge_dns.c
+ * See:   include/farshore/core/view_dns.h; judge_dns.c
  */
 #include "farshore/core/view_dns.h"
 
@@ -94,15 +94,15 @@ static const char *remark_of(const struct dns_row *record, const struct dns_look
                : "proxied or flattened CNAME: only the provider's API can show the target";
 }
 
-/* One thing: what the provider has beside what it serves; else the first that is not well. */
-static void say_what_else(const struct model *model, const struct dns_row *record,
-                          const struct dns_look *look, struct dns_record_view *out)
+/* Note one problem: an API that disagrees with DNS, or else the first failing server. */
+static void write_note(const struct model *model, const struct dns_row *record,
+                       const struct dns_look *look, struct dns_record_view *out)
 {
     const struct dns_answer_row *worst = NULL;
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
-        bool is_well = dns_trust(model, row) == TRUST_OK || !dns_is_relevant(record, row);
-        worst = worst == NULL && !is_well && row->mono_ns != NEVER ? row : worst;
+        bool is_healthy = dns_trust(model, row) == TRUST_OK || !dns_is_relevant(record, row);
+        worst = worst == NULL && !is_healthy && row->mono_ns != NEVER ? row : worst;
     }
     for (uint32_t i = 0; i < record->answer_count && !is_disguised(record, look); i++) {
         const struct dns_answer_row *row = &record->answers[i];
@@ -170,7 +170,7 @@ void view_dns_record(const struct model *model, uint32_t index, struct dns_recor
         .is_proxied = look.is_proxied,
         .is_declared_private = record->is_private,
     };
-    say_what_else(model, record, &look, out);
+    write_note(model, record, &look, out);
 }
 
 /* ---- answers ---- */
@@ -185,8 +185,8 @@ uint32_t view_dns_answers(const struct model *model, uint32_t index)
     return count;
 }
 
-/* Rows lie in the order they came; a screen wants the zone's servers first. */
-static const struct dns_answer_row *in_order(const struct dns_row *record, uint32_t answer)
+/* Rows are stored in order of arrival; screens list the authoritative servers first. */
+static const struct dns_answer_row *answer_by_role(const struct dns_row *record, uint32_t answer)
 {
     for (enum dns_role role = DNS_ROLE_AUTH; role <= DNS_ROLE_HTTP; role++) {
         for (uint32_t i = 0; i < record->answer_count; i++) {
@@ -219,7 +219,7 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
                      struct dns_answer_view *out)
 {
     const struct dns_row *record = &model->dns[index];
-    const struct dns_answer_row *row = in_order(record, answer);
+    const struct dns_answer_row *row = answer_by_role(record, answer);
     bool is_cache = row->role == DNS_ROLE_RESOLVER;
     bool is_reported = row->values != NULL;
     int64_t age_ns = is_reported ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
@@ -245,7 +245,7 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
     }
 }
 
-/* ---- all of them ---- */
+/* ---- totals ---- */
 
 static void add_record(struct dns_total_view *out, const struct dns_record_view *record,
                        bool is_first)

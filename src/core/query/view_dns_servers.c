@@ -41,9 +41,9 @@ static const struct dns_answer_row *answer_of(const struct dns_row *record, cons
     return NULL;
 }
 
-/* Addresses that nobody here knows say nothing of an alias. */
-static bool is_riddle(const struct dns_row *record, const struct dns_answer_row *row,
-                      const char *wanted)
+/* Unknown addresses neither confirm nor contradict an alias. */
+static bool is_inconclusive(const struct dns_row *record, const struct dns_answer_row *row,
+                            const char *wanted)
 {
     return wanted != NULL && strstr(wanted, ALIAS_WORD) != NULL &&
            dns_place(record, row->values) == ROW_NONE;
@@ -60,7 +60,7 @@ static bool is_right(const struct dns_row *record, const struct dns_answer_row *
                                : text_equal(row->values, wanted->values);
 }
 
-/* By all of its answers; `first` is the first record that it was asked for. */
+/* Count a server by all of its answers. `first` is the first record that it is queried for. */
 static void count_server(const struct model *model, const struct dns_wanted *wanted, size_t count,
                          uint32_t first, const char *server, struct dns_servers_view *out)
 {
@@ -76,7 +76,7 @@ static void count_server(const struct model *model, const struct dns_wanted *wan
         const struct dns_wanted *one = wanted != NULL ? find_wanted(wanted, count, record) : NULL;
         if (one != NULL && text_equal(row->values, DNS_FLATTENED)) {
             out->has_flattened = true;
-        } else if (!is_riddle(record, row, one != NULL ? one->values : record->values)) {
+        } else if (!is_inconclusive(record, row, one != NULL ? one->values : record->values)) {
             is_reported = true;
             is_lacking = is_lacking || !is_right(record, row, one);
         }

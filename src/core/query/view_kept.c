@@ -1,7 +1,7 @@
 /*
- * view_kept.c - configs of origins and pushes of servers, for whoever plans a failover.
+ * view_kept.c - cached configs and consumers for planning a failover, and the recorder's state.
  *
- * See: include/farshore/core/view_kept.h; the observer: view_observer.c
+ * See:   include/farshore/core/view_kept.h; the observer: view_observer.c
  */
 #include "farshore/core/view_kept.h"
 

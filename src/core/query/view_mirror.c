@@ -1,7 +1,7 @@
 /*
- * view_mirror.c - mirrors as people ask about them: lag, contact, holes and limits.
+ * view_mirror.c - a mirror's lag, contact, holes and limits.
  *
- * See: loss.c for what a promotion would lose
+ * See:   loss.c for what a promotion would lose
  */
 #include "farshore/core/view_mirror.h"
 
@@ -60,7 +60,7 @@ static void view_lag(const struct model *model, const struct mirror_row *row,
                                is_live && origin->is_from_leader);
 }
 
-/* A full disk is in no answer: the mirror only stops, or all of its server's JetStream does. */
+/* No reply reports a full disk: the mirror just stalls, or its server disables JetStream. */
 static const char *hint_of(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -133,22 +133,22 @@ void view_mirror(const struct model *model, size_t index, struct mirror_view *ou
     loss_of_mirror(model, row, &writes, &out->loss);
 }
 
-/* Is it told that it copies nothing, or is it not known whether it does? */
+/* True if the mirror copies nothing, or its state is unknown. */
 static bool is_idle(enum mirror_state state)
 {
     return state == MIRROR_UNKNOWN || state == MIRROR_STALLED || state == MIRROR_ASLEEP;
 }
 
-static bool is_beyond(const struct value *value, int64_t limit, bool is_limit_in)
+static bool is_beyond(const struct value *value, int64_t limit, bool is_inclusive)
 {
     return value->trust != TRUST_UNKNOWN &&
-           (is_limit_in ? value->number >= limit : value->number > limit);
+           (is_inclusive ? value->number >= limit : value->number > limit);
 }
 
 enum mirror_limit view_mirror_limit(const struct mirror_view *mirror, int64_t lag_warn_ns)
 {
     if (is_idle(mirror->state)) {
-        return LIMIT_STATE; /* a mirror that copies nothing is not well, however little it lacks */
+        return LIMIT_STATE; /* unhealthy, however small its lag */
     }
     if (mirror->origin_break == ORIGIN_THROWN_BACK || mirror->origin_break == ORIGIN_RECREATED) {
         return LIMIT_BREAK;
@@ -168,7 +168,7 @@ enum mirror_limit view_mirror_limit(const struct mirror_view *mirror, int64_t la
     if (mirror->state == MIRROR_BEHIND && mirror->is_lag_at_least && mirror->lag_limit_msgs <= 0) {
         return LIMIT_UNDETERMINED;
     }
-    /* A lag that cannot be told any more counts by how long it has not heard of its origin. */
+    /* If the lag is no longer known, use the time since the last contact with the origin. */
     bool is_reported = mirror->state == MIRROR_CAUGHT_UP || mirror->state == MIRROR_BEHIND;
     bool is_silent = !is_reported && is_beyond(&mirror->contact_ns, lag_warn_ns, false);
     return is_silent && mirror->seen_limit_ns <= 0 ? LIMIT_TIME : LIMIT_KEPT;

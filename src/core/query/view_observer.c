@@ -1,10 +1,10 @@
 /*
- * view_observer.c - who keeps the state in the standby, and when it wrote last.
+ * view_observer.c - the observer that saves state in the standby, and when it last wrote.
  *
- * Why:   a console that starts in an outage is only as good as the observer before it; that one is
- *        missing must be seen on a calm day.
- * How:   its own words where they could be read. Else, and for a wallboard always, the bucket's
- *        stream: when something was last written into it, the servers tell everybody who may view.
+ * Why:   a console that starts during an outage depends on the observer, so a missing one must be
+ *        noticed beforehand.
+ * How:   from its heartbeat, if readable. Otherwise, and always on a wallboard, from the last write
+ *        to the bucket's stream, which read-only credentials can see.
  * See:   include/farshore/core/view_kept.h; docs/SETUP.md "The observer"
  */
 #include <string.h>
@@ -89,7 +89,7 @@ void view_observer(const struct model *model, struct observer_view *out)
     const struct stream_row *bucket = bucket_of(model);
     int64_t age_ns = row->mono_ns != NEVER ? wide_count(model->mono_ns - row->mono_ns) : -1;
     struct run_view run;
-    /* Runs write to the bucket too: where it was read and names no observer, that was the writer. */
+    /* Runs write to the bucket too. If the bucket names no observer, the writer was a run. */
     bool is_by_run = row->is_asked && row->host == NULL &&
                      (view_run(model, RUN_HERE, &run) || view_run(model, RUN_ELSEWHERE, &run));
     /* An observer writes several keys, and a rehearsal one. */

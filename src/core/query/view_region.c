@@ -1,8 +1,8 @@
 /*
- * view_region.c - sessions, regions, servers and links as people ask about them.
+ * view_region.c - views of the session, regions, servers and links.
  *
- * Rules: ages and rates are worked out here, on read; a value's trust follows from its age and from
- *        whether its server still answers.
+ * Rules: ages and rates are computed on read. A value's trust depends on its age, and on whether
+ *        its server still responds.
  */
 #include <string.h>
 
@@ -193,7 +193,7 @@ static void sum_outbounds(const struct model *model, const struct link_row *link
     uint32_t rtt_count = 0;
     int64_t rtt_mono_ns = NEVER;
     int64_t mono_ns = NEVER;
-    int64_t rates[2] = {0}, pendings[2] = {0}; /* of those that answer; of all, as last told */
+    int64_t rates[2] = {0}, pendings[2] = {0}; /* of responding servers; of all, as last reported */
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->region != link->from) {
@@ -240,7 +240,7 @@ void view_link(const struct model *model, size_t index, struct link_view *out)
     for (size_t i = 0; i < STEPS; i++) {
         out->history[i] = link->bar[i];
         if (link->bar[i] == ' ') {
-            out->history[i] = '?'; /* before it was known, or while we stood still */
+            out->history[i] = '?'; /* before the first sample, or during our own stall */
         }
     }
 }

@@ -1,9 +1,9 @@
 /*
- * view_return.c - a region whose streams moved is to return: what its servers need, and what they show.
+ * view_return.c - the return of a failed-over region: what its servers need, and what they report.
  *
- * How:   moved.c counts what each server says of its streams; here it is held against what is safe.
- * Rules: unknown is never shown: a server shows the fence once it listed its streams and none of them
- *        has its old subjects.
+ * How:   moved.c counts each server's streams, and this file decides whether that is safe.
+ * Rules: a server counts as fenced only after it has listed its streams, and none has its old
+ *        subjects.
  * See:   include/farshore/core/view_return.h; tests/unit/core/advice/test_return.c
  */
 #include "farshore/core/view_return.h"
@@ -17,7 +17,7 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_run.h"
 
-#define STUCK_NS (20 * NS_PER_S) /* in which a server that hears the meta group takes the fence */
+#define STUCK_NS (20 * NS_PER_S) /* time for a server in the meta group to apply the fence */
 
 static const char *const moment_words[] = {
     [RETURN_AS_ALWAYS] = "AS ALWAYS", [RETURN_READY] = "READY", [RETURN_UNDER_WAY] = "UNDER WAY",
@@ -68,7 +68,7 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
     return false;
 }
 
-/* By the config that was kept of it; 0 unknown. */
+/* From the cached config; 0 unknown. */
 static uint32_t replicas_of(const struct stream_row *row)
 {
     int64_t count = row->replicas;
@@ -78,12 +78,9 @@ static uint32_t replicas_of(const struct stream_row *row)
     return count > 0 && count < UINT8_MAX ? (uint32_t)count : 0;
 }
 
-/*
- * Who took a stream's place; ROW_NONE nobody that is known. An observer tells up to half a minute
- * later: until then a silent region's streams have moved when another one has their subjects, for no
- * two of an account can.
- */
-static uint32_t heir_of(const struct model *model, const struct stream_row *row)
+/* The stream that replaced this one; ROW_NONE unknown. An observer reports it up to 30 s late.
+ * Until then, match by subject, since two streams of an account cannot share one. */
+static uint32_t successor_of(const struct model *model, const struct stream_row *row)
 {
     if (row->successor != NULL) {
         return model_find_stream(model, row->account, row->successor);
@@ -113,7 +110,7 @@ static bool has_moved(const struct model *model, const struct stream_row *row, u
 {
     bool may_have =
         row->mirror == ROW_NONE && !is_mirrored(model, row) && !judge_answers(model, home);
-    return row->successor != NULL || (may_have && heir_of(model, row) != ROW_NONE);
+    return row->successor != NULL || (may_have && successor_of(model, row) != ROW_NONE);
 }
 
 bool view_return_stream(const struct model *model, size_t region, size_t *at,
@@ -153,10 +150,11 @@ static enum return_moment moment_of(const struct return_view *view)
                                                                        : RETURN_LATE;
 }
 
-static const char *heir_region_of(const struct model *model, const struct return_stream *stream)
+static const char *successor_region_of(const struct model *model,
+                                       const struct return_stream *stream)
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->stream);
-    uint32_t successor = stream->is_deleted ? origin : heir_of(model, &model->streams[origin]);
+    uint32_t successor = stream->is_deleted ? origin : successor_of(model, &model->streams[origin]);
     uint32_t region = successor != ROW_NONE ? model->streams[successor].region : ROW_NONE;
     return region != ROW_NONE ? model->regions[region].name : NULL;
 }
@@ -169,8 +167,8 @@ static void count_streams(const struct model *model, size_t region, struct retur
         bool is_everywhere = stream.replicas == 0 || stream.replicas >= out->servers;
         out->everywhere += is_everywhere && !stream.is_deleted ? 1 : 0;
         out->deleted += stream.is_deleted ? 1 : 0;
-        out->successor_region =
-            out->successor_region != NULL ? out->successor_region : heir_region_of(model, &stream);
+        out->successor_region = out->successor_region != NULL ? out->successor_region
+                                                              : successor_region_of(model, &stream);
         if (stream.replicas == 1) {
             out->single = out->singles++ == 0 ? stream.stream : out->single;
         }
@@ -196,7 +194,7 @@ void view_return(const struct model *model, size_t region, struct return_view *o
     }
     count_streams(model, region, out);
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
-        /* One that holds none of them is done once it hears the meta group. */
+        /* A server without any of those streams is done once it is current with the meta group. */
         bool has_learnt =
             server.fenced > 0 || (out->everywhere == 0 && server.is_current == TRI_YES);
         out->shown += server.is_reported && server.open == 0 && has_learnt ? 1 : 0;

@@ -1,7 +1,7 @@
 /*
- * view_run.c - who changes the servers, how far it is, and that in one line.
+ * view_run.c - the current runs, their progress, and a one-line summary.
  *
- * See: include/farshore/core/view_run.h; source_runs.c
+ * See:   include/farshore/core/view_run.h; source_runs.c
  */
 #include "farshore/core/view_run.h"
 
@@ -35,7 +35,7 @@ static int64_t age_of(const struct model *model, int64_t mono_ns)
     return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
 }
 
-/* "20261123T031244Z-failover-9f3a": when it began. 0: that is no run's id. */
+/* The start time in an id such as "20261123T031244Z-failover-9f3a"; 0 if the id is invalid. */
 static int64_t begun_at(const char *run)
 {
     static const char form[] = "dddd-dd-ddTdd:dd:ddZ"; /* d: the next character of the id */
@@ -173,7 +173,7 @@ static void add_age(struct acting_view *out, const char *before, int64_t age_ns)
     add(out, " ago");
 }
 
-static void say_run(struct acting_view *out, const struct run_view *run)
+static void put_summary(struct acting_view *out, const struct run_view *run)
 {
     add(out, run->operator_name);
     add(out, " on ");
@@ -215,7 +215,7 @@ static void say_run(struct acting_view *out, const struct run_view *run)
     }
 }
 
-static void say_brief(struct acting_view *out, const struct run_view *run)
+static void put_brief(struct acting_view *out, const struct run_view *run)
 {
     line_set(out->brief, sizeof(out->brief), run->operator_name != NULL ? run->operator_name : "?");
     line_add(out->brief, sizeof(out->brief), ": ");
@@ -241,17 +241,15 @@ static bool is_open(const struct run_view *run)
            run->contact_ns < RUN_OPEN_NS;
 }
 
-/* Who began later took the lock, which a run without a word has lost: it never goes on as it was. */
-static bool is_past(const struct run_view *run, const struct run_view *other)
+/* A later run has taken the lock from a run that went silent, so that run cannot continue. */
+static bool is_superseded(const struct run_view *run, const struct run_view *other)
 {
     return run->is_lost && other->run != NULL && other->state != ACT_REFUSED &&
            strcmp(run->run, other->run) < 0;
 }
 
-/*
- * A run that was killed is heard of until its end, and its journal here ends earlier: only what was heard
- * after this process had read that nobody writes it any more tells that somebody went on with it.
- */
+/* A killed run's remote reports can be newer than its local journal. Only a report from after this
+ * process found the journal abandoned shows that another process has resumed the run. */
 void view_runs(const struct model *model, struct run_view runs[RUN_PLACES])
 {
     struct run_view *here = &runs[RUN_HERE];
@@ -265,7 +263,7 @@ void view_runs(const struct model *model, struct run_view runs[RUN_PLACES])
         there->run = NULL;
     } else if (is_same) {
         here->run = NULL;
-    } else if (there->run != NULL && is_past(there, here)) {
+    } else if (there->run != NULL && is_superseded(there, here)) {
         there->run = NULL;
     }
 }
@@ -319,8 +317,8 @@ bool view_approval(const struct model *model, struct approval_view *out)
     return false;
 }
 
-/* Who has the lock, where no run is known of it. */
-static void say_holder(struct acting_view *out, const struct holder_view *holder)
+/* Describe the lock's holder when its run is unknown. */
+static void put_holder(struct acting_view *out, const struct holder_view *holder)
 {
     out->is_acting = holder->beat_ns <= RUN_LOST_NS;
     out->severity = out->is_acting ? SEV_INFO : SEV_WARN;
@@ -341,14 +339,14 @@ void view_acting(const struct model *model, struct acting_view *out)
 {
     struct run_view runs[RUN_PLACES];
     struct holder_view holder;
-    const struct run_view *said = NULL;
+    const struct run_view *shown = NULL;
     *out = (struct acting_view){.severity = SEV_OK};
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
-        /* Who acts stands before what stopped, and ours before another's. */
+        /* Prefer a running run to a stopped one, and ours to another process's. */
         if (is_open(&runs[place]) &&
-            (said == NULL || (said->state == ACT_STOPPED && runs[place].state == ACT_RUNNING))) {
-            said = &runs[place];
+            (shown == NULL || (shown->state == ACT_STOPPED && runs[place].state == ACT_RUNNING))) {
+            shown = &runs[place];
         }
     }
     view_holder(model, &holder);
@@ -356,18 +354,18 @@ void view_acting(const struct model *model, struct acting_view *out)
     bool is_held =
         (is_reported && holder.beat_ns <= RUN_LOST_NS) || /* a silent one has lost it */
         (holder.state == LOCK_SILENT && holder.run != NULL && holder.beat_ns < RUN_OPEN_NS);
-    if (is_held && (said == NULL || ((said->state == ACT_STOPPED || said->is_lost) &&
-                                     !text_equal(said->run, holder.run)))) {
-        say_holder(out, &holder);
-    } else if (said != NULL) {
-        out->is_here = said == &runs[RUN_HERE];
-        out->is_acting = said->state == ACT_RUNNING && !said->is_lost; /* else advice is wanted */
+    if (is_held && (shown == NULL || ((shown->state == ACT_STOPPED || shown->is_lost) &&
+                                      !text_equal(shown->run, holder.run)))) {
+        put_holder(out, &holder);
+    } else if (shown != NULL) {
+        out->is_here = shown == &runs[RUN_HERE];
+        out->is_acting = shown->state == ACT_RUNNING && !shown->is_lost; /* else advice is wanted */
         struct run_step_view step;
         out->needs_approval =
-            find_approval(model, out->is_here ? RUN_HERE : RUN_ELSEWHERE, said, &step);
+            find_approval(model, out->is_here ? RUN_HERE : RUN_ELSEWHERE, shown, &step);
         out->severity =
-            out->is_acting && !said->is_overdue && !out->needs_approval ? SEV_INFO : SEV_WARN;
-        say_run(out, said);
-        say_brief(out, said);
+            out->is_acting && !shown->is_overdue && !out->needs_approval ? SEV_INFO : SEV_WARN;
+        put_summary(out, shown);
+        put_brief(out, shown);
     }
 }

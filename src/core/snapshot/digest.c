@@ -1,9 +1,10 @@
 /*
  * digest.c - one hash over the whole state.
  *
- * Why:   live and replay must reach the same state; two digests say so without comparing screens.
- * How:   walks the tables of all sources: every number and text that a snapshot holds goes in.
- * Rules: the same on every machine; pointers, capacities and where a ring stands do not count.
+ * Why:   live and replay must reach the same state, and digests check that without comparing
+ *        screens.
+ * How:   walk the tables of all sources, and hash every number and string that a snapshot holds.
+ * Rules: the same on every machine; pointers, capacities and ring positions do not count.
  */
 #include <string.h>
 

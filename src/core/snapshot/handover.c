@@ -1,11 +1,10 @@
 /*
- * handover.c - what a model knows, as events for another process.
+ * handover.c - export a model's state as events for another process.
  *
- * Why:   whoever starts in the middle of an outage has seen nothing of what died.
- * How:   one walk a table; each event is made on the stack and given to the sink.
- * Rules: only what cannot be asked any more when it is needed: streams that are no mirrors,
- *        the consumers of origins, servers and verdicts. What lives tells of itself.
- * See:   source_handover.c takes them in; tests/unit/core/snapshot/test_handover.c
+ * Why:   a process that starts during an outage has never seen the dead region.
+ * Rules: export only what cannot be queried when it is needed: streams other than mirrors, the
+ *        consumers of origins, servers and verdicts.
+ * See:   source_handover.c applies them; tests/unit/core/snapshot/test_handover.c
  */
 #include "farshore/core/handover.h"
 
@@ -25,33 +24,33 @@
 #include "handover_sourcing.h"
 
 #define BARE_NS NS_PER_MINUTE
-#define AHEAD_NS NS_PER_S /* of another clock, before ages by it mean nothing */
+#define AHEAD_NS NS_PER_S /* tolerated clock skew */
 #define SAMPLE_BYTES 44   /* two numbers, their sign and a mark */
 
-static void put(const struct model *model, const struct event_sink *out, struct event *event)
+static void emit(const struct model *model, const struct event_sink *out, struct event *event)
 {
     event->at_ns = model->at_ns;
-    out->put(out->context, event);
+    out->emit(out->context, event);
 }
 
-/* -1 where nothing was. */
+/* -1 for NEVER. */
 static int64_t age_of(const struct model *model, int64_t mono_ns)
 {
     return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
 }
 
-static void tell_regions(const struct model *model, const struct event_sink *out)
+static void emit_regions(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         struct event event = {.type = EVT_PAST};
         view_past(model, i, &event.u.past);
         if (event.u.past.verdict != VERDICT_UNKNOWN) {
-            put(model, out, &event);
+            emit(model, out, &event);
         }
     }
 }
 
-/* Newest first; times before that of the stream's numbers. */
+/* Newest first, with times in ms before the stream's last sample. */
 static void print_samples(const struct stream_row *row, char out[HAND_OVER_SAMPLES * SAMPLE_BYTES])
 {
     const struct history *history = &row->history;
@@ -80,10 +79,8 @@ static const char *key_of(const struct model *model, const struct stream_row *ro
     return key != row->account ? key : NULL;
 }
 
-/*
- * Configs and histories are kept for origins alone, also for one that was handed on and whose
- * mirrors this model has not heard yet: only when nothing has copied it for a while it is none.
- */
+/* Only origins keep a config and a history. A handed-over origin whose mirrors are not yet known
+ * counts as one until nothing has copied it for BARE_NS. */
 static bool is_origin(const struct model *model, const struct stream_row *row)
 {
     bool is_kept = row->raw_config != NULL || row->history.count > 0;
@@ -103,7 +100,7 @@ static bool is_handed_on(const struct model *model, const struct stream_row *row
                     : row->first_mirror != ROW_NONE || row->successor != NULL;
 }
 
-static void tell_streams(const struct model *model, const struct event_sink *out)
+static void emit_streams(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
@@ -147,11 +144,11 @@ static void tell_streams(const struct model *model, const struct event_sink *out
             event.u.past_stream.moved_from = row->moved_from;
             event.u.past_stream.moved_at_ns = row->moved_at_ns;
         }
-        put(model, out, &event);
+        emit(model, out, &event);
     }
 }
 
-static void tell_consumers(const struct model *model, const struct event_sink *out)
+static void emit_consumers(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->consumer_count; i++) {
         const struct consumer_row *row = &model->consumers[i];
@@ -177,16 +174,16 @@ static void tell_consumers(const struct model *model, const struct event_sink *o
                                              .redelivered = row->redelivered,
                                              .has_redelivered = row->has_redelivered,
                                              .raw = row->raw}};
-        put(model, out, &event);
+        emit(model, out, &event);
     }
 }
 
-static void tell_servers(const struct model *model, const struct event_sink *out)
+static void emit_servers(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->server_order_count; i++) {
         const struct server_row *row = &model->servers[model->server_order[i]];
         if (row->id == NULL) {
-            continue; /* named by others, never heard */
+            continue; /* named by its peers, but it never replied */
         }
         bool has_responded = row->last_mono_ns != NEVER;
         int64_t contact_ns = has_responded ? row->last_mono_ns : row->past_mono_ns;
@@ -202,7 +199,7 @@ static void tell_servers(const struct model *model, const struct event_sink *out
                                                 .push_age_ns = age_of(model, row->push_mono_ns),
                                                 .raw = row->raw_stats,
                                                 .lacks_consumers = row->consumers_mono_ns == 0}};
-        put(model, out, &event);
+        emit(model, out, &event);
     }
 }
 
@@ -211,17 +208,17 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
 {
     switch (part) {
     case HAND_OVER_REGIONS:
-        tell_regions(model, out);
+        emit_regions(model, out);
         return;
     case HAND_OVER_STREAMS:
-        tell_streams(model, out);
+        emit_streams(model, out);
         hand_over_sources(model, out);
         return;
     case HAND_OVER_CONSUMERS:
-        tell_consumers(model, out);
+        emit_consumers(model, out);
         return;
     case HAND_OVER_SERVERS:
-        tell_servers(model, out);
+        emit_servers(model, out);
         return;
     case HAND_OVER_WORKLOADS:
         hand_over_workloads(model, out);
@@ -231,7 +228,7 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
     }
 }
 
-/* Which types are handed on, and what ages they carry; offset 0 is none. */
+/* The types that are handed over, and the offsets of their ages; 0 is none. */
 #define AGE(type, member) offsetof(struct event, u.type.member)
 static const struct {
     enum event_type type;

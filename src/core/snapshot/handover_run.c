@@ -1,27 +1,28 @@
 /*
- * handover_run.c - the run that this process makes, as events for the others.
+ * handover_run.c - export this process's run as events for other processes.
  *
- * Why:   two people must not act at once, and whoever starts in the middle of it must see that one does.
- * How:   a long plan does not fit into a value of the bucket. The steps around the first open one, and
- *        other open ones, are sent in full; of the rest only the states, with the step before them.
- * See:   include/farshore/core/handover.h; source_runs.c takes them in
+ * Why:   two people must not act at once, so a process that starts during a run must see it.
+ * How:   a long plan does not fit into one value of the bucket. Open steps, and those around the
+ *        first open one, are sent in full. The others send only their states, with the preceding
+ *        step.
+ * See:   include/farshore/core/handover.h; source_runs.c applies them
  */
 #include "core/model/model_impl.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/view_run.h"
 
-#define STEPS_BEFORE 100 /* of the present one: together less than a value of the bucket holds */
-#define STEPS_BEHIND 100
+#define STEPS_BEFORE 100 /* around the current step; together they fit into one value */
+#define STEPS_AFTER 100
 #define OPEN_STEPS 100 /* outside those two ranges */
 #define NEXT_STATES 500
 
-static void put(const struct model *model, const struct event_sink *out, struct event *event)
+static void emit(const struct model *model, const struct event_sink *out, struct event *event)
 {
     event->at_ns = model_at_ns(model);
-    out->put(out->context, event);
+    out->emit(out->context, event);
 }
 
-static void tell_step(const struct model *model, const char *run, uint32_t index,
+static void emit_step(const struct model *model, const char *run, uint32_t index,
                       const char *next_states, const struct event_sink *out)
 {
     struct run_step_view step;
@@ -37,10 +38,10 @@ static void tell_step(const struct model *model, const char *run, uint32_t index
                                      .age_ns = step.for_ns,
                                      .text = step.text,
                                      .next_states = next_states[0] != '\0' ? next_states : NULL}};
-    put(model, out, &event);
+    emit(model, out, &event);
 }
 
-static void tell_steps(const struct model *model, const struct run_view *run,
+static void emit_steps(const struct model *model, const struct run_view *run,
                        const struct event_sink *out)
 {
     const struct run_step_row *steps = run_at(model, true)->steps;
@@ -52,14 +53,14 @@ static void tell_steps(const struct model *model, const struct run_view *run,
         for (; i < run->known && i - first <= NEXT_STATES; i++) {
             enum act_step_state state = run_step_state(&steps[i]);
             bool is_open = state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED;
-            if ((i + STEPS_BEFORE >= at && i < at + STEPS_BEHIND) ||
+            if ((i + STEPS_BEFORE >= at && i < at + STEPS_AFTER) ||
                 (is_open && open++ < OPEN_STEPS)) {
                 break;
             }
             next[i - first - 1] = STEP_LETTERS[state];
         }
         next[i - first - 1] = '\0';
-        tell_step(model, run->run, first, next, out);
+        emit_step(model, run->run, first, next, out);
     }
 }
 
@@ -69,7 +70,7 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
     if (!view_run(model, RUN_HERE, &run)) {
         return;
     }
-    run_switch_route(run.verb, &run.from, &run.to); /* others take the plan's own words */
+    run_switch_route(run.verb, &run.from, &run.to); /* events carry the plan's from and to */
     struct event event = {.type = EVT_RUN,
                           .u.run = {.run = run.run,
                                     .verb = run.verb,
@@ -83,6 +84,6 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .text = run.text,
                                     .reason = run.reason,
                                     .sentence = run.sentence}};
-    put(model, out, &event);
-    tell_steps(model, &run, out);
+    emit(model, out, &event);
+    emit_steps(model, &run, out);
 }

@@ -1,11 +1,11 @@
 /*
- * snapshot_read.c - JSON lines to a model.
+ * snapshot_read.c - read JSON lines into a model.
  *
- * Why:   recordings come from outside: a line can say anything.
- * How:   each line appends one row of its table, field by field; what follows from the row (its
- *        place in an index) is made at once, what refers to other rows is looked at in the end.
- * Rules: numbers of rows are below their table's count, times within what sums of times can hold,
- *        words and small numbers within theirs; chains of rows end.
+ * Why:   recordings are untrusted input.
+ * How:   each line appends one row to its table, which is indexed at once. References to other rows
+ *        are checked at the end.
+ * Rules: row numbers are below their table's count, sums of times cannot overflow, enums and small
+ *        numbers are in range, and chains of rows end.
  * See:   farshore/core/snapshot.h; tests/fuzz/fuzz_core_model.c
  */
 #include "farshore/core/snapshot.h"
@@ -17,7 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
 
-/* A time is kept within what sums of times can hold. */
+/* Times are clamped so that their sums cannot overflow. */
 static bool take_signed(const struct json_reader *in, enum json_token token,
                         const struct state_field *field, char *at)
 {
@@ -210,13 +210,13 @@ static const struct state_field *find_field(const struct json_reader *in,
     return NULL;
 }
 
-/* Which table and row a line is of; they stand before its fields. */
-struct place {
+/* The table and row that a line describes. */
+struct row_address {
     char table[32];
     uint64_t row, parent;
 };
 
-static bool find_place(const char *line, size_t length, struct place *out)
+static bool read_address(const char *line, size_t length, struct row_address *out)
 {
     struct json_reader in;
     memset(out, 0, sizeof(*out));
@@ -247,19 +247,19 @@ static const struct state_table *table_of(const char *name)
     return table;
 }
 
-/* The row to fill: one more, or one of those that are always there. */
+/* The row to fill: a new one, or an existing one of a fixed table. */
 static enum fs_status open_row(struct model *model, const struct state_table *table,
-                               const struct place *place, char **row, struct err *err)
+                               const struct row_address *row_address, char **row, struct err *err)
 {
-    if (place->parent >= state_parents(model, table)) {
+    if (row_address->parent >= state_parents(model, table)) {
         return err_set(err, ST_INVALID, "snapshot table %s: no such parent row", table->name);
     }
-    uint32_t parent = (uint32_t)place->parent;
+    uint32_t parent = (uint32_t)row_address->parent;
     if (!state_grows(table)) {
-        if (place->row >= state_count(model, table, parent)) {
+        if (row_address->row >= state_count(model, table, parent)) {
             return err_set(err, ST_INVALID, "snapshot table %s: no such row", table->name);
         }
-        *row = state_row(model, table, parent, (uint32_t)place->row);
+        *row = state_row(model, table, parent, (uint32_t)row_address->row);
         state_clear_row(model, table, *row); /* what the line leaves out is 0 */
         return ST_OK;
     }
@@ -291,21 +291,21 @@ static enum fs_status fill_row(struct model *model, const struct state_table *ta
 enum fs_status snapshot_read_line(struct model *model, const char *line, size_t length,
                                   struct err *err)
 {
-    struct place place;
+    struct row_address row_address;
     char *row = NULL;
-    if (!find_place(line, length, &place)) {
+    if (!read_address(line, length, &row_address)) {
         return err_set(err, ST_INVALID, "a snapshot line is not a JSON object");
     }
-    const struct state_table *table = table_of(place.table);
+    const struct state_table *table = table_of(row_address.table);
     if (table == NULL) {
         return ST_OK;
     }
-    enum fs_status status = open_row(model, table, &place, &row, err);
+    enum fs_status status = open_row(model, table, &row_address, &row, err);
     if (status != ST_OK || row == NULL) {
         return status;
     }
     status = fill_row(model, table, line, length, row, err);
-    /* Also of a row that is refused: its texts must have one owner. */
+    /* Adopt a rejected row too, so that its strings have exactly one owner. */
     bool is_adopted = table->adopt == NULL || table->adopt(model, state_count(model, table, 0) - 1);
     if (status == ST_OK && !is_adopted) {
         status = err_set(err, ST_INVALID, "snapshot table %s: a row is unnamed or duplicated",
@@ -333,7 +333,7 @@ static bool are_references_good(void *context, const struct state_table *table, 
     return true;
 }
 
-/* What the fold can never break is checked once here, so that no other file doubts a row number. */
+/* Check the invariants that events preserve, so that no other file has to validate a row number. */
 static bool is_consistent(struct model *model)
 {
     for (uint32_t id = 0; sources_table(id) != NULL; id++) {

@@ -1,14 +1,13 @@
 /*
- * forget.c - what was deleted on the servers leaves the tables, and its rows are used again.
+ * forget.c - remove what was deleted on the servers from the tables, and reuse its rows.
  *
- * Why:   names come and go for months; a table that only grows ends by counting what it cannot
- *        show.
- * How:   once an interval each stream is compared with what all servers of its region listed. One
- *        that none lists is gone; a mirror is shown so for FORGET_MIRROR_NS, then its row is free.
+ * Why:   names come and go for months, so a table that only grows would overflow.
+ * How:   once an interval, each stream is compared with the lists of all servers in its region. If
+ *        none lists it, it is gone. A mirror is shown as gone for FORGET_MIRROR_NS, and then freed.
  * Rules: nothing is concluded while a server of the region is silent. A mirror whose origin is
- *        silent too stays, however long: it was the copy. In lists of leaders a stream without a
- *        leader looks the same as a deleted one: it takes three rounds, and the text says both. A
- *        server is forgotten when it left for good, never because it crashed.
+ *        silent stays indefinitely, because it was the only copy. In leaders-only lists, a
+ *        leaderless stream looks deleted: that takes three rounds, and the message names both
+ *        causes. A server is forgotten when it was removed, never because it crashed.
  * See:   tests/unit/core/sources/test_model_forget.c
  */
 #include "forget.h"
@@ -34,7 +33,7 @@ struct listed {
     int64_t all_ns, led_ns;
 };
 
-/* Two lists each, as a stream may be made while one is written. */
+/* Require two lists from each server, because a stream may be created while one is written. */
 static struct listed listed_since(const struct model *model, uint32_t region)
 {
     struct listed since = {.all_ns = INT64_MAX, .led_ns = INT64_MAX};
@@ -102,13 +101,13 @@ void forget_unmirrored(struct model *model, uint32_t origin)
 {
     struct stream_row *row = &model->streams[origin];
     if (row->first_mirror != ROW_NONE || row->successor != NULL) {
-        return; /* its heir needs what is known of it */
+        return; /* its mirror or successor needs this data */
     }
     history_destroy(&row->history, model->alloc);
     config_forget(model, row);
     consumers_forget_stream(model, origin);
     if (row->seen_mono_ns == NEVER && row->mirror == ROW_NONE) {
-        free_stream(model, origin); /* a name in a mirror's config, no more */
+        free_stream(model, origin); /* it was only a name in a mirror's config */
     }
 }
 
@@ -139,7 +138,7 @@ void forget_mirror(struct model *model, uint32_t mirror)
 
 /* ---- streams ---- */
 
-/* Is the origin there to be mirrored again, or gone itself? Else the mirror was the copy. */
+/* True if the origin is alive or deleted. Otherwise the mirror may have been the only copy. */
 static bool is_origin_settled(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *origin = &model->streams[row->origin];
@@ -152,13 +151,13 @@ static bool is_origin_settled(const struct model *model, const struct mirror_row
     }
     for (uint32_t i = 0; i < model->region_count; i++) {
         if (!judge_answers(model, i)) {
-            return false; /* it may be there */
+            return false; /* the origin may be in that region */
         }
     }
     return true;
 }
 
-static void say_gone(struct model *model, uint32_t stream, const char *why)
+static void log_gone(struct model *model, uint32_t stream, const char *why)
 {
     const struct stream_row *row = &model->streams[stream];
     if (row->mirror != ROW_NONE) {
@@ -187,7 +186,7 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
             return;
         }
         row->gone_mono_ns = model->mono_ns;
-        say_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT);
+        log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT);
     }
     int64_t shown_ns = row->mirror != ROW_NONE ? FORGET_MIRROR_NS : FORGET_NS;
     if (row->first_mirror != ROW_NONE || model_age(model, row->gone_mono_ns) < shown_ns ||
@@ -251,10 +250,8 @@ static void forget_server(struct model *model, uint32_t at)
     model->free_server = server;
 }
 
-/*
- * It was taken out of the meta group, by somebody who meant it. A server that is still a peer, or
- * that has no JetStream, may be missed by somebody: it stays.
- */
+/* True if the server was removed from the meta group. One that is still a peer, or has no
+ * JetStream, may be expected back, and stays. */
 static bool has_left(const struct model *model, uint32_t server)
 {
     const struct server_row *row = &model->servers[server];

@@ -1,5 +1,5 @@
 /*
- * forget.h - rows that are let go when what they stand for is gone.
+ * forget.h - free the rows of streams, mirrors and servers that are gone.
  */
 #ifndef FARSHORE_CORE_FORGET_H
 #define FARSHORE_CORE_FORGET_H
@@ -20,7 +20,7 @@ void forget_mirror(struct model *model, uint32_t mirror);
 /* Take a mirror out of its origin's list. */
 void forget_origin_of(struct model *model, uint32_t mirror);
 
-/* Let an origin's past go when nothing mirrors it any more, and its row when it was never seen. */
+/* If nothing mirrors an origin any more, drop its history, and its row too if it was never seen. */
 void forget_unmirrored(struct model *model, uint32_t origin);
 
 #endif

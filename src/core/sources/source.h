@@ -72,7 +72,7 @@ extern const struct state_table region_table, server_table, stream_table, mirror
 #define U64(key, member) FIELD(key, member, .kind = FIELD_U64)
 #define ENUM(key, member, table) FIELD(key, member, .kind = FIELD_ENUM, .names = &(table))
 
-/* Numbers that move all the time, in steps that are as fine as they mean anything. */
+/* Noisy numbers, which are rounded to the given step. */
 #define MOVES(key, member, of_unit, of_step)                                                       \
     FIELD(key, member, .kind = FIELD_I64, .unit = (of_unit), .step = (of_step))
 #define CLOCK(key, member, of_unit, of_step)                                                       \
@@ -132,7 +132,7 @@ extern const struct state_table region_table, server_table, stream_table, mirror
     .capacity_at = offsetof(owner, capacity)
 #define LIMIT(member) .most_at = offsetof(struct model, member)
 
-/* ---- what sources ask of each other ---- */
+/* ---- calls between sources ---- */
 
 /* source_session.c: note that this process was paused since the last tick, if it was. */
 void session_find_stall(struct model *model);

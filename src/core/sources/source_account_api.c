@@ -1,10 +1,10 @@
 /*
  * source_account_api.c - what an account sees of the meta group and of the routes between regions.
  *
- * Only the meta leader responds to STREAM.NAMES, so a response stands for a quorum. Servers also
+ * Only the meta leader responds to STREAM.NAMES, so a response implies a quorum. Servers also
  * report "no leader" during an election, so the quorum counts as lost only when that lasts.
  *
- * See: core/health/witness_streams.c; tests/unit/core/health/test_account_api.c
+ * See:   core/health/witness_streams.c; tests/unit/core/health/test_account_api.c
  */
 #include "core/health/witness_impl.h"
 #include "core/util/wide.h"
@@ -27,7 +27,7 @@ static enum tri quorum_of(const struct model *model, const struct account_api_ro
                : TRI_UNKNOWN;
 }
 
-static void judge_quorum(struct model *model)
+static void evaluate_quorum(struct model *model)
 {
     if (model_has_system_account(model)) {
         return;
@@ -81,7 +81,7 @@ static void apply_account_api(struct model *model, const struct event *any)
         CHANGE(model, SEV_WARN, event->problem);
     }
     model_set_text(model, &row->problem, event->problem);
-    judge_quorum(model);
+    evaluate_quorum(model);
 }
 
 static struct reach_row *take_reach(struct model *model, uint32_t region, uint32_t via)
@@ -208,6 +208,6 @@ static bool check(const struct model *model)
 const struct source source_account_api = {
     EVENTS(events),
     TABLES(&state_table, &reach_table),
-    .tick = judge_quorum,
+    .tick = evaluate_quorum,
     .check = check,
 };

@@ -1,12 +1,11 @@
 /*
- * source_consumers.c - durable consumers of origins: their configs and where they stand.
+ * source_consumers.c - the configs and positions of the origins' durable consumers.
  *
- * Why:   a consumer dies with its stream's region; the promoted stream needs it again at the right
- *        sequence, and by then nobody can be asked.
- * How:   what the stream's leader leaves out of two lists in a row was deleted. A consumer with
- *        fewer replicas than its stream is kept until every server of the region has left it out.
- * Rules: an ack floor is never higher than the truth: the consumer's leader speaks, and a follower,
- *        which lags behind, only while no leader has for three rounds.
+ * Why:   a consumer dies with its region, and must then be recreated at the right sequence.
+ * How:   a consumer that the stream's leader omits from two lists in a row was deleted. One with
+ *        fewer replicas than its stream is kept until every server of the region has omitted it.
+ * Rules: the ack floor must never be too high. It comes from the consumer's leader, or from a
+ *        lagging follower after three rounds without a leader's report.
  * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 
@@ -17,7 +16,7 @@
 #include "stream_identity.h"
 
 #define LISTS_MOST 3             /* the one that named it, and two that did not */
-#define ROUND_NS (10 * NS_PER_S) /* configs are asked for so often, or less */
+#define ROUND_NS (10 * NS_PER_S) /* the shortest polling interval of configs */
 
 static bool is_accepted(const struct model *model, const struct consumer_row *row,
                         const struct evt_consumer *event, int64_t at_ns)
@@ -126,7 +125,7 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
         }
         row->lists++;
         if (row->lists >= LISTS_MOST) {
-            consumer_forget(model, i); /* the last row fills the hole: it was looked at */
+            consumer_forget(model, i); /* the last row, already visited, moves here */
         }
     }
 }
