@@ -30,7 +30,7 @@
 static void emit(const struct model *model, const struct event_sink *out, struct event *event)
 {
     event->at_ns = model->at_ns;
-    out->emit(out->context, event);
+    out->put(out->context, event);
 }
 
 /* -1 for NEVER. */

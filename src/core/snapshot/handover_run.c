@@ -19,7 +19,7 @@
 static void emit(const struct model *model, const struct event_sink *out, struct event *event)
 {
     event->at_ns = model_at_ns(model);
-    out->emit(out->context, event);
+    out->put(out->context, event);
 }
 
 static void emit_step(const struct model *model, const char *run, uint32_t index,

@@ -1,11 +1,12 @@
 /*
- * source_dns.c - DNS records of the configuration, who is asked for them, and what they answer.
+ * source_dns.c - the configured DNS records, the servers that are queried for them, and their
+ * answers.
  *
- * Why:   the zone's servers change one after the other, and caches keep what they have: who has the old
- *        answer, and until when, is only known from what each said before.
- * How:   the record has the newest set that a server of the zone told: one with a higher serial, or, where
- *        serials do not move, one that a server did not have before. Others are held against it.
- * Rules: sets, never their order. A question without a set leaves the last one, with its age.
+ * Why:   authoritative servers update one by one, and resolvers cache. Only each one's earlier
+ *        answers show which has the old values, and until when.
+ * How:   a record has the newest authoritative set: the one with a higher serial or, if serials do
+ *        not change, one that a server did not have before. Other answers are compared with it.
+ * Rules: the order of values is ignored. A failed query leaves the last set, with its age.
  * See:   judge_dns.c; docs/CONCEPTS.md "DNS"
  */
 #include <string.h>
@@ -15,7 +16,7 @@
 #include "farshore/base/text.h"
 #include "source.h"
 
-#define LATE_NS (5 * NS_PER_S) /* longer than any time-out: we stood still while it waited */
+#define LATE_NS (5 * NS_PER_S) /* longer than any timeout, so this process was stalled */
 
 /* ---- rows ---- */
 
@@ -119,7 +120,7 @@ static void free_answer(struct model *model, struct dns_answer_row *row)
     model_set_raw(model, &row->values, NULL);
 }
 
-/* ---- what is configured ---- */
+/* ---- configuration ---- */
 
 static void apply_dns_record(struct model *model, const struct event *any)
 {
@@ -165,10 +166,10 @@ static void apply_dns_server(struct model *model, const struct event *any)
     }
 }
 
-/* ---- what is answered ---- */
+/* ---- answers ---- */
 
-/* A cache told what the zone's servers have, or something else. */
-static void hold_against(const struct dns_row *record, struct dns_answer_row *row)
+/* Compare a resolver's answer with the authoritative values. */
+static void compare_with_zone(const struct dns_row *record, struct dns_answer_row *row)
 {
     if (record->values == NULL) {
         return;
@@ -176,7 +177,8 @@ static void hold_against(const struct dns_row *record, struct dns_answer_row *ro
     if (!dns_is_same(record, record->values, row->values)) {
         row->news = 0;
         row->old_mono_ns = wide_later(row->old_mono_ns,
-                                      dns_end(row->reported_mono_ns, row->ttl_s)); /* of a pool */
+                                      /* it may be a pool */
+                                      dns_end(row->reported_mono_ns, row->ttl_s));
         return;
     }
     row->news += row->news < DNS_NEWS ? 1 : 0;
@@ -196,12 +198,12 @@ static void take_values(struct model *model, struct dns_row *record, const char 
         struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_RESOLVER && row->values != NULL) {
             row->news = 0;
-            hold_against(record, row);
+            compare_with_zone(record, row);
         }
     }
 }
 
-static bool has_anybody(const struct dns_row *record)
+static bool is_still_served(const struct dns_row *record)
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
@@ -213,23 +215,24 @@ static bool has_anybody(const struct dns_row *record)
     return false;
 }
 
-/* Serials go round (RFC 1982). */
+/* Serials wrap around (RFC 1982). */
 static bool is_later(uint32_t serial, uint32_t than)
 {
     return serial != than && serial - than < UINT32_C(0x80000000);
 }
 
-/* A server of the zone told a set; row has it by now, and had `was_other` and its end before. */
-static void take_of_zone(struct model *model, struct dns_row *record,
-                         const struct dns_answer_row *row, bool was_other, int64_t old_end_ns)
+/* Apply an authoritative answer that is already in row. was_other: its previous set differed, and
+ * that set expires at old_end_ns. */
+static void take_authoritative(struct model *model, struct dns_row *record,
+                               const struct dns_answer_row *row, bool was_other, int64_t old_end_ns)
 {
     bool has_serials = row->serial != 0 && record->serial != 0 && row->serial != record->serial;
     bool is_newer = has_serials ? is_later(row->serial, record->serial) : was_other;
     if (record->serial == 0 || is_later(row->serial, record->serial)) {
         record->serial = row->serial != 0 ? row->serial : record->serial;
     }
-    if (record->values == NULL ||
-        (!dns_is_same(record, record->values, row->values) && (is_newer || !has_anybody(record)))) {
+    if (record->values == NULL || (!dns_is_same(record, record->values, row->values) &&
+                                   (is_newer || !is_still_served(record)))) {
         take_values(model, record, row->values);
     } else if (dns_is_same(record, record->values, row->values)) {
         model_set_raw(model, &record->values, row->values); /* perhaps another weighted record */
@@ -239,7 +242,7 @@ static void take_of_zone(struct model *model, struct dns_row *record,
     }
 }
 
-static bool is_reported(enum dns_outcome outcome)
+static bool has_values(enum dns_outcome outcome)
 {
     return outcome == DNS_ANSWER_OK || outcome == DNS_ANSWER_NODATA ||
            outcome == DNS_ANSWER_NXDOMAIN;
@@ -250,11 +253,11 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
 {
     const char *values = event->values != NULL ? event->values : "";
     bool was_other = row->values != NULL && !dns_is_same(record, row->values, values);
-    /* A cache that asked it a moment before it changed keeps the old set for all of its time. */
+    /* A resolver that queried just before the change keeps the old set for the whole TTL. */
     int64_t old_end_ns = dns_end(row->mono_ns, row->ttl_s);
     model_set_raw(model, &row->values, values);
     if (!text_equal(row->values, values)) {
-        return; /* no room: what it told before grows old */
+        return; /* not stored: the previous answer ages */
     }
     row->reported_mono_ns = row->mono_ns;
     row->ttl_s = wide_clamp(event->ttl_s, -1, DNS_TTL_MOST_S);
@@ -267,9 +270,9 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
         return;
     }
     if (row->role == DNS_ROLE_AUTH) {
-        take_of_zone(model, record, row, was_other, old_end_ns);
+        take_authoritative(model, record, row, was_other, old_end_ns);
     } else if (row->role == DNS_ROLE_RESOLVER) {
-        hold_against(record, row);
+        compare_with_zone(record, row);
     } else if (row->role == DNS_ROLE_PROVIDER && was_other && !row->is_proxied &&
                (dns_is_private(record) || dns_is_flattened(record))) {
         /* Only the API shows this change, and caches still keep the old addresses. */
@@ -290,7 +293,7 @@ static void apply_dns_answer(struct model *model, const struct event *any)
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
     row->mono_ns = wide_later(model_time_of_reply(model, row->rtt_ns, LATE_NS), row->mono_ns);
     model_set_text(model, &row->detail, event->detail);
-    if (is_reported(event->outcome)) {
+    if (has_values(event->outcome)) {
         take_answer(model, record, row, event);
     }
     dns_judge(model, record);
@@ -306,7 +309,8 @@ static void apply_dns_owner(struct model *model, const struct event *any)
     model_set_text(model, &record->owner_txt_name, event->txt_name);
     model_set_text(model, &record->owner, event->owner);
     model_set_text(model, &record->owner_resource, event->resource);
-    record->is_owner_known = event->txt_name == NULL || record->owner_txt_name != NULL; /* memory */
+    /* or out of memory */
+    record->is_owner_known = event->txt_name == NULL || record->owner_txt_name != NULL;
     record->owner_mono_ns = model->mono_ns;
 }
 

@@ -1,12 +1,11 @@
 /*
- * source_handover.c - what another farshore saw before this one began: servers and origins.
+ * source_handover.c - apply the servers and origins that another process handed over.
  *
- * Why:   an origin that died takes its numbers along; without them a loss is unknown, and without
- *        its config nothing can be fenced or promoted.
- * Rules: what this process saw itself is newer and stays. Nothing is called silent for being told by
- *        another: only once its region is silent for us do the other's times count. All numbers are
- *        from outside.
- * See:   handover.c tells them; judge_region.c has apply_past() of a verdict
+ * Why:   without a dead origin's last numbers the loss is unknown, and without its config nothing
+ *        can be fenced or promoted.
+ * Rules: this process's own observations are newer and take precedence. Handed-over times count
+ *        only once the region is silent for this process too. All numbers are untrusted.
+ * See:   handover.c emits them; judge_region.c has apply_past() for verdicts
  */
 #include <string.h>
 
@@ -21,7 +20,7 @@
 
 #define SUBJECTS_BYTES 4096
 
-/* When something of this age was; NEVER for what never was. */
+/* Convert an age to a time; NEVER for a negative age. */
 static int64_t time_of(const struct model *model, int64_t age_ns)
 {
     return age_ns < 0 ? NEVER : model->mono_ns - wide_clamp(age_ns, 0, MONO_MAX_NS);
@@ -63,7 +62,7 @@ static void apply_past_server(struct model *model, const struct event *any)
 
 /* ---- origins ---- */
 
-/* "9714@1000" and whether a gap follows; false at the end, or where it is no sample. */
+/* Parse "9714@1000" and an optional gap mark. False at the end, or on invalid text. */
 static bool next_sample(const char **at, struct history_sample *out, bool *has_gap)
 {
     const char *begin = *at;
@@ -83,7 +82,7 @@ static bool next_sample(const char **at, struct history_sample *out, bool *has_g
     return true;
 }
 
-/* The other's history instead of ours, which had seen less. */
+/* Replace our shorter history with the handed-over one. */
 static void take_samples(struct model *model, struct stream_row *row, const char *text)
 {
     struct history_sample samples[HISTORY_SAMPLES];
@@ -94,7 +93,7 @@ static void take_samples(struct model *model, struct stream_row *row, const char
            next_sample(&text, &samples[count], &is_broken[count])) {
         count++;
     }
-    for (size_t i = count; i-- > 0;) { /* it wants the oldest first, and none that falls */
+    for (size_t i = count; i-- > 0;) { /* oldest first; sequences must not decrease */
         bool is_contiguous = i + 1 < count && !is_broken[i];
         bool is_rising = i == 0 || samples[i].seq <= samples[i - 1].seq;
         if (is_rising && samples[i].seq <= row->last_seq &&
@@ -124,7 +123,7 @@ static void join_texts(struct json_list list, const char *path, char out[SUBJECT
     }
 }
 
-/* What follows from a config, as if its server had told it. */
+/* Apply a config as if its server had reported it. */
 static void take_config(struct model *model, struct stream_row *row, const char *raw)
 {
     char subjects[SUBJECTS_BYTES] = "";

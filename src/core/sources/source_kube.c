@@ -1,10 +1,11 @@
 /*
  * source_kube.c - each region's Kubernetes cluster: its API server, its lists and their objects.
  *
- * A feed posts only the objects that changed, so nothing here runs on a tick, and an unchanged list only
- * renews its own time. Inherited workloads stand in until this process completes a list of its own.
+ * A feed posts only the objects that changed, so nothing here runs on a tick, and an unchanged list
+ * only renews its own time. Inherited workloads are used until this process completes a list of its
+ * own.
  *
- * See: farshore/core/events_kube.h; tests/unit/core/kube/test_kube_source.c
+ * See:   farshore/core/events_kube.h; tests/unit/core/kube/test_kube_source.c
  */
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /*
- * source_meta.c - what servers say of the JetStream meta group.
+ * source_meta.c - the servers' reports of the JetStream meta group.
  *
- * Rules: only a server that names itself leader is believed, and its peers are taken from it alone;
- * from 2.15 on followers list peers too, and every follower may name a leader that is dead.
+ * Rules: only a server that claims to be the leader is trusted, also for the peers. From 2.15 on
+ *        followers list peers too, and any follower may name a leader that is dead.
  */
 #include <string.h>
 
@@ -72,11 +72,8 @@ static void apply_meta_peer(struct model *model, const struct event *any)
     peer->lag = event->lag;
 }
 
-/*
- * The peers of a leader's reply, whole: its last ones, when an earlier reply without an end left
- * some behind. False when some were dropped on the way: fewer peers must not look like a lost
- * quorum.
- */
+/* Move the last `peers` collected peers into the claim; earlier ones are from an unfinished reply.
+ * False if some were dropped, because missing peers must not look like a lost quorum. */
 static bool take_peers(struct model *model, struct claim *claim, uint32_t server, int64_t peers)
 {
     struct filling *filling = &model->meta.filling;
@@ -106,7 +103,7 @@ static void take_leader(struct model *model, uint32_t server, const struct evt_m
 {
     struct claim *claim = take_claim(model, server);
     if (event->size <= 0 || !take_peers(model, claim, server, event->peers)) {
-        return; /* no news: the claim ages */
+        return; /* unusable report: the claim ages */
     }
     if (claim->mono_ns == NEVER) {
         claim->first_mono_ns = model->mono_ns;
@@ -131,7 +128,7 @@ static void apply_meta(struct model *model, const struct event *any)
     if (event->is_leader) {
         take_leader(model, server, event);
     } else if (claim != NULL) {
-        claim->server = ROW_NONE; /* it no longer says so */
+        claim->server = ROW_NONE; /* it no longer claims to lead */
     }
     if (model->meta.filling.server == server) {
         model->meta.filling.server = ROW_NONE; /* a follower's peers are not believed */
@@ -205,7 +202,7 @@ static const struct state_table claim_table = {
     .row = row_claim,
 };
 
-/* What is left of a filling that is nobody's is no state. */
+/* The peers of an unused filling are not part of the state. */
 static uint32_t count_peers(const struct model *model, uint32_t parent)
 {
     const struct filling *filling = &model->meta.filling;

@@ -1,9 +1,10 @@
 /*
- * source_probes.c - probes, their answers, and who takes writes.
+ * source_probes.c - the results of probes and write probes.
  *
- * Why:   they are witnesses of a region beside its servers, and canaries of our own link.
- * Rules: a probe is known by its region and name, a write probe by its region, account and subject. An answer
- *        of one that was never configured makes a row too: a recording may begin in the middle.
+ * Why:   probes are health signals of a region apart from its servers, and checks of our own
+ *        network.
+ * Rules: a probe is identified by region and name, a write probe by region, account and subject. A
+ *        result without a config also creates a row, because a recording may begin midway.
  * See:   view_witness.c
  */
 #include <string.h>
@@ -58,15 +59,15 @@ static void apply_probe_config(struct model *model, const struct event *any)
     model_set_text(model, &row->pin, event->pin);
 }
 
-#define LATE_NS (5 * NS_PER_S) /* longer than any time-out: we stood still while it waited */
+#define LATE_NS (5 * NS_PER_S) /* longer than any timeout, so this process was stalled */
 
-/* Never before the answer that came last. */
+/* Never earlier than the previous result. */
 static int64_t time_of_answer(const struct model *model, int64_t rtt_ns, int64_t before_ns)
 {
     return wide_later(model_time_of_reply(model, rtt_ns, LATE_NS), before_ns);
 }
 
-/* Is the host of the address digits, so that the answer comes from where it was sent? */
+/* Is the host an IP address, so that DNS cannot redirect the probe? */
 static bool is_literal(const char *target)
 {
     const char *colon = target != NULL ? strchr(target, ':') : NULL;
@@ -77,15 +78,15 @@ static bool is_literal(const char *target)
         length++;
     }
     bool is_ended = host[length] == '\0' || strchr(":/?#", host[length]) != NULL;
-    return host[0] == '[' || (length > 0 && is_ended); /* IPv6 stands in brackets */
+    return host[0] == '[' || (length > 0 && is_ended); /* IPv6 is in brackets */
 }
 
 /*
- * ARCHITECTURE.md: any HTTP status is a sign of life. A connection alone is none: the kernel of a
- * frozen process takes it, and so does a load balancer without anybody behind it. A name may lead
- * to another region by now: only an address that is pinned or written out proves where it lives.
+ * Any HTTP status is a sign of life (ARCHITECTURE.md). A TCP connection is not: the kernel of a
+ * frozen process accepts it, and so does a load balancer without backends. A name may point to
+ * another region by now, so only a pinned or literal address counts.
  */
-static bool is_life(const struct probe_row *row)
+static bool is_sign_of_life(const struct probe_row *row)
 {
     bool is_placed = row->pin != NULL || is_literal(row->target);
     if (row->kind != PROBE_HTTP || row->is_third_party || !is_placed) {
@@ -108,19 +109,19 @@ static bool is_life(const struct probe_row *row)
     return false;
 }
 
-static void say_probe(struct model *model, const struct probe_row *row, enum probe_result before,
+static void log_probe(struct model *model, const struct probe_row *row, enum probe_result before,
                       bool is_first)
 {
     if (row->result == before && !is_first) {
         return;
     }
-    bool is_well = row->result == PROBE_OK;
-    if (is_well && is_first) {
+    bool is_ok = row->result == PROBE_OK;
+    if (is_ok && is_first) {
         return;
     }
     const char *where =
         row->region != ROW_NONE ? model->regions[row->region].name : "my connection";
-    CHANGE(model, is_well ? SEV_INFO : SEV_WARN, row->region != ROW_NONE ? "probe " : "control ",
+    CHANGE(model, is_ok ? SEV_INFO : SEV_WARN, row->region != ROW_NONE ? "probe " : "control ",
            row->name, " (", where, ")  ", is_first ? "" : name_of(&names_probe_result, before),
            is_first ? "" : " -> ", name_of(&names_probe_result, row->result),
            row->detail != NULL ? ": " : "", row->detail != NULL ? row->detail : "");
@@ -140,13 +141,13 @@ static void apply_probe(struct model *model, const struct event *any)
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
     row->mono_ns = time_of_answer(model, row->rtt_ns, row->mono_ns);
     model_set_text(model, &row->detail, event->detail);
-    if (is_life(row)) {
+    if (is_sign_of_life(row)) {
         row->life_mono_ns = row->mono_ns;
         if (row->region != ROW_NONE && row->mono_ns > model->regions[row->region].life_mono_ns) {
             model->regions[row->region].life_mono_ns = row->mono_ns;
         }
     }
-    say_probe(model, row, before, is_first);
+    log_probe(model, row, before, is_first);
     judge_life(model, row->region);
 }
 
@@ -214,8 +215,8 @@ static const char *account_to_show(const struct model *model, const struct write
     return NULL;
 }
 
-/* The answer of a stream of another name is itself news: somebody promoted, or fenced. */
-static void say_write(struct model *model, const struct write_row *row, enum write_result before,
+/* A reply from a different stream is logged too: it reveals a promotion or a fence. */
+static void log_write(struct model *model, const struct write_row *row, enum write_result before,
                       const char *owner, bool is_first)
 {
     bool is_new_owner = row->result == WRITE_TAKEN && owner != NULL && row->stream != NULL &&
@@ -235,8 +236,8 @@ static void say_write(struct model *model, const struct write_row *row, enum wri
         CHANGE(model, SEV_WARN, "writes to ", row->subject, in, account, " are now accepted by ",
                row->stream, " instead of ", owner);
     } else {
-        bool is_well = row->result == WRITE_TAKEN;
-        CHANGE(model, is_well ? SEV_INFO : SEV_WARN, "writes to ", row->subject, in, account,
+        bool is_ok = row->result == WRITE_TAKEN;
+        CHANGE(model, is_ok ? SEV_INFO : SEV_WARN, "writes to ", row->subject, in, account,
                " through ", model->regions[row->via].name, "  ",
                is_first ? "" : name_of(&names_write_result, before), is_first ? "" : " -> ",
                name_of(&names_write_result, row->result));
@@ -313,7 +314,7 @@ static void apply_write(struct model *model, const struct event *any)
         (row->owner_region == ROW_NONE || !text_equal(owner, event->stream))) {
         row->owner_region = region_of_answer(model, row);
     }
-    say_write(model, row, before, has_owner ? owner : NULL, is_first);
+    log_write(model, row, before, has_owner ? owner : NULL, is_first);
     judge_life(model, row->owner_region);
 }
 

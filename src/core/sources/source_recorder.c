@@ -1,9 +1,8 @@
 /*
- * source_recorder.c - how the recording fares, what the operator marked and chose to see.
+ * source_recorder.c - the recorder's health, and the operator's marks and screen state.
  *
- * Why:   a screen is drawn from its model alone: what live says of its recording must be there when
- *        the recording is played.
- * Rules: what the operator looks at changes nothing that is judged, and is no news to a screen.
+ * Why:   screens are drawn from the model alone, so a replay needs these to show the same.
+ * Rules: the screen's state affects no health rule, and triggers no redraw.
  */
 #include "core/util/wide.h"
 #include "farshore/base/number.h"

@@ -47,7 +47,7 @@ static void apply_conn(struct model *model, const struct event *any)
     if (!was_up && event->state == CONN_UP && judge_is_deaf(model)) {
         model->hearing_mono_ns = model->mono_ns;
     }
-    /* The URL may lead to another region's server: its INFO is no life of this one. */
+    /* The URL may reach another region's server, whose INFO proves nothing about this region. */
     bool is_met = event->state == CONN_UP && event->server != NULL && event->reason == NULL;
     if (is_met && !row->is_met) {
         row->life_mono_ns = model->mono_ns;

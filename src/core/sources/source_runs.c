@@ -1,11 +1,11 @@
 /*
- * source_runs.c - who changes the servers: what a run, its steps and the lock say of themselves.
+ * source_runs.c - the reports of runs, their steps and the lock.
  *
- * Why:   two people must not act at once, and everybody must see that one does.
- * How:   a run that begins anew takes the row of the one before it at the same place; an older one
- *        that is told late is no news.
- * Rules: what another process runs is only known as far as it was heard: ages tell, nothing ends by
- *        silence. All numbers are from outside.
+ * Why:   two people must not act at once, so every console must show an active run.
+ * How:   a new run replaces the previous one at the same place; a late report of an older run is
+ *        ignored.
+ * Rules: another process's run is known only from its reports. Silence ages it, but never ends it.
+ *        All numbers are untrusted.
  * See:   include/farshore/core/view_run.h
  */
 #include <string.h>
@@ -17,7 +17,7 @@
 #include "farshore/core/view_run.h"
 #include "source.h"
 
-#define NEWS_NS (10 * NS_PER_S) /* what is older is told, and no line of the log */
+#define LOG_AGE_MAX_NS (10 * NS_PER_S) /* older reports are applied, but not logged */
 
 static int64_t age_of(int64_t age_ns)
 {
@@ -64,17 +64,18 @@ static void free_run(struct model *model, struct run_row *row)
 }
 
 /*
- * The row of this run; NULL when it is older than the one that is kept, or there is no room. Behind one that has ended
- * an older one may go on, here or elsewhere: then it is heard later.
+ * The run's row; NULL if out of memory, or if the run is older than the stored one. An older run
+ * may be resumed, so it is accepted here if the stored one has ended, and elsewhere if its report
+ * is newer.
  */
 static struct run_row *take_run(struct model *model, const struct evt_run *event, bool *is_new)
 {
     struct run_row *row = run_at(model, event->is_here);
     *is_new = row == NULL || !text_equal(row->run, event->run);
     bool is_older = row != NULL && *is_new && strcmp(or_else(row->run, ""), event->run) > 0;
-    bool is_kept = row != NULL && (row->state == ACT_RUNNING || row->state == ACT_STOPPED);
+    bool is_open = row != NULL && (row->state == ACT_RUNNING || row->state == ACT_STOPPED);
     if (is_older &&
-        (event->is_here ? is_kept
+        (event->is_here ? is_open
                         : model->mono_ns - age_of(event->age_ns) <= row->received_mono_ns)) {
         return NULL; /* ids begin with their time */
     }
@@ -102,8 +103,8 @@ static bool lacks_last_steps(const struct model *model, const struct run_row *ro
             (view_gap(model, RUN_ELSEWHERE, &gap) && gap.open > 0));
 }
 
-/* For the log, which recordings and post-mortems keep. */
-static void say_gap(struct model *model, const struct run_row *row)
+/* Log the pause in writes, for recordings and postmortems. */
+static void log_gap(struct model *model, const struct run_row *row)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
@@ -114,10 +115,10 @@ static void say_gap(struct model *model, const struct run_row *row)
     }
 }
 
-static void say_run(struct model *model, const struct run_row *row, int64_t age_ns)
+static void log_run(struct model *model, const struct run_row *row, int64_t age_ns)
 {
-    if (!row->is_here && age_ns >= NEWS_NS) {
-        return; /* the top lines have it, with its age */
+    if (!row->is_here && age_ns >= LOG_AGE_MAX_NS) {
+        return; /* the top lines show it, with its age */
     }
 
     const char *verb = or_else(row->verb, "a run");
@@ -134,11 +135,11 @@ static void say_run(struct model *model, const struct run_row *row, int64_t age_
         break;
     case ACT_DONE:
         CHANGE(model, SEV_OK, verb, " ", to, " of ", who, " is DONE", colon, text);
-        say_gap(model, row);
+        log_gap(model, row);
         break;
     case ACT_STOPPED:
         CHANGE(model, SEV_CRIT, verb, " ", to, " of ", who, " STOPPED", colon, text);
-        say_gap(model, row);
+        log_gap(model, row);
         break;
     case ACT_REFUSED:
         CHANGE(model, SEV_WARN, verb, " ", to, " of ", who, " was REFUSED", colon, text);
@@ -181,7 +182,7 @@ static void apply_run(struct model *model, const struct event *any)
     }
     if (is_other_state) {
         row->since = since_of(model, age_of(event->age_ns));
-        say_run(model, row, age_of(event->age_ns));
+        log_run(model, row, age_of(event->age_ns));
     }
 }
 
@@ -215,7 +216,7 @@ static bool is_running_approval(const struct evt_step *event)
            step_class_of(event->id).role == STEP_ROLE_AWAITS_APPROVAL;
 }
 
-static void say_step(struct model *model, const struct evt_step *event)
+static void log_step(struct model *model, const struct evt_step *event)
 {
     const char *id = or_else(event->id, "?");
     const char *text = or_else(event->text, "");
@@ -231,7 +232,7 @@ static void say_step(struct model *model, const struct evt_step *event)
     }
 }
 
-/* A waiting approval repeats its text as a reminder; only the first one is news. */
+/* A waiting approval repeats its text as a reminder; only the first one is logged. */
 static bool is_approval_request(const struct run_step_row *step, const struct evt_step *event)
 {
     return is_running_approval(event) && !text_equal(step->text, event->text);
@@ -240,7 +241,7 @@ static bool is_approval_request(const struct run_step_row *step, const struct ev
 static void apply_step(struct model *model, const struct event *any)
 {
     const struct evt_step *event = &any->u.step;
-    bool is_said = event->age_ns < 0 || event->age_ns >= NEWS_NS;
+    bool is_logged = event->age_ns < 0 || event->age_ns >= LOG_AGE_MAX_NS;
     bool is_both =
         model->run_count == RUN_PLACES && text_equal(model->runs[0].run, model->runs[1].run);
     for (uint32_t i = 0; event->run != NULL && i < model->run_count; i++) {
@@ -249,24 +250,24 @@ static void apply_step(struct model *model, const struct event *any)
             continue;
         }
         struct run_step_row *step = &row->steps[event->index];
-        if ((step->state != event->state || is_approval_request(step, event)) && !is_said) {
-            say_step(model, event);
-            is_said = true; /* once, where the run is known both here and elsewhere */
+        if ((step->state != event->state || is_approval_request(step, event)) && !is_logged) {
+            log_step(model, event);
+            is_logged = true; /* once, even if the run has both rows */
         }
         bool was_waiting =
-            model_age(model, row->since.mono_ns) < NEWS_NS && lacks_last_steps(model, row);
+            model_age(model, row->since.mono_ns) < LOG_AGE_MAX_NS && lacks_last_steps(model, row);
         run_set_step(model, row, (uint32_t)event->index, event->id, event->state);
         model_set_text(model, &step->title, event->title);
         model_set_text(model, &step->text, event->text);
         step->code = event->code;
         step->took_ns = wide_count(event->took_ns);
         step->since = since_of(model, event->age_ns);
-        if (event->age_ns >= 0 && !is_both) { /* else it may be ours: the lock tells whose it is */
+        if (event->age_ns >= 0 && !is_both) { /* else it may be our own; the lock decides */
             row->received_mono_ns = wide_later(row->received_mono_ns, step->since.mono_ns);
         }
         take_next_states(model, row, event);
         if (was_waiting && !is_both && row->step_count == row->steps_all) {
-            say_gap(model, row);
+            log_gap(model, row);
         }
     }
 }
@@ -292,7 +293,7 @@ static void apply_lock(struct model *model, const struct event *any)
     row->state = event->state;
     model_set_text(model, &row->text, event->text);
     if (!is_known(event->state)) {
-        return; /* who had it last stands, with its age */
+        return; /* keep the last holder, with its age */
     }
     bool is_free = event->state == LOCK_FREE;
     model_set_text(model, &row->operator_name, is_free ? NULL : event->operator_name);

@@ -1,10 +1,10 @@
 /*
  * source_servers.c - servers, their load and their gateways, from replies and pushes.
  *
- * Rules: a server is its name; its id tells one run of the process from the next. A goodbye holds
- *        until another run answers, or the same one long after (a late reply is no return). A
- *        gateway that a complete reply does not list is gone: the servers keep no trace of it.
- * See:   facts on GATEWAYZ; tests/unit/core/sources/test_model_servers.c
+ * Rules: a server is identified by its name; its id changes with each start. A SHUTDOWN holds until
+ *        a new process replies, or the same one does much later (a late reply is not a return). A
+ *        gateway that a complete reply omits is gone: the servers keep no trace of it.
+ * See:   tests/unit/core/sources/test_model_servers.c
  */
 #include <string.h>
 
@@ -19,7 +19,7 @@
 #define LATE_REPLY_NS (3 * NS_PER_S)
 #define LEFTOVER_NS (NS_PER_S / 2) /* parts of one reply are posted within milliseconds */
 
-/* A push that waited in a queue of ours does not tell how long. */
+/* A push that was queued during a stall has an unknown time. */
 static int64_t time_of_answer(const struct model *model, const struct evt_server *event)
 {
     if (event->kind == ASK_PUSH && witness_is_refilling(model)) {
@@ -28,8 +28,8 @@ static int64_t time_of_answer(const struct model *model, const struct evt_server
     return model_time_of_reply(model, event->rtt_ns, QUEUED_NS);
 }
 
-/* A sign of life of a server is one of its region, and says that we hear at all. */
-static void hear(struct model *model, struct server_row *row, int64_t at_mono_ns)
+/* A sign of life of a server also counts for its region, and shows that our network works. */
+static void note_sign_of_life(struct model *model, struct server_row *row, int64_t at_mono_ns)
 {
     if (at_mono_ns == NEVER) {
         return;
@@ -62,8 +62,8 @@ static void apply_server(struct model *model, const struct event *any)
     }
     struct server_row *row = &model->servers[server];
     if (row->has_shut_down) {
-        bool is_new_run = event->id != NULL && !text_equal(event->id, row->bye_id);
-        if (!is_new_run && model_age(model, row->bye_mono_ns) < LATE_REPLY_NS) {
+        bool is_new_process = event->id != NULL && !text_equal(event->id, row->bye_id);
+        if (!is_new_process && model_age(model, row->bye_mono_ns) < LATE_REPLY_NS) {
             return;
         }
         row->has_shut_down = false;
@@ -78,7 +78,7 @@ static void apply_server(struct model *model, const struct event *any)
     row->has_jetstream = event->has_jetstream;
     int64_t at_mono_ns = time_of_answer(model, event);
     row->reply_mono_ns = at_mono_ns;
-    hear(model, row, at_mono_ns);
+    note_sign_of_life(model, row, at_mono_ns);
     struct region_row *region = &model->regions[row->region];
     uint32_t via = model_find_region(model, event->via);
     if (via != ROW_NONE && event->kind != ASK_PUSH) {
@@ -130,7 +130,7 @@ static void apply_stats(struct model *model, const struct event *any)
     }
 }
 
-/* One that never answered is one that does not answer. */
+/* Add the peer, so that a server that never replied counts as silent. */
 static void apply_replica(struct model *model, const struct event *any)
 {
     (void)server_take(model, any->u.replica.peer, any->u.replica.cluster);
@@ -145,7 +145,7 @@ static void apply_bye(struct model *model, const struct event *any)
     }
     struct server_row *row = &model->servers[server];
     if (row->id != NULL && event->id != NULL && !text_equal(row->id, event->id)) {
-        return; /* of an earlier run */
+        return; /* from an earlier process */
     }
     if (event->kind == BYE_LAMEDUCK) {
         if (!row->is_lameduck) {
@@ -165,7 +165,7 @@ static void apply_bye(struct model *model, const struct event *any)
 
 /* ---- gateways ---- */
 
-/* What comes in over a gateway is a sign of life of the region at its other end. */
+/* Inbound traffic on a gateway is a sign of life of the remote region. */
 static void take_inbound(struct model *model, struct server_row *row,
                          const struct evt_gateway *event)
 {
@@ -219,10 +219,8 @@ static void apply_gateway(struct model *model, const struct event *any)
     gateway->is_listed = true;
 }
 
-/*
- * A reply of which parts were dropped on the way takes nothing down, and parts that an earlier
- * reply without an end left behind are too old to count for this one.
- */
+/* An incomplete reply marks no gateway as down. Leftovers of an earlier, unfinished reply do not
+ * count. */
 static void apply_gateways(struct model *model, const struct event *any)
 {
     const struct evt_gateways *event = &any->u.gateways;

@@ -37,14 +37,14 @@ static void apply_settings(struct model *model, const struct event *any)
     model->keeps_names = event->keeps_names;
 }
 
-/* We stood still, stopped or asleep: nothing is concluded from that time, nor from before it. */
-static void note_stand_still(struct model *model)
+/* This process was stopped or suspended: draw no conclusions from that time, or from before it. */
+static void note_stall(struct model *model)
 {
     char gap[DURATION_TEXT_BYTES];
     duration_print_lag(gap, model->mono_ns - model->tick_mono_ns);
     model_note_gap(model, model->tick_mono_ns, model->mono_ns);
     model->refill_mono_ns = wide_clamp(model->mono_ns + DELIVERED_NS, 0, MONO_MAX_NS);
-    model->judged_mirrors_ns = NEVER; /* at once: what they were is not what they are */
+    model->judged_mirrors_ns = NEVER; /* evaluate the mirrors again at once */
     for (uint32_t i = 0; i < model->region_count; i++) {
         model->regions[i].watch_mono_ns = model->mono_ns;
         model->regions[i].silence_mono_ns = NEVER;
@@ -53,14 +53,12 @@ static void note_stand_still(struct model *model)
          ": samples from that time are ignored");
 }
 
-/*
- * Ticks come several times a second: without one for so long, we stood still. What waited in queues
- * meanwhile is delivered before the next tick, and must not be judged by the time that passed.
- */
+/* Ticks come several times a second, so a long gap is a stall. Queued events arrive before the next
+ * tick, and must not be evaluated against the time that passed. */
 void session_find_stall(struct model *model)
 {
     if (model->tick_mono_ns != NEVER && model->mono_ns - model->tick_mono_ns > GAP_NS) {
-        note_stand_still(model);
+        note_stall(model);
         model->tick_mono_ns = model->mono_ns;
         judge_regions(model);
     }
@@ -71,11 +69,10 @@ static void apply_tick(struct model *model, const struct event *any)
     const struct evt_tick *event = &any->u.tick;
     int64_t suspended_ns = wide_clamp(event->suspended_ns, 0, MONO_MAX_NS);
     if (model->tick_mono_ns != NEVER && suspended_ns > GAP_NS) {
-        /* The world's clocks went on: what is old is older by that, and windows closed meanwhile.
-         */
+        /* Real time went on: samples are older by that much, and reply windows have closed. */
         model->slept_ns = wide_clamp(model->slept_ns + suspended_ns, 0, MONO_MAX_NS);
         model->mono_ns = wide_clamp(model->mono_ns + suspended_ns, 0, MONO_MAX_NS);
-        note_stand_still(model);
+        note_stall(model);
     }
     model->tick_mono_ns = model->mono_ns;
     if (event->late_ns >= model->late_ns || model->mono_ns - model->late_mono_ns > 2 * STEP_NS) {

@@ -17,7 +17,7 @@
 
 static const struct sourcing_mark no_mark = {0, NEVER};
 
-static void judge_source(struct model *model, struct sourcing_row *row)
+static void evaluate_source(struct model *model, struct sourcing_row *row)
 {
     enum mirror_state before = row->state;
     row->state = sourcing_state(model, row);
@@ -34,7 +34,7 @@ static bool is_recreated(int64_t known_ns, const struct stream_row *stream)
            known_ns != stream->alias_created_ns;
 }
 
-/* A source goes on after the last sequence that it has, whatever became of the origin. */
+/* A source continues after its last sequence, even if the origin was reset. */
 static void note_identities(struct model *model, struct sourcing_row *row,
                             const struct stream_row *origin)
 {
@@ -116,7 +116,7 @@ static void apply_source(struct model *model, const struct event *any)
         note_identities(model, row, origin);
         move_marks(row, origin, had_contact && row->has_contact && row->lag == 0);
     }
-    judge_source(model, row);
+    evaluate_source(model, row);
 }
 
 static int64_t time_of(const struct model *model, int64_t age_ns)
@@ -124,7 +124,7 @@ static int64_t time_of(const struct model *model, int64_t age_ns)
     return model->mono_ns - wide_clamp(age_ns, 0, MONO_MAX_NS / 2);
 }
 
-/* What this process has seen itself stays. */
+/* This process's own observations take precedence. */
 static void apply_past_source(struct model *model, const struct event *any)
 {
     const struct evt_past_source *event = &any->u.past_source;
@@ -264,7 +264,7 @@ static void sweep(struct model *model)
                    table->rows[i].origin);
             state_clear_row(model, &sourcing_table, &table->rows[i]);
         } else {
-            judge_source(model, &table->rows[i]);
+            evaluate_source(model, &table->rows[i]);
             table->rows[count++] = table->rows[i];
         }
     }

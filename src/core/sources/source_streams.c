@@ -1,10 +1,10 @@
 /*
  * source_streams.c - streams, mirrors and configs, from JSZ replies.
  *
- * Why:   the true lag is the origin's last_seq minus the mirror's; both are states of streams, so
- *        every stream is a row, and a mirror is a row beside its own stream's and its origin's.
- * Rules: identity is account + stream. The leader's numbers are the stream's; a replica's are
- *        taken only while no leader has spoken for three intervals, and never lower ones.
+ * Why:   the true lag is the origin's last_seq minus the mirror's. So every stream has a row, and a
+ *        mirror row links its own stream's row to its origin's.
+ * Rules: a stream is identified by account and name, and has its leader's numbers. A follower's are
+ *        used only after three intervals without a leader's report, and never if they are lower.
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include <string.h>
@@ -26,9 +26,9 @@
 #include "stream_identity.h"
 
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
-#define SAMPLES_APART_NS (NS_PER_S / 4) /* nearer ones answer the same question */
+#define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
 
-/* Is what comes now the first sample after a silence? */
+/* Is this the first sample after a silence? */
 static bool is_after_gap(const struct model *model, const struct stream_row *row)
 {
     int64_t interval = judge_streams_interval(model, row->region);
@@ -58,7 +58,7 @@ void stream_judge_mirrors(struct model *model, uint32_t stream)
     }
 }
 
-/* May this report speak for the stream? */
+/* May this report set the stream's numbers? */
 static bool is_accepted(const struct model *model, const struct stream_row *row,
                         const struct evt_stream *event)
 {
@@ -97,7 +97,7 @@ static void note_rate(struct stream_row *row)
     }
 }
 
-/* A reply that waited in a queue tells what was true when it was written, at the latest. */
+/* A reply that was queued counts as old as its request. */
 static int64_t time_of_sample(const struct model *model, uint32_t server)
 {
     int64_t reply_ns = server != ROW_NONE ? model->servers[server].reply_mono_ns : NEVER;
@@ -284,11 +284,8 @@ static uint32_t take_external_origin(struct model *model, const char *account,
     return origin != ROW_NONE ? origin : stream_take(model, external, origin_name);
 }
 
-/*
- * The mirror row of a stream that mirrors origin; made or moved as needed.
- *
- * external  the API prefix of an origin in another domain or account, or NULL.
- */
+/* Find, create or relink the mirror row of a stream. `external` is the API prefix of an origin in
+ * another domain or account, or NULL. */
 static uint32_t take_mirror(struct model *model, const char *account, const char *stream_name,
                             const char *origin_name, const char *external)
 {
@@ -320,7 +317,7 @@ static uint32_t take_mirror(struct model *model, const char *account, const char
 }
 
 /* A mirror that was created while its origin was silent may copy a new stream of that name elsewhere. */
-static bool is_origin_in_doubt(const struct model *model, const struct mirror_row *row)
+static bool is_origin_ambiguous(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *origin = &model->streams[row->origin];
     int64_t age_ns = origin->seen_mono_ns != NEVER ? model->mono_ns - origin->seen_mono_ns : 0;
@@ -329,16 +326,16 @@ static bool is_origin_in_doubt(const struct model *model, const struct mirror_ro
 }
 
 /*
- * What the mirrors of a region hear is its testimony about their origins' region. A mirror that
- * never had contact says nothing, as it may be misconfigured. One that had contact under an earlier
- * leader does, although its new leader reports active -1.
+ * The contact of a region's mirrors is a health signal of their origins' region. A mirror that
+ * never had contact is ignored, as it may be misconfigured. One that had contact under an earlier
+ * leader counts, although its new leader reports active -1.
  */
 static void note_contact(struct model *model, const struct mirror_row *row)
 {
     uint32_t in = model->streams[row->stream].region;
     uint32_t of = model->streams[row->origin].region;
     if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of ||
-        (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_in_doubt(model, row)) {
+        (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_ambiguous(model, row)) {
         return;
     }
     struct contact *contact = &model->contacts[in][of];
@@ -349,15 +346,16 @@ static void note_contact(struct model *model, const struct mirror_row *row)
 }
 
 /*
- * A mirror that is none any more took its origin's place. Where it ended, its leader told; a replica
- * that lags behind makes a mirror of it once more by its old config alone, and knows no end.
+ * A former mirror is its origin's successor, from the sequence that its leader last reported. A
+ * lagging replica's old config can make it a mirror again, without a sequence; keep the known one
+ * then.
  */
-static void inherit(struct model *model, const struct mirror_row *mirror)
+static void note_successor(struct model *model, const struct mirror_row *mirror)
 {
     struct stream_row *origin = &model->streams[mirror->origin];
     const char *successor = model->streams[mirror->stream].stream;
     if (origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin == mirror->stream) {
-        return; /* it follows its successor by now: they have changed places */
+        return; /* the origin now mirrors it: they have swapped roles */
     }
     if (mirror->report_mono_ns != NEVER || !text_equal(origin->successor, successor)) {
         origin->successor_seq = mirror->held_seq;
@@ -377,12 +375,12 @@ static void end_mirror(struct model *model, uint32_t stream)
         model->streams[mirror->origin].is_interim =
             model->streams[mirror->origin].mirror == ROW_NONE;
     } else {
-        inherit(model, mirror);
+        note_successor(model, mirror);
     }
     forget_mirror(model, row->mirror);
-    model_free_text(model, &row->successor); /* one of an earlier move: it has the writes itself */
-    history_clear(&row->history);            /* of how fast it was copied */
-    config_forget(model, row);               /* of the mirror that it was */
+    model_free_text(model, &row->successor); /* from an earlier move; it is now the writer */
+    history_clear(&row->history);            /* it had the rate of mirroring */
+    config_forget(model, row);               /* it was the mirror's config */
     subject_want(model, row);
 }
 
@@ -464,7 +462,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
     }
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
-    origin_note_config(row, event); /* also before a mirror of it is known: another region has it */
+    origin_note_config(row, event); /* even before its mirror in another region is known */
     if (row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
         sourcing_find(model, row, &(uint32_t){0}) > 0 || tail_mirror_origin(row->stream) != NULL) {
         config_keep(model, row, event->raw, model->mono_ns);
@@ -473,7 +471,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
 
 /* ---- the end of a reply ---- */
 
-/* A server without JetStream is nothing new; one that had it has run out of disk or memory. */
+/* Log only a server that had JetStream: it has run out of disk or memory. */
 static void note_disabled(struct model *model, struct server_row *row, bool is_disabled)
 {
     bool had_it = row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER;
@@ -883,7 +881,8 @@ static bool are_mirrors_good(const struct model *model)
     return true;
 }
 
-/* Each chain holds mirrors of its stream alone, so that all together are no more than there are. */
+/* A chain holds only its own stream's mirrors, so all chains together have at most mirror_count
+ * rows. */
 static bool are_chains_good(const struct model *model)
 {
     uint32_t walked = 0;

@@ -159,7 +159,7 @@ static void close_sum(const struct model *model, const struct server_row *row,
     sum->is_up = sum->is_listed;
 }
 
-/* A reply of which parts were dropped on the way changes nothing. */
+/* An incomplete reply changes nothing. */
 static void apply_peer_links(struct model *model, const struct event *any)
 {
     const struct evt_peer_links *event = &any->u.peer_links;

@@ -129,7 +129,9 @@ void sources_tick(struct model *model)
 void model_apply(struct model *model, const struct event *event)
 {
     const struct event_info *info = event_info(event->type);
-    /* The state after a frame is the one that it was drawn from, its time too. */
+    /*
+     * Screen events do not advance the time, so the state after a frame is the one that was drawn.
+     */
     if (!info->is_of_screen) {
         /* Monotonic time orders; an event that claims to be older cannot turn time back. */
         int64_t mono_ns = wide_add(event->mono_ns, model->slept_ns);

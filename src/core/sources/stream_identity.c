@@ -32,7 +32,8 @@
 
 /* A restarted server reports when it created its own replica, a moment after the stream's time. */
 #define CREATED_BLUR_NS (2 * NS_PER_S)
-#define EXPLAINED_NS (5 * NS_PER_S) /* in which a failover that replaced a stream becomes known */
+/* time for the failover that replaced a stream to become known */
+#define EXPLAINED_NS (5 * NS_PER_S)
 #define HOME_BYTES 1024
 
 bool identity_is_same_region(const struct model *model, uint32_t one, uint32_t other)
@@ -75,7 +76,8 @@ static void forget_samples(struct stream_row *row)
     row->origin_break = ORIGIN_WHOLE;
 }
 
-static void replace(struct model *model, uint32_t stream, uint32_t region, int64_t created_ns)
+static void replace_stream(struct model *model, uint32_t stream, uint32_t region,
+                           int64_t created_ns)
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
@@ -251,7 +253,7 @@ bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
         }
         return true;
     case REPORT_NEWER:
-        replace(model, stream, region, event->created_ns);
+        replace_stream(model, stream, region, event->created_ns);
         return true;
     case REPORT_ELSEWHERE:
         row->alias_created_ns =
@@ -275,7 +277,7 @@ bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t re
         return true;
     }
     if (event->created_ns > row->created_ns) {
-        replace(model, stream, region, event->created_ns);
+        replace_stream(model, stream, region, event->created_ns);
         return true;
     }
     if (event->successor != NULL && row->former_region == NULL) {

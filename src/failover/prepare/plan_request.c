@@ -1,8 +1,8 @@
 /*
- * plan_request.c - what the command lines of `plan` and `run` ask for, and what they know at once.
+ * plan_request.c - parse the command lines of `plan` and `run`, and gather the local facts.
  *
- * Rules: a misspelt word ends before anything is asked or sent; which streams there are only the
- *        servers know, so that their names are held against the model later.
+ * Rules: a misspelt argument fails before any request is sent. Only the servers know the streams,
+ *        so stream names are checked against the model later.
  * See:   command_plan.c
  */
 #include "plan_request.h"
@@ -15,11 +15,11 @@
 #include "farshore/base/option.h"
 #include "farshore/core/stream_ref.h"
 
-#define LOOK_NS (3 * NS_PER_S)
-#define LOOK_DEATH_NS (11 * NS_PER_S) /* a sign of life must have had time to grow old (G3) */
+#define OBSERVE_NS (3 * NS_PER_S)
+#define OBSERVE_DEATH_NS (11 * NS_PER_S) /* a sign of life must have had time to grow old (G3) */
 
-static enum fs_status take_word(const char *what, const char *word, const struct name_table *names,
-                                unsigned *out, struct err *err)
+static enum fs_status parse_name(const char *what, const char *word, const struct name_table *names,
+                                 unsigned *out, struct err *err)
 {
     return name_value(names, word, out)
                ? ST_OK
@@ -149,17 +149,17 @@ static enum fs_status take_records(const struct options *options, struct plan_as
 static enum fs_status take_kube(const struct options *options, enum plan_verb verb,
                                 struct plan_asked *out, struct err *err)
 {
-    bool is_move = verb_has(verb, VERB_MOVES_WORKLOADS);
+    bool moves_workloads = verb_has(verb, VERB_MOVES_WORKLOADS);
     bool is_alone = verb_has(verb, VERB_ONLY_KUBERNETES);
-    if (options->without_kubernetes && !is_move) {
+    if (options->without_kubernetes && !moves_workloads) {
         return err_set(err, ST_INVALID,
                        "--without-kubernetes is for failover, switchover and failback");
     }
-    if (options->without_steps && !is_move) {
+    if (options->without_steps && !moves_workloads) {
         return err_set(err, ST_INVALID, "--without-steps is for failover, switchover and failback");
     }
     if (options->backup != NULL && verb != VERB_RESTORE &&
-        (!is_move || options->without_kubernetes)) {
+        (!moves_workloads || options->without_kubernetes)) {
         return err_set(err, ST_INVALID, "--backup is for restore, and for a move that restores");
     }
     if (verb == VERB_RESTORE && options->operand_count > 1) {
@@ -186,7 +186,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
     if (options->operand_count < 1) {
         return needs_verb(options, err);
     }
-    enum fs_status status = take_word("verb", options->operands[0], &names_plan_verb, &verb, err);
+    enum fs_status status = parse_name("verb", options->operands[0], &names_plan_verb, &verb, err);
     status = status == ST_OK ? take_kube(options, verb, out, err) : status;
     if (status == ST_OK && options->operand_count > 1 && !verb_has(verb, VERB_ONLY_KUBERNETES)) {
         status = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out, err)
@@ -201,7 +201,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
                        options->operands[0]);
     }
     if (status == ST_OK && options->recipe != NULL) {
-        status = take_word("recipe", options->recipe, &names_plan_recipe, &recipe, err);
+        status = parse_name("recipe", options->recipe, &names_plan_recipe, &recipe, err);
     }
     if (status == ST_OK && options->stream_names.count > 0) {
         status = take_streams(&options->stream_names, out, err);
@@ -220,7 +220,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
 
 int64_t plan_look_ns(const struct options *options)
 {
-    int64_t look_ns = options->assert_death != NULL ? LOOK_DEATH_NS : LOOK_NS;
+    int64_t look_ns = options->assert_death != NULL ? OBSERVE_DEATH_NS : OBSERVE_NS;
     return options->for_ns > 0 ? options->for_ns : look_ns;
 }
 

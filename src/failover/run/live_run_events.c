@@ -1,9 +1,9 @@
 /*
- * live_run_events.c - what a run does, as events on its session's bus.
+ * live_run_events.c - post a run's progress as events on its session's bus.
  *
- * Why:   progress, the STOPPED form, replay and the recording all show the same.
- * Rules: an event is on the bus before the request of its step leaves, and behind its outcome; the
- *        journal alone is what a run goes on from.
+ * Why:   the progress display, the STOPPED form, the recording and replay then all show the same.
+ * Rules: a step's event is posted before its request is sent, and again after its outcome. A run
+ *        resumes from its journal, never from these events.
  * See:   include/farshore/core/events_run.h
  */
 #include "farshore/base/clock.h"
@@ -12,55 +12,55 @@
 #include <stdio.h>
 #include <string.h>
 
-static void put(struct session *session, enum event_type type, const struct event *body)
+static void post_event(struct session *session, enum event_type type, const struct event *body)
 {
     struct event event = *body;
     event.type = type;
     bus_put(session_bus(session), &event);
 }
 
-/* A run as it stands, and who makes it. */
-struct teller {
+/* The fields that all EVT_RUN events of a run share. */
+struct run_header {
     struct session *session;
     const char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence;
     size_t steps;
 };
 
-static void put_run(const struct teller *teller, enum act_state state, int64_t age_ns,
+static void put_run(const struct run_header *header, enum act_state state, int64_t age_ns,
                     const char *text)
 {
-    put(teller->session, EVT_RUN,
-        &(struct event){.u.run = {.run = teller->run,
-                                  .verb = teller->verb,
-                                  .from = teller->from,
-                                  .to = teller->to,
-                                  .operator_name = teller->operator_name,
-                                  .host = teller->host,
-                                  .state = state,
-                                  .is_here = true,
-                                  .steps = (int64_t)teller->steps,
-                                  .age_ns = age_ns,
-                                  .text = text,
-                                  .reason = teller->reason,
-                                  .sentence = teller->sentence}});
+    post_event(header->session, EVT_RUN,
+               &(struct event){.u.run = {.run = header->run,
+                                         .verb = header->verb,
+                                         .from = header->from,
+                                         .to = header->to,
+                                         .operator_name = header->operator_name,
+                                         .host = header->host,
+                                         .state = state,
+                                         .is_here = true,
+                                         .steps = (int64_t)header->steps,
+                                         .age_ns = age_ns,
+                                         .text = text,
+                                         .reason = header->reason,
+                                         .sentence = header->sentence}});
 }
 
-static struct teller teller_of(const struct live_run *live)
+static struct run_header header_of(const struct live_run *live)
 {
     const struct plan_request *request = &live->order.asked->request;
     const struct plan *plan = live->plan;
-    return (struct teller){.session = live->order.session,
-                           .run = live->run,
-                           .verb = names_plan_verb.words[request->verb],
-                           .from = plan != NULL ? plan->from : request->from,
-                           .to = plan != NULL ? plan->to : request->to,
-                           .operator_name = live->user,
-                           .host = live->host,
-                           .reason = live->order.options->reason,
-                           .sentence = live->order.logged != NULL
-                                           ? live->order.logged->head.sentence
-                                           : live->order.options->confirm,
-                           .steps = live->judged.step_count};
+    return (struct run_header){.session = live->order.session,
+                               .run = live->run,
+                               .verb = names_plan_verb.words[request->verb],
+                               .from = plan != NULL ? plan->from : request->from,
+                               .to = plan != NULL ? plan->to : request->to,
+                               .operator_name = live->user,
+                               .host = live->host,
+                               .reason = live->order.options->reason,
+                               .sentence = live->order.logged != NULL
+                                               ? live->order.logged->head.sentence
+                                               : live->order.options->confirm,
+                               .steps = live->judged.step_count};
 }
 
 static void put_step(struct session *session, const char *run, size_t index,
@@ -71,12 +71,12 @@ static void put_step(struct session *session, const char *run, size_t index,
     event.u.step.id = plan->id;
     event.u.step.index = (int64_t)index;
     event.u.step.title = plan->title;
-    put(session, EVT_STEP, &event);
+    post_event(session, EVT_STEP, &event);
 }
 
-/* As its journal has it: at an unknown time. */
-static void put_story_step(struct session *session, const char *run, size_t index,
-                           const struct journal_step *step)
+/* Post a step's state from the journal, with an unknown time. */
+static void put_journal_step(struct session *session, const char *run, size_t index,
+                             const struct journal_step *step)
 {
     static const enum act_step_state states[] = {[STEP_NOT_STARTED] = ACT_STEP_NOT_STARTED,
                                                  [STEP_UNSURE] = ACT_STEP_UNSURE,
@@ -87,28 +87,28 @@ static void put_story_step(struct session *session, const char *run, size_t inde
             .state = states[step->state], .code = step->code, .age_ns = -1, .text = step->text});
 }
 
-/* ---- a run that is being made ---- */
+/* ---- a run in progress ---- */
 
-static void tell_begin(struct live_run *live, void *context)
+static void emit_begin(struct live_run *live, void *context)
 {
     const struct journal_state *logged = live->logged;
-    const struct teller teller = teller_of(live);
+    const struct run_header header = header_of(live);
     (void)context;
-    if (live->order.options->reread) { /* nothing begins: it stays where it stopped */
-        put_run(&teller, ACT_STOPPED, 0, "only checking the results of its steps");
+    if (live->order.options->reread) { /* the run stays stopped */
+        put_run(&header, ACT_STOPPED, 0, "only checking the results of its steps");
     } else {
-        put_run(&teller, ACT_RUNNING, 0, NULL);
+        put_run(&header, ACT_RUNNING, 0, NULL);
     }
     if (live->had_lock) {
-        put(live->order.session, EVT_LOCK,
-            &(struct event){.u.lock = {.state = LOCK_OURS,
-                                       .operator_name = live->user,
-                                       .host = live->host,
-                                       .run = live->run}});
+        post_event(live->order.session, EVT_LOCK,
+                   &(struct event){.u.lock = {.state = LOCK_OURS,
+                                              .operator_name = live->user,
+                                              .host = live->host,
+                                              .run = live->run}});
     }
     for (size_t i = 0; i < live->judged.step_count; i++) {
         if (logged != NULL) {
-            put_story_step(live->order.session, live->run, i, &logged->steps[i]);
+            put_journal_step(live->order.session, live->run, i, &logged->steps[i]);
         } else {
             put_step(live->order.session, live->run, i, &live->judged.steps[i],
                      &(struct evt_step){.state = ACT_STEP_NOT_STARTED});
@@ -119,10 +119,10 @@ static void tell_begin(struct live_run *live, void *context)
 
 void live_run_emit_begin(struct live_run *live)
 {
-    live_run_on_loop(live, tell_begin, NULL);
+    live_run_on_loop(live, emit_begin, NULL);
 }
 
-static void tell_step(struct live_run *live, void *context)
+static void emit_step(struct live_run *live, void *context)
 {
     static const enum act_step_state states[] = {[OUTCOME_OK] = ACT_STEP_DONE,
                                                  [OUTCOME_REFUSED] = ACT_STEP_REFUSED,
@@ -145,7 +145,7 @@ static void tell_step(struct live_run *live, void *context)
 void live_run_emit_step(void *context, const struct run_news *news)
 {
     struct run_news copy = *news;
-    live_run_on_loop(context, tell_step, &copy);
+    live_run_on_loop(context, emit_step, &copy);
 }
 
 enum act_state live_run_state_of(const struct live_run *live)
@@ -157,57 +157,58 @@ enum act_state live_run_state_of(const struct live_run *live)
 
 void live_run_emit_end(struct live_run *live)
 {
-    const struct teller teller = teller_of(live);
+    const struct run_header header = header_of(live);
     if (live->had_lock) {
-        put(live->order.session, EVT_LOCK, &(struct event){.u.lock = {.state = LOCK_FREE}});
+        post_event(live->order.session, EVT_LOCK, &(struct event){.u.lock = {.state = LOCK_FREE}});
     }
     if (live->run[0] != '\0') {
-        put_run(&teller, live_run_state_of(live), 0, live->report.text);
+        put_run(&header, live_run_state_of(live), 0, live->report.text);
     }
 }
 
-/* ---- one that was interrupted ---- */
+/* ---- a run from a journal ---- */
 
-static struct teller teller_of_story(struct session *session, const struct journal_state *logged)
+static struct run_header header_of_journal(struct session *session,
+                                           const struct journal_state *logged)
 {
     const struct journal_head *head = &logged->head;
-    return (struct teller){.session = session,
-                           .run = head->run,
-                           .verb = head->verb,
-                           .from = head->from,
-                           .to = head->to,
-                           .operator_name = head->operator_,
-                           .host = head->host,
-                           .reason = head->reason,
-                           .sentence = head->sentence,
-                           .steps = logged->step_count};
+    return (struct run_header){.session = session,
+                               .run = head->run,
+                               .verb = head->verb,
+                               .from = head->from,
+                               .to = head->to,
+                               .operator_name = head->operator_,
+                               .host = head->host,
+                               .reason = head->reason,
+                               .sentence = head->sentence,
+                               .steps = logged->step_count};
 }
 
 void live_run_emit_journal(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, logged);
+    const struct run_header header = header_of_journal(session, logged);
     int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
-    put_run(&teller, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "the run was interrupted");
+    put_run(&header, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "the run was interrupted");
     for (size_t i = 0; i < logged->step_count; i++) {
-        put_story_step(session, logged->head.run, i, &logged->steps[i]);
+        put_journal_step(session, logged->head.run, i, &logged->steps[i]);
     }
 }
 
 void live_run_emit_ended(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, logged);
+    const struct run_header header = header_of_journal(session, logged);
     int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
-    put_run(&teller, logged->state == RUN_DONE ? ACT_DONE : ACT_GIVEN_UP, age_ns > 0 ? age_ns : 0,
+    put_run(&header, logged->state == RUN_DONE ? ACT_DONE : ACT_GIVEN_UP, age_ns > 0 ? age_ns : 0,
             logged->text);
     for (size_t i = 0; i < logged->step_count; i++) {
-        put_story_step(session, logged->head.run, i, &logged->steps[i]);
+        put_journal_step(session, logged->head.run, i, &logged->steps[i]);
     }
 }
 
 void live_run_emit_given_up(struct session *session, const struct journal_state *logged)
 {
-    const struct teller teller = teller_of_story(session, logged);
-    put_run(&teller, ACT_GIVEN_UP, 0, "completed steps stay in effect");
+    const struct run_header header = header_of_journal(session, logged);
+    put_run(&header, ACT_GIVEN_UP, 0, "completed steps stay in effect");
 }
 
 /* ---- for other consoles and wallboards ---- */
@@ -217,9 +218,9 @@ void live_run_emit_given_up(struct session *session, const struct journal_state 
  * here delays a step, and a failure is reported once and does not stop the run.
  */
 
-#define SHARE_STEP_S 0.0002 /* between two states, for each step that they list; a second at most */
+#define SHARE_STEP_S 0.0002 /* pause between two states, per step; at most 1 s */
 
-static void say(struct live_run *live, const char *why)
+static void warn_copy_failed(struct live_run *live, const char *why)
 {
     char text[ERR_TEXT_BYTES];
     if (!live->has_copy_error) {
@@ -273,7 +274,7 @@ void live_run_share(struct live_run *live)
     }
     share(live, NULL);
     if (run_copy_error(live->copy, why, sizeof(why))) {
-        say(live, why);
+        warn_copy_failed(live, why);
     }
     double pause_s = SHARE_STEP_S * live->judged.step_count;
     ev_timer_init(&live->share_pause, on_share_pause, pause_s < 1 ? pause_s : 1, 0.);

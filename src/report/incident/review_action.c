@@ -1,8 +1,8 @@
 /*
- * review_action.c - who changed the servers, and what came of each step.
+ * review_action.c - the runs in a recording, and the outcome of each step.
  *
- * How:   a run is told when it begins, with all of its steps, and each change after that; the last
- *        word of a step counts.
+ * How:   a run is reported with all of its steps when it begins, and then with each change. A
+ *        step's last report counts.
  * See:   include/farshore/core/events_run.h
  */
 #include "review_action.h"
@@ -17,13 +17,13 @@
 
 #define ACTIONS_MOST 64
 
-static void replace(char **slot, const char *text)
+static void replace_text(char **slot, const char *text)
 {
     free(*slot);
     *slot = copy_text(text);
 }
 
-static struct review_action *find(const struct review *review, const char *run)
+static struct review_action *find_action(const struct review *review, const char *run)
 {
     for (size_t i = 0; i < review->action_tally.count; i++) {
         if (text_equal(review->actions[i].run, run)) {
@@ -35,7 +35,7 @@ static struct review_action *find(const struct review *review, const char *run)
 
 static void take_run(struct review *review, const struct evt_run *event, struct instant now)
 {
-    struct review_action *row = find(review, event->run);
+    struct review_action *row = find_action(review, event->run);
     if (row == NULL) {
         row = tally_add(&review->actions, &review->action_tally, sizeof(*row), ACTIONS_MOST);
         if (row == NULL) {
@@ -44,17 +44,17 @@ static void take_run(struct review *review, const struct evt_run *event, struct 
         row->run = copy_text(event->run);
         row->begin = instant_before(now, event->age_ns);
     }
-    replace(&row->verb, event->verb);
+    replace_text(&row->verb, event->verb);
     const char *from = event->from;
     const char *to = event->to;
     run_switch_route(event->verb, &from, &to);
-    replace(&row->from, from);
-    replace(&row->to, to);
-    replace(&row->operator_name, event->operator_name);
-    replace(&row->host, event->host);
-    replace(&row->reason, event->reason);
-    replace(&row->sentence, event->sentence);
-    replace(&row->text, event->text);
+    replace_text(&row->from, from);
+    replace_text(&row->to, to);
+    replace_text(&row->operator_name, event->operator_name);
+    replace_text(&row->host, event->host);
+    replace_text(&row->reason, event->reason);
+    replace_text(&row->sentence, event->sentence);
+    replace_text(&row->text, event->text);
     row->state = event->state;
     memset(&row->end, 0, sizeof(row->end));
     if (event->state != ACT_RUNNING) {
@@ -93,25 +93,25 @@ static void take_next_states(struct review_action *action, const struct evt_step
             row->state = (enum act_step_state)(letter - letters);
             row->when = (struct instant){0};
             row->code = row->took_ns = 0;
-            replace(&row->text, NULL);
+            replace_text(&row->text, NULL);
         }
     }
 }
 
 static void take_step(struct review *review, const struct evt_step *event, struct instant now)
 {
-    struct review_action *action = find(review, event->run);
+    struct review_action *action = find_action(review, event->run);
     struct review_step *row = action != NULL ? step_row(action, event) : NULL;
     if (row == NULL) {
         return;
     }
-    replace(&row->id, event->id);
-    replace(&row->title, event->title);
-    replace(&row->text, event->text);
+    replace_text(&row->id, event->id);
+    replace_text(&row->title, event->title);
+    replace_text(&row->text, event->text);
     bool is_timed = event->state != ACT_STEP_NOT_STARTED && event->age_ns >= 0;
     if (is_timed) {
         row->when = instant_before(now, event->age_ns);
-    } else if (row->state != event->state) { /* a journal tells no times: what was seen stays */
+    } else if (row->state != event->state) { /* a journal has no times; keep a known one */
         row->when = (struct instant){0};
     }
     row->state = event->state;

@@ -110,14 +110,14 @@ static void put_records(const struct plan *plan, struct strbuf *out)
 }
 
 /* Does the phase only serve another one? */
-static bool is_means(const struct phases *phases, enum phase phase)
+static bool is_auxiliary(const struct phases *phases, enum phase phase)
 {
-    bool is_moving = phases->steps[PHASE_PROMOTE] > 0 || phases->steps[PHASE_MOVE] > 0;
+    bool changes_writer = phases->steps[PHASE_PROMOTE] > 0 || phases->steps[PHASE_MOVE] > 0;
     return phase == PHASE_COMPARE || phase == PHASE_SNAPSHOT || phase == PHASE_VERIFY ||
            phase == PHASE_OWN_STREAMS || phase == PHASE_SETUP ||
-           (phase == PHASE_NAMES && is_moving) ||
-           (phase == PHASE_FENCE && (is_moving || phases->objects[phase] == 0)) ||
-           (phase == PHASE_NUDGE && is_moving) ||
+           (phase == PHASE_NAMES && changes_writer) ||
+           (phase == PHASE_FENCE && (changes_writer || phases->objects[phase] == 0)) ||
+           (phase == PHASE_NUDGE && changes_writer) ||
            (phase == PHASE_READY && phases->steps[PHASE_SCALE] > 0) ||
            (phase == PHASE_UNFREEZE && phases->steps[PHASE_FREEZE] > 0);
 }
@@ -164,7 +164,7 @@ static void add_effects(struct summary *summary)
     const struct phases *phases = &summary->phases;
     struct strbuf *out = &summary->text;
     for (uint32_t i = 0; i < phases->count; i++) {
-        if (!is_means(phases, phases->order[i]) && !is_custom(phases->order[i])) {
+        if (!is_auxiliary(phases, phases->order[i]) && !is_custom(phases->order[i])) {
             put_separator(", ", out);
             put_effect(summary, phases->order[i], out);
         }
@@ -314,8 +314,8 @@ static void add_names(struct summary *summary)
     if (count_reclaimed(plan) > 0) {
         strbuf_printf(out, "; the origins in %s are DELETED", plan->from);
     }
-    bool is_well = down == 0 && (!plan->keeps_names || renamed == 0);
-    end_row(summary, SUMMARY_NAMES, is_well ? SEV_INFO : SEV_WARN, "Names");
+    bool is_ok = down == 0 && (!plan->keeps_names || renamed == 0);
+    end_row(summary, SUMMARY_NAMES, is_ok ? SEV_INFO : SEV_WARN, "Names");
     if (first_down != NULL) {
         strbuf_printf(out, "those that name %s", first_down);
         if (down > 1) {
@@ -354,13 +354,13 @@ static void add_kube(struct summary *summary)
     const struct plan *plan = summary->plan;
     const struct kube_plan *kube = plan->kube;
     struct strbuf *out = &summary->text;
-    bool is_move = !verb_has(plan->verb, VERB_ONLY_KUBERNETES);
+    bool moves_streams = !verb_has(plan->verb, VERB_ONLY_KUBERNETES);
     if (summary->phases.steps[PHASE_BACKUP] > 0) {
         add_backup(summary);
     }
     if (kube_put_left_paused(plan->steps, plan->step_count, out)) {
-        strbuf_put(out, is_move ? ", because self-heal would undo the scale" : "");
-        end_row(summary, SUMMARY_FACT, is_move ? SEV_WARN : SEV_INFO, "Argo CD");
+        strbuf_put(out, moves_streams ? ", because self-heal would undo the scale" : "");
+        end_row(summary, SUMMARY_FACT, moves_streams ? SEV_WARN : SEV_INFO, "Argo CD");
     }
     if (kube->paused != NULL) {
         strbuf_printf(out, "%s: frozen earlier, and until `farshore run unfreeze --to %s`",

@@ -1,10 +1,9 @@
 /*
- * wall_facts.c - ask the model what the wallboard says.
+ * wall_facts.c - read the wallboard's facts from the model, once for each frame.
  *
- * Why:   which region is shown where, whose loss it is and what is old is decided once a drawing.
- * How:   regions with their verdicts in the model's order, and an order by trouble; loss of the
- *        region in doubt, else of the primary.
- * Rules: what is not known is marked so here; the drawing only says it.
+ * How:   regions are kept in the model's order, and also sorted by severity. The loss is that of
+ *        the region at risk, else that of the primary.
+ * Rules: unknown values are marked here; the drawing code only prints them.
  * See:   ARCHITECTURE.md; tests/unit/ui/wallboard/test_wall.c
  */
 #include <stdio.h>
@@ -17,7 +16,7 @@
 #include "ui/widgets/top.h"
 #include "wall.h"
 
-/* The two that stand side by side: primary, then standby, then as configured. */
+/* The two regions shown side by side: the primary and the standby, else in configured order. */
 static void pick_pair(struct wall_facts *facts)
 {
     static const enum region_role roles[2] = {ROLE_PRIMARY, ROLE_STANDBY};
@@ -35,8 +34,8 @@ static void pick_pair(struct wall_facts *facts)
     }
 }
 
-/* In doubt: its data might have to be given up. */
-static bool is_in_doubt(enum verdict verdict)
+/* True if the region's data might have to be given up. */
+static bool is_at_risk(enum verdict verdict)
 {
     return verdict == VERDICT_UNKNOWN || (verdict >= VERDICT_SUSPECT && verdict <= VERDICT_DOWN);
 }
@@ -81,7 +80,7 @@ static void read_regions(const struct model *model, struct wall_facts *out)
     pick_pair(out);
 }
 
-/* The loss of what has its origin in a region; where it was never seen, of all mirrors. */
+/* The loss of a region's origins; if the primary's were never seen, the loss of all mirrors. */
 static bool take_loss(const struct model *model, size_t region, struct wall_facts *out)
 {
     view_total_loss(model, region, &out->loss);
@@ -129,16 +128,16 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
 
     if (has_failed_over) {
         out->has_loss_doubt = take_loss(model, out->pair[1], out) &&
-                              is_in_doubt(out->region[out->pair[1]].view.verdict);
+                              is_at_risk(out->region[out->pair[1]].view.verdict);
     }
     for (size_t i = 0; i < out->regions && !out->has_loss_doubt && !has_failed_over; i++) {
         size_t region = out->order[i];
         out->has_loss_doubt =
-            is_in_doubt(out->region[region].view.verdict) && take_loss(model, region, out);
+            is_at_risk(out->region[region].view.verdict) && take_loss(model, region, out);
     }
     if (!out->has_loss_doubt && !has_failed_over && out->pair[0] < out->regions) {
         (void)take_loss(model, out->pair[0], out);
-        out->has_loss_doubt = is_in_doubt(out->region[out->pair[0]].view.verdict);
+        out->has_loss_doubt = is_at_risk(out->region[out->pair[0]].view.verdict);
     }
     for (size_t i = 0; i < out->regions; i++) {
         const struct wall_region *region = &out->region[i];
@@ -169,7 +168,7 @@ static bool has_missed_outage(const struct wall_facts *facts)
     return false;
 }
 
-/* Only what nobody may overlook; everything else has its place. */
+/* The single most urgent notice. Other facts have their own place on the board. */
 static void read_notice(const struct screen *screen, struct wall_facts *out)
 {
     struct meta_view meta;
@@ -217,7 +216,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
     }
 }
 
-/* The region that users are sent to, where it is not well. */
+/* The region that DNS points to, if it is unhealthy. */
 static const struct wall_region *troubled_region(const struct wall_facts *facts, const char *name)
 {
     for (size_t i = 0; name != NULL && i < facts->regions; i++) {
@@ -280,7 +279,7 @@ static void read_users(const struct model *model, struct wall_facts *out)
     }
 }
 
-/* Half an interval a step, so that answers once an interval always move it. */
+/* One step per half interval, so that each poll's reply advances the indicator. */
 static unsigned beat_of(const struct model *model, const struct session_view *session)
 {
     int64_t step_ns = session->interval_ns / 2;
