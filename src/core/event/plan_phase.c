@@ -134,7 +134,7 @@ enum phase phases_add(struct phases *phases, const char *step_id)
         step.phase = custom_phase_of(phases);
     } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
                step.phase != PHASE_APPROVAL && step.phase != PHASE_CONSUMERS) {
-        /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
+        /* Names are reclaimed last, by fencing, promoting and mirroring again. */
         step = (struct step_class){.phase = PHASE_NAMES};
     }
     phases->last = step.phase != PHASE_APPROVAL ? step.phase : phases->last;

@@ -30,7 +30,7 @@ void identity_note_home(struct model *model, const struct mirror_row *mirror, co
 /* A stream that was just created again in another region has shown that it continues the old one. */
 void identity_note_reclaimed(struct model *model, struct stream_row *row);
 
-/* Once an interval: such a stream that has not shown it is unrelated to its older mirrors. */
+/* Once an interval: treat a recreated stream that no failover explains as unrelated to its mirrors. */
 void identity_judge(struct model *model);
 
 /* Are both streams known to be in one region? */

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "farshore/core/plan_phase.h"
+#include "farshore/core/snapshot.h"
 #include "farshore/core/view_gap.h"
 #include "support/core/world.h"
 
@@ -170,6 +172,41 @@ static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **stat
     assert_true(world_has_change(&world, "renaming paused writes for 20ms (A_MIRROR)"));
 }
 
+static void unknown_verbs_and_steps_pause_nothing(void **state)
+{
+    struct gap_view gap;
+    (void)state;
+    begin_run("evacuate");
+    make(0, 20);
+    assert_false(view_gap(world.model, RUN_HERE, &gap));
+    assert_int_equal(step_class_of("fencer.A").phase, PHASE_OTHER);
+    assert_int_equal(step_class_of("fen.A").role, STEP_ROLE_NONE);
+    assert_int_equal(step_class_of("fence").phase, PHASE_FENCE);
+    assert_int_equal(step_class_of("fence").role, STEP_ROLE_NONE);
+    assert_int_equal(step_class_of(NULL).phase, PHASE_OTHER);
+}
+
+static void a_loaded_snapshot_has_the_same_gap(void **state)
+{
+    struct gap_view gap;
+    struct strbuf text;
+    struct model *copy = model_create(alloc_heap(), NULL);
+    (void)state;
+    begin_run("switchover");
+    make(0, 20);
+    make(3, 10);
+    strbuf_init(&text, alloc_heap());
+    snapshot_write(world.model, &text);
+    for (const char *line = text.text; *line != '\0'; line = strchr(line, '\n') + 1) {
+        assert_int_equal(snapshot_read_line(copy, line, strcspn(line, "\n"), NULL), ST_OK);
+    }
+    assert_int_equal(snapshot_read_end(copy, NULL), ST_OK);
+    assert_true(view_gap(copy, RUN_HERE, &gap));
+    assert_int_equal(gap.worst_ns, 30 * NS_PER_MS);
+    strbuf_destroy(&text);
+    model_destroy(copy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +215,8 @@ int main(void)
         cmocka_unit_test_teardown(what_was_not_timed_is_not_told, end),
         cmocka_unit_test_teardown(a_failover_has_one_only_where_it_reclaims_a_name, end),
         cmocka_unit_test_teardown(a_colleagues_run_is_done_before_its_last_steps_are_known, end),
+        cmocka_unit_test_teardown(unknown_verbs_and_steps_pause_nothing, end),
+        cmocka_unit_test_teardown(a_loaded_snapshot_has_the_same_gap, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
