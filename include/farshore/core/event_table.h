@@ -69,8 +69,7 @@ struct event_info {
     enum event_type type;
     bool is_apart;        /* newer than recording format 1: may be unknown to a reader */
     bool affects_mirrors; /* advances model_mirrors_revision() */
-    bool
-        is_of_screen; /* about our own screen: advances neither the model's time nor its revision */
+    bool is_of_screen;    /* advances neither the model's time nor its revision */
 };
 
 /* Never NULL for a type below EVENT_TYPES. */

@@ -76,10 +76,9 @@ struct evt_consumer {
     int64_t pending;         /* not delivered yet */
     const char *raw;         /* its config, byte for byte */
     const char *account_key; /* NULL: the same as the name, or not recorded */
-    const char
-        *clients; /* of a fenced stream: "pull" requests wait, or "push" is bound; NULL none */
-    int64_t redelivered;  /* unacknowledged messages that were delivered more than once */
-    bool has_redelivered; /* false in what 0.1.0 wrote */
+    const char *clients;     /* waiting on a fenced stream: "pull" or "push"; NULL none */
+    int64_t redelivered;     /* unacknowledged messages that were delivered more than once */
+    bool has_redelivered;    /* false in what 0.1.0 wrote */
 };
 
 /* The heartbeat of the observer, which stores its state in the standby. */

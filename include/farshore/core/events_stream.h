@@ -27,8 +27,7 @@ struct evt_stream {
     int64_t consumers;
     int64_t created_ns;      /* UTC; identifies a recreated stream */
     const char *account_key; /* NULL: the same as the name, or not recorded */
-    const char
-        *peers; /* in a stretch cluster, from the leader: all replicas' servers, joined by blanks */
+    const char *peers;       /* stretch cluster, from the leader: its servers, joined by blanks */
     /*
      * The Raft group, from its leader, or from any replica while there is none: STATE:SERVER, joined by
      * blanks. STATE is leader, current, silent, offline, unknown, or a lag. NULL with one replica.

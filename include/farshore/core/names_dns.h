@@ -1,7 +1,5 @@
 /*
  * names_dns.h - roles of DNS servers, query outcomes and DNS verdicts.
- *
- * Rules: as in names.h.
  */
 #ifndef FARSHORE_CORE_NAMES_DNS_H
 #define FARSHORE_CORE_NAMES_DNS_H

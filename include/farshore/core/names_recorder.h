@@ -1,7 +1,5 @@
 /*
  * names_recorder.h - the health of the recorder.
- *
- * Rules: as in names.h.
  */
 #ifndef FARSHORE_CORE_NAMES_RECORDER_H
 #define FARSHORE_CORE_NAMES_RECORDER_H

@@ -139,10 +139,9 @@ extern const struct name_table names_kube_controller;
 
 struct kube_controller_view {
     enum kube_controller controller;
-    const struct kube_ref
-        *ref;            /* an Application, Stream, DNSEndpoint, or the controller's Deployment */
-    const char *targets; /* what it manages, joined by blanks; NULL unknown */
-    const char *undoes;  /* "a scale" */
+    const struct kube_ref *ref; /* Application, Stream, DNSEndpoint or Deployment */
+    const char *targets;        /* what it manages, joined by blanks; NULL unknown */
+    const char *undoes;         /* "a scale" */
 };
 
 bool view_kube_next_controller(const struct model *model, size_t region, size_t *cursor,

@@ -29,9 +29,8 @@ enum mirror_limit {
 /* Messages that a mirror lacks although its last sequence is beyond them. */
 struct shortfall {
     int64_t low, high;
-    bool has_head; /* some are older than the mirror's first */
-    const char
-        *limit; /* the mirror's setting that keeps fewer messages than the origin's; NULL none */
+    bool has_head;     /* some are older than the mirror's first */
+    const char *limit; /* a mirror setting that keeps fewer messages; NULL none */
 };
 
 struct loss_view {

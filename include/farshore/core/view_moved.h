@@ -36,9 +36,8 @@ struct moved_view {
     const char *stream, *successor;  /* one of the streams and its successor; NULL none */
     int64_t strays;                  /* written to it since its return; -1 unknown */
     int64_t tail;                    /* messages that the successors lack; -1 unknown */
-    uint32_t
-        displaced;  /* streams that were deleted here and continue elsewhere under their names */
-    uint32_t stale; /* servers that still list a deleted stream */
+    uint32_t displaced;              /* streams deleted here and recreated elsewhere */
+    uint32_t stale;                  /* servers that still list a deleted stream */
     const char *stale_server, *stale_stream; /* one of those, and that stream; NULL none */
 };
 
@@ -54,7 +53,6 @@ struct moved_trouble {
 };
 void view_moved_trouble(const struct model *model, struct moved_trouble *out);
 
-/* region_index  below view_regions(). */
 void view_moved(const struct model *model, size_t region_index, struct moved_view *out);
 
 /* One server's report of the failed-over streams. The index is that of view_server(). */

@@ -41,7 +41,6 @@ struct return_view {
     enum tri has_quorum;          /* of the meta group */
 };
 
-/* region  below view_regions(). */
 void view_return(const struct model *model, size_t region, struct return_view *out);
 
 struct return_server_view {

@@ -21,8 +21,7 @@
 #define RUN_STEPS_MOST 32768
 #define RUN_OVERDUE_NS (7 * INT64_C(1000000000)) /* two heartbeats of its lock are missing */
 #define RUN_LOST_NS (15 * INT64_C(1000000000))   /* as long as a lock's holder may be silent */
-#define RUN_QUIET_NS                                                                               \
-    (600 * INT64_C(1000000000)) /* the same, if the lock's heartbeats do not reach us */
+#define RUN_QUIET_NS (600 * INT64_C(1000000000)) /* the same, without heartbeats */
 /* then another process's open run is ignored */
 #define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000))
 

@@ -1,7 +1,5 @@
 /*
  * names_probe.c - the names of the states of probes, witnesses and the recorder.
- *
- * Rules: as in names.c.
  */
 #include "farshore/core/names_probe.h"
 

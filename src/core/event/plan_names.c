@@ -1,7 +1,5 @@
 /*
  * plan_names.c - the names in plans, guards and locks, and the run traits of each verb.
- *
- * Rules: as in names.c.
  */
 #include "farshore/core/plan_names.h"
 

@@ -26,9 +26,8 @@
 #include "farshore/core/view_gap.h"
 #include "witness_impl.h"
 
-#define HANDOVER_AGE_MAX_NS                                                                        \
-    (30 * NS_PER_S)              /* the greatest age of the observer's numbers when healthy */
-#define START_NS (30 * NS_PER_S) /* time for all servers of a region to return */
+#define HANDOVER_AGE_MAX_NS (30 * NS_PER_S) /* of a healthy observer's numbers */
+#define START_NS (30 * NS_PER_S)            /* time for all servers of a region to return */
 #define ROUND_NS (12 * NS_PER_S) /* by then a poll of the configs shows a run's changes */
 
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin)

@@ -127,7 +127,6 @@ void model_free_text(struct model *model, char **slot);
 /* The same for a raw text; one that is too large is not kept, and counted. */
 void model_set_raw(struct model *model, char **slot, const char *text);
 
-/* Is this a name that a row can have? */
 bool model_is_name(const char *name);
 
 /* Make room for one more row of `size` bytes. False, and counted, if out of memory. */

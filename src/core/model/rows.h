@@ -118,8 +118,7 @@ struct region_row {
     uint32_t successors, successor_replicas; /* its failed-over streams, and their replicas */
     uint32_t writers;                        /* current or former origins that accept writes here */
     struct since moved_since;
-    uint32_t
-        displaced; /* streams that were deleted here and continue elsewhere under their names */
+    uint32_t displaced; /* streams deleted here and recreated elsewhere */
     struct region_wiring wiring;
 };
 

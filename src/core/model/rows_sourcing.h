@@ -22,9 +22,8 @@ struct sourcing_row {
     int64_t taken_mono_ns;                   /* of the last event, also of a handed-over one */
     int64_t behind_mono_ns;                  /* since when every report has had a lag; NEVER */
     bool has_contact;                        /* by the last report */
-    bool is_lag_settled; /* the last two reports had no contact, and the same lag */
-    bool
-        is_origin_replaced; /* it was recreated or rolled back: the source skips reused sequences */
+    bool is_lag_settled;     /* the last two reports had no contact, and the same lag */
+    bool is_origin_replaced; /* recreated or rolled back: reused sequences are skipped */
     int64_t origin_created_ns, stream_created_ns;
     struct sourcing_mark reached; /* everything up to it has arrived */
     struct sourcing_mark next;    /* becomes `reached` once a report proves that */
@@ -33,8 +32,7 @@ struct sourcing_row {
 };
 
 struct sourcing_table {
-    struct sourcing_row
-        *rows; /* sorted by their key, so that the sources of an origin are adjacent */
+    struct sourcing_row *rows; /* sorted by key: an origin's sources are adjacent */
     uint32_t count, capacity;
 };
 

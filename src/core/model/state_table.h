@@ -47,8 +47,7 @@ struct state_field {
 };
 
 struct state_table {
-    uint32_t
-        id; /* part of the digest, and the order in a snapshot; a new table takes the next one */
+    uint32_t id; /* hashed, and orders a snapshot; a new table takes the next */
     const char *name;
     const struct state_table *parent; /* each of its rows owns such a table; NULL: the model does */
     const struct state_field *fields;
@@ -79,7 +78,6 @@ uint32_t state_count(const struct model *model, const struct state_table *table,
 void *state_row(struct model *model, const struct state_table *table, uint32_t parent,
                 uint32_t row);
 
-/* Can rows be added? */
 bool state_grows(const struct state_table *table);
 
 /* Append a zeroed row; NULL at the table's limit, or (counted) without memory. */

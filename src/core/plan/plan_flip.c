@@ -339,7 +339,7 @@ static void put_record(const struct plan_ctx *ctx, struct json_out *out,
     json_close(out, '}');
 }
 
-/* Do both rows belong into one step? */
+/* Do both records belong to one step? */
 static bool is_together(const struct plan_ctx *ctx, size_t a, size_t b)
 {
     const struct plan_lead *leads = ctx->plan->leads;

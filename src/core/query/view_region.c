@@ -11,10 +11,8 @@
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 
-#define SLOW_SAMPLE_NS                                                                             \
-    (35 * NS_PER_S)                  /* STATSZ and VARZ come each 10 s: three misses and a half    \
-                                      */
-#define RTT_STALE_NS (30 * NS_PER_S) /* gateway round trips are refreshed by pings only */
+#define SLOW_SAMPLE_NS (35 * NS_PER_S) /* 3.5 intervals of STATSZ and VARZ */
+#define RTT_STALE_NS (30 * NS_PER_S)   /* gateway round trips are refreshed by pings only */
 
 static int64_t age_or_never(const struct model *model, int64_t mono_ns)
 {

@@ -19,8 +19,7 @@ struct transfer_row {
     /* The connections that existed at the first report: their totals and ages at that time. */
     int64_t earlier_msgs, earlier_bytes;
     int64_t oldest_ns, youngest_ns;
-    int64_t
-        missed_ns; /* the longest time after the first report that a connection was not counted */
+    int64_t missed_ns; /* the longest uncounted time since the first report */
     char *tls_version; /* NULL: no TLS */
 };
 

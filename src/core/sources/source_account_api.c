@@ -126,8 +126,6 @@ static void apply_reach(struct model *model, const struct event *any)
     }
 }
 
-/* ---- event types ---- */
-
 static const struct event_field account_api_fields[] = {
     BOOL("has_leader", account_api.has_leader),
     BOOL("is_leaderless", account_api.is_leaderless),
@@ -156,8 +154,6 @@ static const struct event_info events[] = {
      .apply = apply_reach,
      .is_apart = true},
 };
-
-/* ---- tables ---- */
 
 #define ROW struct account_api_row
 static const struct state_field state_columns[] = {

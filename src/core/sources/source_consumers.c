@@ -130,8 +130,6 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
     }
 }
 
-/* ---- event types ---- */
-
 static const struct event_field consumer_fields[] = {
     TELLER("server", consumer.server),
     TEXT("cluster", consumer.cluster),
@@ -160,8 +158,6 @@ static const struct event_info events[] = {
      .apply = apply_consumer,
      HAS_ACCOUNT(consumer)},
 };
-
-/* ---- tables ---- */
 
 #define ROW struct consumer_row
 static const struct state_field consumer_columns[] = {

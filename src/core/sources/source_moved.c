@@ -20,8 +20,6 @@ static void apply_stream_end(struct model *model, const struct event *any)
     }
 }
 
-/* ---- event types ---- */
-
 static const struct event_field stream_end_fields[] = {
     KEY_TEXT("account", stream_end.account),
     KEY_TEXT("stream", stream_end.stream),

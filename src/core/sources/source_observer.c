@@ -32,8 +32,6 @@ static void apply_observer(struct model *model, const struct event *any)
     row->is_asked = true;
 }
 
-/* ---- event types ---- */
-
 static const struct event_field observer_fields[] = {
     TEXT("host", observer.host),
     TEXT("version", observer.version),

@@ -55,8 +55,6 @@ static void apply_screen(struct model *model, const struct event *any)
     model_set_raw(model, &model->recorder.screen, any->u.screen.state);
 }
 
-/* ---- event types ---- */
-
 static const struct event_field recorder_fields[] = {
     ENUM("health", recorder.health, names_recorder_health),
     TEXT("file", recorder.file),

@@ -83,8 +83,6 @@ static void apply_pace(struct model *model, const struct event *any)
     row->is_slowed = event->is_slowed;
 }
 
-/* ---- event types ---- */
-
 static const struct event_field region_fields[] = {
     KEY_TEXT("region", region.region),
     ENUM("role", region.role, names_region_role),
@@ -142,8 +140,6 @@ static const struct event_info events[] = {
     {.type = EVT_PACE, .name = "pace", BODY(pace), FIELDS(pace_fields), .apply = apply_pace},
     {.type = EVT_VERDICT, .name = "verdict", BODY(verdict), FIELDS(verdict_fields)},
 };
-
-/* ---- tables ---- */
 
 static bool adopt_region(struct model *model, uint32_t row)
 {

@@ -132,8 +132,6 @@ static void apply_gateway_tls(struct model *model, const struct event *any)
     }
 }
 
-/* ---- event types ---- */
-
 static const struct event_field cost_fields[] = {
     I64("per_gb_micros", cost.per_gb_micros, UNIT_COUNT),
     TEXT("currency", cost.currency),
@@ -160,8 +158,6 @@ static const struct event_info events[] = {
      .apply = apply_gateway_tls,
      .is_apart = true},
 };
-
-/* ---- tables ---- */
 
 #define ROW struct cost_row
 static const struct state_field cost_columns[] = {
