@@ -44,7 +44,7 @@ struct api {
     enum plan_kind kind;
 };
 
-/* The thread that owns one delivery inbox, across all connections. */
+/* A thread's claim on an inbox for snapshot chunks or pulled messages, on all connections. */
 struct api_inbox {
     pthread_t thread;
     size_t users;    /* open bulks of that thread; 0 if the inbox is free */

@@ -23,7 +23,7 @@ struct copying {
     bool is_fenced;
     bool is_refused_by_config;
     bool is_queue; /* the fenced stream deletes consumed messages, so no consumer may read it */
-    bool is_successor_queue;   /* the successor does, so its history is unknown */
+    bool is_successor_queue;   /* the successor deletes consumed messages */
     bool is_full;              /* a tail mirror that has dropped its oldest messages */
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */

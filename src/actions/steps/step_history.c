@@ -129,7 +129,7 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
     return status == ST_OK ? require_count(step, "messages", found, all, err) : status;
 }
 
-/* ST_REFUSED: the successor has fewer. */
+/* ST_REFUSED if the successor has fewer of the messages up to `last` than the origin. */
 static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *err)
 {
     const struct plan_step *step = ctx->step;

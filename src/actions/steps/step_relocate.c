@@ -367,7 +367,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
-    if (at->is_over_limit) { /* the move would never end, and the stream would lose its leader */
+    if (at->is_over_limit) { /* its own max_msgs or max_bytes: a new replica never catches up */
         return err_set(err, ST_REFUSED,
                        "%.200s holds more than its max_msgs or max_bytes allows, and a new replica "
                        "would refuse the excess: raise the limit, then resume the run",

@@ -22,7 +22,7 @@
 #define FORGOTTEN_NS NS_PER_MINUTE  /* by then, servers have forgotten any old leader */
 #define PAUSE_NS (600 * NS_PER_MS)
 #define RESCUED_NS (300 * NS_PER_S) /* lifetime of a rescue */
-#define LAPSE_NS (20 * NS_PER_S)    /* longer than any step's request timeout */
+#define LAPSE_NS (20 * NS_PER_S)    /* no step starts this close to the end of a rescue */
 #define POLL_NS (100 * NS_PER_MS)
 
 #define HAS_QUORUM_TEXT "the meta group has a leader with a quorum"

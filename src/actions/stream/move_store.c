@@ -166,7 +166,7 @@ enum fs_status move_store_write(struct api *api, const struct permit *permit, co
     status = status == ST_OK ? publish(&writer, SUBJECT, &value, NULL, err) : status;
     strbuf_reset(&value);
     put_summary(moves, &value);
-    /* Only the alarm depends on it, and the login of an older set-up may not write that key. */
+    /* The summary only feeds the UNFINISHED alarm, and an older login may not write its key. */
     for (int i = 0; status == ST_OK && i < 3; i++) {
         if (publish(&writer, shared_subject(SHARED_KEY_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
             break;

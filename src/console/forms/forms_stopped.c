@@ -139,7 +139,7 @@ static void resume_run(struct forms *forms)
     current->options.reread = job->choice == RUN_KEY_REREAD;
     char stream[STREAM_REF_BYTES];
     run_form_stream(session_model(forms->host.session), RUN_HERE, stream, sizeof(stream));
-    run_skips_choose(&current->skips, job->run, (char)job->choice, stream, &current->options.skip);
+    run_skips_choose(&current->skips, job->run, job->choice, stream, &current->options.skip);
     run_begin(forms);
 }
 

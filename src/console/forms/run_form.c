@@ -522,32 +522,27 @@ void run_form_explain(struct ui_form *out)
     }
 }
 
-/* The keys whose confirmation phrase differs from the run's own. */
-enum {
-    PHRASE_SKIP = 's',
-    PHRASE_GIVE_UP = 'x'
-};
-
-void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out)
+void run_form_ask(const struct run_view *run, enum run_key choice, const char *stream,
+                  struct ui_form *out)
 {
     const char *tail = strrchr(run->run != NULL ? run->run : "", '-'); /* "-9f3a" */
     const char *confirmed = run->sentence != NULL ? run->sentence : "";
 
     text_copy(out->label, sizeof(out->label), "Type");
     text_copy(out->cancel, sizeof(out->cancel), "Back");
-    if (how == PHRASE_GIVE_UP) {
+    if (choice == RUN_KEY_GIVE_UP) {
         (void)snprintf(out->wanted, sizeof(out->wanted), "give up %s",
                        tail != NULL ? tail + 1 : "");
         text_copy(out->act, sizeof(out->act), "Give up");
-    } else if (how == PHRASE_SKIP) {
+    } else if (choice == RUN_KEY_SKIP) {
         (void)snprintf(out->wanted, sizeof(out->wanted), "%s skip %s", confirmed, stream);
         text_copy(out->act, sizeof(out->act), "Skip and continue");
     } else {
         text_copy(out->wanted, sizeof(out->wanted), confirmed);
         text_copy(out->act, sizeof(out->act), "Continue");
     }
-    if (how != PHRASE_GIVE_UP &&
-        (confirmed[0] == '\0' || (how == PHRASE_SKIP && stream[0] == '\0'))) {
+    if (choice != RUN_KEY_GIVE_UP &&
+        (confirmed[0] == '\0' || (choice == RUN_KEY_SKIP && stream[0] == '\0'))) {
         text_copy(out->locked, sizeof(out->locked),
                   confirmed[0] == '\0' ? "the run's journal has no confirmation phrase"
                                        : "the run did not stop at a stream's step");

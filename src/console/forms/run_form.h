@@ -58,7 +58,8 @@ void run_form_explain(struct ui_form *out);
  * continue, that phrase plus the stream to skip, or a phrase for giving up. `how` is the choice's
  * key.
  */
-void run_form_ask(const struct run_view *run, char how, const char *stream, struct ui_form *out);
+void run_form_ask(const struct run_view *run, enum run_key choice, const char *stream,
+                  struct ui_form *out);
 
 /* True if another machine's run is unfinished and no process is executing it. */
 bool run_form_can_take_over(const struct model *model, struct run_view *out);

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "run_form.h"
 
 static void add(struct run_skips *skips, const char *stream)
 {
@@ -24,8 +23,8 @@ static void add(struct run_skips *skips, const char *stream)
     }
 }
 
-void run_skips_choose(struct run_skips *skips, const char *run, char key, const char *stream,
-                      struct option_list *out)
+void run_skips_choose(struct run_skips *skips, const char *run, enum run_key key,
+                      const char *stream, struct option_list *out)
 {
     if (key == RUN_KEY_CONTINUE || strcmp(skips->run, run) != 0) {
         text_copy(skips->run, sizeof(skips->run), run);

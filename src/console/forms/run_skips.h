@@ -10,6 +10,7 @@
 #include "farshore/actions/journal.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/ui/form.h"
+#include "run_form.h"
 
 /* Zero-initialise. */
 struct run_skips {
@@ -23,8 +24,8 @@ struct run_skips {
  *
  * out  receives the streams to skip now, borrowed from skips; none unless the choice is to skip.
  */
-void run_skips_choose(struct run_skips *skips, const char *run, char key, const char *stream,
-                      struct option_list *out);
+void run_skips_choose(struct run_skips *skips, const char *run, enum run_key key,
+                      const char *stream, struct option_list *out);
 
 /* Add a line to the form for each other stream that stays skipped when this one is skipped. */
 void run_skips_show(const struct run_skips *skips, const char *run, const char *stream,

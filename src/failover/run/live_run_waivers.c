@@ -99,7 +99,8 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
 void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)
 {
     const struct journal_state *logged = live->order.logged;
-    if (logged == NULL || logged->head.accepted != NULL) { /* older journals store only guard ids */
+    /* An older journal stores only guard ids, so its waivers cover any reason. */
+    if (logged == NULL || logged->head.accepted != NULL) {
         (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
     }
 }
