@@ -12,7 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
-/* What a node amounts to with its aliases written out. Each node counts its text and one byte. */
+/* The size of a node with its aliases expanded. Each node counts its text plus one byte. */
 struct extent {
     size_t bytes;
     unsigned height;

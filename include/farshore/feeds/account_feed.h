@@ -33,7 +33,7 @@ struct account_feed;
 struct account_feed_region {
     const char *name;
     enum region_role role;
-    size_t logins; /* that account_feed_connect() will be given for it */
+    size_t logins; /* how many account_feed_connect() will be given */
 };
 
 struct account_feed_options {

@@ -1,10 +1,10 @@
 /*
- * dns_api.h - what the providers of DNS records say themselves, beside what their servers answer.
+ * dns_api.h - poll the DNS providers' APIs for the records, apart from what their servers answer.
  *
- * Feeds hold no key: whoever opens this hands in how they are asked. Asked at once, and then DNS_API_NS after each
- * answer, for providers count requests.
+ * Feeds hold no credentials, so the caller supplies the read function. It runs at once, and then
+ * DNS_API_NS after each result, because providers limit requests.
  *
- * Thread  all functions here are for the loop thread.
+ * Thread: the loop's.
  */
 #ifndef FARSHORE_FEEDS_DNS_API_H
 #define FARSHORE_FEEDS_DNS_API_H
@@ -19,19 +19,18 @@ struct dns_api;
 struct dns_api_options {
     struct ev_loop *loop;
     struct bridge *bridge; /* carries the answers; outlives this */
-    /* Ask all providers and put an EVT_DNS_ANSWER (DNS_ROLE_PROVIDER) for each record. On a thread of its own; may wait. */
+    /* Query all providers and emit an EVT_DNS_ANSWER (DNS_ROLE_PROVIDER) for each record. It runs
+     * on its own thread and may block. */
     void (*read)(void *context, struct event_sink out);
     void *context;
 };
 
-/* Begin. ST_OK, ST_NO_MEMORY. */
+/* Start polling. Returns ST_OK or ST_NO_MEMORY. */
 enum fs_status dns_api_open(struct dns_api **out, const struct dns_api_options *options,
                             struct err *err);
 
-/*
- * End, after bridge_stop(). ST_TIMEOUT: a provider hangs and its thread is left behind; it, context and bridge are in use until the
- * process ends. NULL is ST_OK.
- */
+/* Call after bridge_stop(); accepts NULL. ST_TIMEOUT: a provider hangs and its thread is abandoned;
+ * api, context and bridge then stay in use until the process exits. */
 enum fs_status dns_api_close(struct dns_api *api, int wait_ms);
 
 #endif

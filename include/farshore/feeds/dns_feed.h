@@ -1,14 +1,14 @@
 /*
  * dns_feed.h - what DNS answers for the configured records, as events.
  *
- * Asked are the servers of the zone, each by itself and for what it has of its own, and resolvers, for what they
- * tell everybody. EVT_DNS_RECORD says at open what there is, EVT_DNS_SERVER who is asked, EVT_DNS_ANSWER
- * what each said. EVT_DNS_OWNER says whether external-dns claims the record.
+ * The feed queries each authoritative server without recursion, and each resolver as a client
+ * would. EVT_DNS_RECORD lists the records at open, EVT_DNS_SERVER the servers, and EVT_DNS_ANSWER
+ * each answer. EVT_DNS_OWNER reports whether external-dns claims the record.
  *
- * Pace    a record is asked for every DNS_CALM_NS; every DNS_SOON_NS after a change, for as long as old answers
- *         may live, and while dns_feed_hurry() is called.
- * Thread  everything here is for the loop thread; events reach the sink there too.
- * Source  docs/CONCEPTS.md "DNS"
+ * Pace:   every DNS_CALM_NS; every DNS_SOON_NS after a change, while old answers may be cached, and
+ *         while dns_feed_hurry() is being called.
+ * Thread: the loop's; events reach the sink there too.
+ * See:   docs/CONCEPTS.md "DNS"
  */
 #ifndef FARSHORE_FEEDS_DNS_FEED_H
 #define FARSHORE_FEEDS_DNS_FEED_H
@@ -25,11 +25,11 @@
 struct ev_loop;
 struct dns_feed;
 
-/* Where a record leads when it leads to one region. */
+/* The values of a record when it points to one region. */
 struct dns_feed_target {
     const char *region;
     const char *values;    /* a set, as in core/events_dns.h */
-    const char *page_text; /* that the page of this region alone has; NULL none is known */
+    const char *page_text; /* found only on this region's page; NULL if unknown */
 };
 
 /* How external-dns names its ownership records: its flags --txt-prefix and so on. NULL: not set. */
@@ -42,12 +42,12 @@ struct dns_feed_record {
     const char *provider;
     const struct dns_feed_target *targets;
     size_t target_count;
-    /* Addresses of the zone's servers, "192.0.2.53:5300", where NS records do not lead to them; none: they are found. */
+    /* Authoritative addresses, such as "192.0.2.53:5300"; if none, NS records are used. */
     const char *const *servers;
     size_t server_count;
     const char *zone; /* of these servers; NULL unknown */
-    const char *own;  /* asked while no NS record leads to a server: the provider's; NULL none */
-    /* Asked, by the name itself, while its addresses are of no target: somebody stands before it. NULL none. */
+    const char *own;  /* the provider's server, used until NS records yield one; or NULL */
+    /* Fetched while the name's addresses match no target, as with a proxy. May be NULL. */
     const char *page_url;
     bool is_private;      /* only `servers` are queried: all others may answer from a public zone */
     bool are_resolvers;   /* `servers` may need recursion, and answer without authority */
@@ -62,22 +62,18 @@ struct dns_feed_options {
     size_t record_count;
     const char *const *resolvers; /* "system" or an address; none: "system" */
     size_t resolver_count;
-    const char *resolv_conf; /* where the system's are written; NULL: DNS_RESOLV_CONF */
+    const char *resolv_conf; /* lists the system's resolvers; NULL: DNS_RESOLV_CONF */
 };
 
-/*
- * Start. Posts the configuration and returns at once.
- *
- * options  copied, texts too.
- * Returns  ST_OK; ST_INVALID for an address that is none, ST_NO_MEMORY.
- */
+/* Emit the configuration and start; this does not block. The options and their strings are copied.
+ * Returns ST_OK, ST_INVALID for a malformed address, or ST_NO_MEMORY. */
 enum fs_status dns_feed_open(struct dns_feed **out, const struct dns_feed_options *options,
                              struct err *err);
 
-/* Somebody is about to change records: ask often for the next seconds. */
+/* Records are about to change: poll faster for the next few seconds. */
 void dns_feed_hurry(struct dns_feed *feed);
 
-/* End: no event reaches the sink any more. Waits for nothing. NULL is fine. */
+/* Close without blocking; no event follows. Accepts NULL. */
 void dns_feed_close(struct dns_feed *feed);
 
 /* Right after the open: query all records now, instead of spread over a second. */

@@ -1,20 +1,20 @@
 /*
- * nats_feed.h - what the NATS servers of all regions say, as events.
+ * nats_feed.h - the state of the NATS servers of all regions, as events.
  *
- * Per region one connection (as `view`, system account). It asks every server by the PING subjects
- * and listens to what servers push; it changes nothing and never asks STREAM.INFO or STREAM.LIST.
+ * Each region has one connection (login `view`, system account). The feed polls the PING subjects
+ * and subscribes to system events. It changes nothing, and never sends STREAM.INFO or STREAM.LIST.
  *
- * Questions (each to one region's servers, all regions at the same moment):
- *   every interval   JSZ with streams and GATEWAYZ; where a region has no gateway LEAFZ, and in a
- *                    stretch cluster ROUTEZ
- *   every 10 s       JSZ with configs (it takes the place of a JSZ with streams), STATSZ, VARZ
+ * Requests (each to one region's servers, all regions at the same moment):
+ *   every interval: JSZ with streams, and GATEWAYZ; LEAFZ in a region without a gateway; ROUTEZ in
+ *   a stretch cluster
+ *   every 10 s: JSZ with configs (instead of JSZ with streams), STATSZ, VARZ
  *   above 1,000 streams a server: JSZ without streams every interval; with streams, leaders only,
- *   as often as costs a server less than 1 % of a core (EVT_PACE says how often)
- * A region whose own connection is down or silent is asked over one other, the next when that one
- * is silent too; a cluster that gateways name but the config does not is asked over any.
- * Pushes  STATSZ of a server counts from its own region's connection while that is up, else from
- *         whichever comes first; goodbyes and advisories from whichever comes first.
- * Thread  everything here is for the loop thread; events reach the sink there too.
+ *   as often as costs a server under 1 % of a core (see EVT_PACE)
+ * A region whose connection is down or silent is polled through one other region, then the next. A
+ * cluster that only the gateways name is polled through any.
+ * Events: a server's STATSZ counts from its own region's connection while that is up, else from the
+ *         first to deliver it. Shutdown events and advisories count from the first.
+ * Thread: the loop's; events reach the sink there too.
  */
 #ifndef FARSHORE_FEEDS_NATS_FEED_H
 #define FARSHORE_FEEDS_NATS_FEED_H
@@ -32,7 +32,7 @@ struct connections;
 struct ev_loop;
 struct nats_feed;
 
-/* Durable consumers are asked for together with configs. */
+/* Durable consumers are requested together with configs. */
 enum feed_consumers {
     FEED_CONSUMERS_NONE,
     FEED_CONSUMERS_SMALL, /* while a server holds at most 1,000 streams */
@@ -51,20 +51,16 @@ struct nats_feed_options {
 };
 
 /*
- * Start. Returns at once; connections come later, as EVT_CONN.
- *
- * options  copied, texts too. nats_lib_open() was called before.
- * Returns  ST_OK; ST_INVALID, ST_UNSUPPORTED (tls_first), ST_NO_MEMORY, ST_IO; err names the
- * region.
+ * Start, after nats_lib_open(); connections are reported later, as EVT_CONN. The options and their
+ * strings are copied.
+ * Returns ST_OK; ST_INVALID, ST_UNSUPPORTED (tls_first), ST_NO_MEMORY, ST_IO; err names the region.
  */
 enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_options *options,
                               struct err *err);
 
 /*
- * Give a region that was opened without URLs its connection. Returns at once.
- *
- * options  copied, texts too; name says which region.
- * Returns  as nats_feed_open(); ST_INVALID when the region is unknown or has a connection.
+ * Connect a region that was opened without URLs; this does not block. The endpoint is copied.
+ * Returns as nats_feed_open(); ST_INVALID when the region is unknown or has a connection.
  */
 enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpoint *options,
                                  struct err *err);
@@ -75,7 +71,7 @@ enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpo
  */
 void nats_feed_list_now(struct nats_feed *feed, const char *region_name);
 
-/* Somebody has changed streams: ask all regions for configs and consumers at the next tick. */
+/* Streams have changed: request configs and consumers from all regions at the next tick. */
 void nats_feed_look_again(struct nats_feed *feed);
 
 /* A run is changing streams: for some seconds, poll the configs of small regions at every interval. */
@@ -93,15 +89,13 @@ void nats_feed_want_consumers(struct nats_feed *feed);
 const struct connections *nats_feed_poll_connections(struct nats_feed *feed, int64_t mono_ns);
 
 /*
- * End: no event reaches the sink any more, and the feed is freed. Waits at most wait_ms for the
- * connections; one that hangs in a blocking connect is left behind and ends by itself. NULL is
- * fine.
- *
- * Returns  ST_OK; ST_TIMEOUT when something was left behind: its login source is still in use.
+ * Free the feed; no event follows. Accepts NULL. Waits at most wait_ms for the connections.
+ * Returns ST_OK, or ST_TIMEOUT if one hangs in a blocking connect: it is abandoned and ends by
+ * itself, and its login source is still in use.
  */
 enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms);
 
-/* Figures of the way from the threads to the loop. */
+/* Statistics of the bridge from the threads to the loop. */
 void nats_feed_read_figures(struct nats_feed *feed, struct bridge_figures *out);
 
 #endif

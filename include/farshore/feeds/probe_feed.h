@@ -1,10 +1,10 @@
 /*
- * probe_feed.h - what probes of regions and controls of our own link find, as events.
+ * probe_feed.h - run the regions' probes, and the controls of our own network, as events.
  *
- * Each probe runs at its interval, the next only when the last has ended; first ones are spread
- * over the first second. EVT_PROBE_CONFIG says at open what there is, EVT_PROBE what each found.
+ * Each probe runs at its interval and never overlaps itself; the first runs are spread over a
+ * second. EVT_PROBE_CONFIG lists the probes at open, and EVT_PROBE reports each result.
  *
- * Thread  everything here is for the loop thread; events reach the sink there too.
+ * Thread: the loop's; events reach the sink there too.
  */
 #ifndef FARSHORE_FEEDS_PROBE_FEED_H
 #define FARSHORE_FEEDS_PROBE_FEED_H
@@ -26,13 +26,13 @@ struct probe_feed_target {
     const char *region; /* NULL: a control */
     enum probe_kind kind;
     const char *address;     /* PROBE_HTTP: a URL; PROBE_TCP: host:port */
-    const char *pin;         /* address that is asked in place of the name's; NULL none */
+    const char *pin;         /* connect here instead of resolving the name; may be NULL */
     int64_t expect_status;   /* 0: any of 200 to 399; or PROBE_ANY_STATUS */
     const char *expect_text; /* in the first 64 KiB of the body; NULL any */
     const char *ca_file;     /* NULL: the system's CAs */
     bool is_third_party;
-    int64_t interval_ns; /* from begin to begin */
-    int64_t timeout_ns;  /* over names, connection, TLS and answer */
+    int64_t interval_ns; /* from start to start */
+    int64_t timeout_ns;  /* covers DNS, connect, TLS and the response */
     int64_t slow_ns;     /* an answer that took longer is PROBE_SLOW */
 };
 
@@ -43,16 +43,12 @@ struct probe_feed_options {
     size_t target_count;
 };
 
-/*
- * Start. Posts the configuration of each probe and returns at once.
- *
- * options  copied, texts too.
- * Returns  ST_OK; ST_NO_MEMORY, ST_UNSUPPORTED.
- */
+/* Emit each probe's configuration and start; this does not block. The options and their strings are
+ * copied. Returns ST_OK, ST_NO_MEMORY or ST_UNSUPPORTED. */
 enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_options *options,
                                struct err *err);
 
-/* End: no event reaches the sink any more. Waits for nothing. NULL is fine. */
+/* Close without blocking; no event follows. Accepts NULL. */
 void probe_feed_close(struct probe_feed *feed);
 
 /* Right after the open: begin all first probes now, instead of spread over a second. */

@@ -1,18 +1,17 @@
 /*
- * state_store.h - the bucket FARSHORE_STATE in the standby: what one farshore keeps for the others.
+ * state_store.h - the bucket FARSHORE_STATE in the standby, where an observer shares its state.
  *
- * Whoever starts reads it once and begins with what it says (events of core/hand_over.h, with their
- * ages); then it hears each 10 s how the observer is. An observer reads it, too, and then writes
- * what its model knows: each 10 s, each second its own word and the verdicts while a region is in
- * doubt, and at once on a change.
+ * Every process reads it once at start (as the events of core/hand_over.h, with their ages), and
+ * then reads the observer's heartbeat every 10 s. An observer also writes its model: every 10 s, at
+ * once on a change, and the heartbeat and verdicts every second while a region is unhealthy.
  *
- * Safety   nothing is written before all that is there was read, so that an observer that starts in
- *          an outage never puts its ignorance in the place of what another one knew.
- * Two      of several observers the one that began last writes; the others stand by, say so, and
- *          take over when it has been silent for 30 s.
- * Trouble  a region that is down, a missing bucket or permission is said once and tried again.
- * Thread   everything here is for the loop thread; events reach the sink there too.
- * Source   docs/SETUP.md "The observer" has keys and values
+ * Safety: nothing is written until everything was read, so that an observer that starts during an
+ *         outage never overwrites what an earlier one knew.
+ * Roles:  the observer that started last writes. The others report that they stand by, and take
+ *         over after 30 s of silence.
+ * Errors: a region that is down, or a missing bucket or permission, is reported once and retried.
+ * Thread: the loop's; events reach the sink there too.
+ * See:   docs/SETUP.md "The observer" for keys and values
  */
 #ifndef FARSHORE_FEEDS_STATE_STORE_H
 #define FARSHORE_FEEDS_STATE_STORE_H
@@ -31,35 +30,28 @@ struct state_store;
 struct state_store_options {
     struct ev_loop *loop;
     struct event_sink sink; /* what was read, and notes */
-    /* Called once, when the first reading has ended or 3 s have passed. NULL: who cares. */
+    /* Called once, when the first read has ended or 3 s have passed. May be NULL. */
     void (*ready)(void *context);
     void *context;
-    /* Of an observer; NULL: it only reads. The model is the one that the sink feeds. */
+    /* Set in an observer, to the model that the sink feeds; NULL to only read. */
     const struct model *model;
     const char *host, *version;
-    /* The login is `view`: it reads through farshore.told.state.KEY, which the servers map to direct gets. */
+    /* The login is `view`: it reads through subjects that the servers map to direct gets. */
     bool is_view;
     bool has_kubernetes; /* the clusters' workloads are read and written too */
 };
 
-/*
- * Start, without a connection.
- *
- * options  copied, texts too. nats_lib_open() was called before.
- * Returns  ST_OK, ST_NO_MEMORY.
- */
+/* Start without a connection, after nats_lib_open(). The options and their strings are copied.
+ * Returns ST_OK or ST_NO_MEMORY. */
 enum fs_status state_store_open(struct state_store **out, const struct state_store_options *options,
                                 struct err *err);
 
-/*
- * A connection by which it asks. Returns at once; as nats_feed_open().
- *
- * is_first  to the region that has the bucket. The others are used while that one is down.
- */
+/* Add a connection; this does not block. Returns as nats_feed_open(). is_first marks the region
+ * that has the bucket; the others are used while it is down. */
 enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err);
 
-/* Write an event of the bus down: changes of verdicts make the history. Others are passed over. */
+/* Record a change of verdict in the history. Other events are ignored. */
 void state_store_note(struct state_store *store, const struct event *event);
 
 /* What the bucket says about this observer. */
@@ -74,7 +66,7 @@ struct state_role state_store_role(const struct state_store *store);
 /* Write at the next tick, which shows whether another observer has taken over. */
 void state_store_confirm_role(struct state_store *store);
 
-/* Nothing is sent or told any more; the connection begins to close. NULL is fine. */
+/* Stop all requests and events, and begin to close the connections. Accepts NULL. */
 void state_store_stop(struct state_store *store);
 
 /* Stop, wait at most wait_ms for the connection, free. As nats_feed_close(). */

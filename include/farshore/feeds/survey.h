@@ -1,15 +1,14 @@
 /*
- * survey.h - ask once, slowly and by reads alone, what a readiness check must know.
+ * survey.h - a read-only, one-time scan of everything that a readiness check needs.
  *
- * The feed asks small questions each second. A survey asks large ones once: every stream with its
- * configuration, its consumers' definitions, stores, clocks; and whether the operator's logins
- * work. It never publishes anything that changes a server.
+ * Unlike the feed, it sends large requests: every stream with its configuration and consumers,
+ * stores and clocks. It also tests the operator's logins.
  *
  * The account of each login is established by USER.INFO, else by CONNZ through a view connection.
  *
- * Thread   survey_run() blocks for seconds: any thread but the loop's. The library must be open
- *          (nats_lib.h). Connections are its own and closed when it returns.
- * Secrets  logins are borrowed during the call; no text it leaves holds a secret.
+ * Thread:  survey_run() blocks for seconds: any thread but the loop's, after nats_lib_open(). It
+ *          opens and closes its own connections.
+ * Secrets: logins are borrowed during the call; no resulting text holds a secret.
  */
 #ifndef FARSHORE_FEEDS_SURVEY_H
 #define FARSHORE_FEEDS_SURVEY_H
@@ -24,7 +23,7 @@
 
 enum survey_use {
     SURVEY_VIEW, /* the console's own, system account: streams, stores, clocks */
-    SURVEY_SYS,  /* the operator's two: only tested */
+    SURVEY_SYS,  /* the operator's two logins are only tested */
     SURVEY_APP,
     SURVEY_OBSERVE /* only its account is established */
 };
@@ -59,11 +58,9 @@ struct survey_options {
 };
 
 /*
- * Ask everything; what did not answer is missing from the facts, and they say so.
- *
- * facts    begun; gets regions, streams, servers, logins and accounts, settled, and mono_ns.
- *
- * Returns  ST_OK also when nothing answered; ST_NO_MEMORY.
+ * Add regions, streams, servers, logins, accounts and mono_ns to the initialized facts, and settle
+ * them. The facts record what did not respond.
+ * Returns ST_OK, even if nothing responded, or ST_NO_MEMORY.
  */
 enum fs_status survey_run(const struct survey_options *options, struct ready_facts *facts,
                           struct err *err);

@@ -1,24 +1,21 @@
 /*
- * write_probe.h - who takes writes to a subject, asked each second by a publish that stores
- * nothing.
+ * write_probe.h - find which stream accepts writes to a subject, by a publish that stores nothing.
  *
- * A message whose header expects a last sequence that no stream has is refused by the stream that
- * owns the subject, and the refusal names that stream. So the answer tells who takes writes,
- * through which region's connection, and how fast. There is one connection for each region and
- * `observe` login; at most one probe is open for a subject and connection.
+ * The probe's header expects a last sequence that no stream has. The stream that owns the subject
+ * rejects it and names itself, which shows the stream, the route and the latency. Each region and
+ * `observe` login has a connection, with at most one open probe for each subject.
  *
- * What it does not tell: whether the stream has room, or a quorum that would store (newer servers
- * refuse before they ask it). Plain subscribers of the subject see an empty message.
- * Answers  EVT_WRITE, each once. One that comes after its window counts when it comes, with its own
- *          round trip, unless a later probe was answered before it. A permission that is missing
- *          is asked for again after a minute; a subject whose probe was stored never. Silence is a
- *          time-out only for a probe that left; one that did not is no sample, and is noted.
- * Account  a connection probes only the subjects of its own account. If that cannot be established,
- *          it probes nothing, unless it is its region's only login. Then it probes every subject,
- *          and silence and "no responders" are only a note until a stream has answered for the
- *          subject's account: a login of another account would get the same.
- * Thread   everything here is for the loop thread; events reach the sink there too.
- * Source   facts of real servers: docs/ARCHITECTURE.md "Write probes"
+ * Limits:  it does not show whether the stream has space, or a quorum (newer servers reject before
+ *          they replicate). Plain subscribers of the subject see an empty message.
+ * Results: one EVT_WRITE each. A late response counts on arrival, with its own round trip, unless a
+ *          later probe was answered first. A denied subject is retried after a minute; one whose
+ *          probe was stored, never. A probe that was never sent is a note, not a timeout.
+ * Account: a connection probes only its own account's subjects. If that account is unknown, it
+ *          probes nothing, unless it is its region's only login. Then it probes every subject, and
+ *          silence and "no responders" are only a note until a stream of the subject's account has
+ *          responded, because a login of another account would get the same.
+ * Thread:  the loop's; events reach the sink there too.
+ * See:   docs/ARCHITECTURE.md "Write probes" for the behavior of real servers
  */
 #ifndef FARSHORE_FEEDS_WRITE_PROBE_H
 #define FARSHORE_FEEDS_WRITE_PROBE_H
@@ -40,33 +37,29 @@ struct write_probe_options {
     struct ev_loop *loop;
     struct event_sink sink;
     int64_t interval_ns; /* 0 is 1 s; at least 100 ms */
-    size_t connections;  /* how many there will be at most, views included */
+    size_t connections;  /* the maximum, views included */
     /* Called once, when only write_probe_connect_view() can establish an account. NULL: never. */
     void (*want_view)(void *context);
     void *context;
 };
 
 struct write_probe_subject {
-    const char *account, *stream; /* whose it is, as far as is known */
+    const char *account, *stream; /* the subject's owner, as far as known */
     const char *subject;
     const char *account_key;
 };
 
-/*
- * Start, without a connection and without a subject.
- *
- * options  copied. nats_lib_open() was called before.
- * Returns  ST_OK, ST_NO_MEMORY.
- */
+/* Start without connections or subjects, after nats_lib_open(). The options are copied. Returns
+ * ST_OK or ST_NO_MEMORY. */
 enum fs_status write_probe_open(struct write_probe **out, const struct write_probe_options *options,
                                 struct err *err);
 
 /*
- * One more connection. Returns at once.
+ * Add a connection; this does not block.
  *
- * region   copied, texts too; its name is `via` of the events.
- * login    which of the region's login_count logins it is, from 0.
- * Returns  ST_OK; ST_FULL beyond options.connections; as nats_feed_open().
+ * region  is copied with its strings; its name is `via` in the events.
+ * login   the index among the region's login_count logins.
+ * Returns ST_FULL beyond options.connections; otherwise as nats_feed_open().
  */
 enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_endpoint *region,
                                    size_t login, size_t login_count, struct err *err);
@@ -84,15 +77,12 @@ size_t write_probe_count_done(const struct write_probe *probe, const char *regio
 /* Grows whenever write_probe_lacks_login() may give another answer. */
 uint64_t write_probe_logins_revision(const struct write_probe *probe);
 
-/*
- * What is probed from now on, instead of what was; subjects that stay keep their state.
- *
- * subjects  copied; those beyond WRITE_PROBE_SUBJECTS are left out, which is the caller's to say.
- */
+/* Replace the subjects; those that stay keep their state. They are copied. Those beyond
+ * WRITE_PROBE_SUBJECTS are dropped, which the caller must report. */
 void write_probe_set(struct write_probe *probe, const struct write_probe_subject *subjects,
                      size_t count);
 
-/* Nothing is sent or told any more; connections begin to close. NULL is fine. */
+/* Stop all requests and events, and begin to close the connections. Accepts NULL. */
 void write_probe_stop(struct write_probe *probe);
 
 /* Stop, wait at most wait_ms for the connections, free. As nats_feed_close(). */

@@ -30,7 +30,7 @@ struct account_link {
     int account;              /* NO_INDEX until USER.INFO has named it on this connection */
     struct jsz_server server; /* from the same response */
     int64_t connected_ns, response_ns;
-    bool was_home;                /* it has led to a server of its region */
+    bool was_home;                /* it has reached a server of its own region */
     char denied[NATS_TEXT_BYTES]; /* a subject that the login may not publish to */
     bool is_unanswered;           /* USER.INFO gets no response, and that was reported */
 };
@@ -57,7 +57,7 @@ struct account_state {
     struct jsz_account id;
     bool is_listed;                    /* the last page of STREAM.NAMES has come */
     bool is_list_open;                 /* STREAM.NAMES was sent, and has not succeeded yet */
-    struct account_link *lister;       /* that it was sent on */
+    struct account_link *lister;       /* the connection that sent it */
     char error[ACCOUNT_PROBLEM_BYTES]; /* why it has no list; "" none */
 };
 
@@ -101,7 +101,7 @@ struct account_tag {
     uint64_t hash; /* of the stream */
 };
 
-/* A reply on its way from nats.c's thread to the loop. */
+/* A reply queued from nats.c's thread for the loop. */
 struct account_reply {
     struct account_reply *next;
     struct account_link *link;
@@ -134,7 +134,7 @@ struct account_feed {
     int account_count;
     struct account_stream *streams; /* sorted by account, then name */
     size_t stream_count, stream_capacity;
-    bool has_skipped_streams; /* a name that cannot be sent, or no room */
+    bool has_skipped_streams; /* a name cannot be sent, or the table is full */
     struct account_poll poll;
     pthread_mutex_t mutex; /* of the mailbox */
     struct account_reply *first_reply, *last_reply;

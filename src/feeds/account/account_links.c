@@ -1,5 +1,5 @@
 /*
- * account_links.c - the account feed's connections: whose they are, where they lead, whether they work.
+ * account_links.c - the account feed's connections: their accounts, clusters and health.
  *
  * Only the server of a connection responds to USER.INFO. The response names the account and the
  * server's cluster, and is a sign of life of a region that has no streams.
@@ -59,7 +59,7 @@ void account_report_endpoint(struct account_feed *feed, int region, const struct
 
 /* ---- choosing a connection ---- */
 
-static bool leads_elsewhere(const struct account_feed *feed, const struct account_link *link)
+static bool is_in_other_cluster(const struct account_feed *feed, const struct account_link *link)
 {
     return link->account != NO_INDEX && link->server.cluster[0] != '\0' &&
            strcmp(link->server.cluster, feed->regions[link->region].name) != 0;
@@ -76,7 +76,7 @@ struct account_link *account_own_link(const struct account_feed *feed, int accou
     for (size_t i = 0; i < feed->link_count; i++) {
         struct account_link *link = &feed->links[i];
         if (link->region == region && (account == NO_INDEX || link->account == account) &&
-            account_link_works(feed, link) && !leads_elsewhere(feed, link)) {
+            account_link_works(feed, link) && !is_in_other_cluster(feed, link)) {
             return link;
         }
     }
@@ -107,7 +107,7 @@ bool account_send(struct account_link *link, const char *subject, const char *bo
 
 /* ---- the state of a connection ---- */
 
-/* A connection that led to its region, and now leads elsewhere, has lost the region. */
+/* A connection that reached its region, and now reaches another cluster, counts as lost. */
 static void report_link(const struct account_feed *feed, const struct account_link *link)
 {
     char text[2 * JSZ_NAME_BYTES + 64];
@@ -118,7 +118,7 @@ static void report_link(const struct account_feed *feed, const struct account_li
     if (link->position != 0) {
         return;
     }
-    if (leads_elsewhere(feed, link)) {
+    if (is_in_other_cluster(feed, link)) {
         (void)snprintf(text, sizeof(text), "its URL connects to cluster %s, not to %s",
                        link->server.cluster, region);
         conn.state = link->was_home ? CONN_LOST : conn.state;
@@ -208,11 +208,11 @@ bool account_take_user(struct account_feed *feed, const struct account_reply *re
     if (link->account == NO_INDEX) {
         return false;
     }
-    link->was_home = link->was_home || !leads_elsewhere(feed, link);
+    link->was_home = link->was_home || !is_in_other_cluster(feed, link);
     if (is_first) {
         report_link(feed, link);
     }
-    if (!leads_elsewhere(feed, link)) {
+    if (!is_in_other_cluster(feed, link)) {
         struct account_region *region = &feed->regions[link->region];
         text_copy(region->version, sizeof(region->version), link->server.version);
         account_report_endpoint(feed, link->region, link, reply->rtt_ns);

@@ -1,7 +1,8 @@
 /*
- * account_names.c - list each account's streams, and name what keeps that list from being whole.
+ * account_names.c - list each account's streams, and report why a list is incomplete.
  *
- * The meta leader responds to STREAM.NAMES from its assignments, so it also lists dead streams at once.
+ * The meta leader responds to STREAM.NAMES from its assignments, so it also lists dead streams at
+ * once.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,8 +12,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 
-#define LOGINS_NS                                                                                  \
-    (5 * NS_PER_S) /* after the start, until a login that is missing is not waited for */
+#define LOGINS_NS (5 * NS_PER_S) /* how long to wait for a missing login at start */
 
 static void request_page(struct account_link *link, int account, int64_t offset)
 {

@@ -15,8 +15,8 @@
 #include "farshore/core/listed.h"
 
 #define CONFIGS_NS (10 * NS_PER_S)
-#define PATIENCE_NS (5 * NS_PER_S) /* after a long poll's last request */
-#define BATCH 16                   /* requests at once; a connection's send queue holds 32 */
+#define POLL_TIMEOUT_NS (5 * NS_PER_S) /* after a long poll's last request */
+#define BATCH 16                       /* requests at once; a connection's send queue holds 32 */
 
 /* ---- the end of a poll ---- */
 
@@ -129,7 +129,7 @@ void account_begin_poll(struct account_feed *feed)
     report_pace(feed, pace_ns);
     bool is_due = poll->begun_ns == 0 || now_ns - poll->begun_ns >= pace_ns - feed->interval_ns / 2;
     if (poll->is_open &&
-        (is_due || (poll->sent_ns != 0 && now_ns - poll->sent_ns >= PATIENCE_NS))) {
+        (is_due || (poll->sent_ns != 0 && now_ns - poll->sent_ns >= POLL_TIMEOUT_NS))) {
         end_poll(feed);
     }
     if (!is_due) {

@@ -1,12 +1,12 @@
 /*
  * account_reach.c - check that each region's streams respond through each other region.
  *
- * This tells a dead region from one that only this machine cannot reach, and from one that is cut
- * off from the others. One stream is enough; after a miss the next one is tried.
+ * This distinguishes a dead region from one that only this machine cannot reach, and from one that
+ * is cut off from the others. One stream is enough; after a miss the next one is tried.
  */
 #include "account_impl.h"
 
-static void report(const struct account_feed *feed, int region, int via, bool has_response)
+static void report_reach(const struct account_feed *feed, int region, int via, bool has_response)
 {
     account_put(feed, &(struct event){.type = EVT_REACH,
                                       .u.reach = {.region = feed->regions[region].name,
@@ -16,8 +16,8 @@ static void report(const struct account_feed *feed, int region, int via, bool ha
 }
 
 /* A stream of the region that can be requested through `via`: if possible, one that is alive. */
-static const struct account_stream *choose(const struct account_feed *feed, int region, int via,
-                                           bool is_presumed)
+static const struct account_stream *choose_stream(const struct account_feed *feed, int region,
+                                                  int via, bool is_presumed)
 {
     const struct account_stream *silent = NULL;
     size_t first = feed->regions[region].checks[via].next;
@@ -42,10 +42,11 @@ static void check_route(struct account_feed *feed, int region, int via, bool is_
     struct reach_check *check = &feed->regions[region].checks[via];
     bool is_usable = account_own_link(feed, NO_INDEX, via) != NULL;
     if (check->is_open && is_usable) {
-        report(feed, region, via, false);
+        report_reach(feed, region, via, false);
         check->next++;
     }
-    const struct account_stream *stream = is_usable ? choose(feed, region, via, is_presumed) : NULL;
+    const struct account_stream *stream =
+        is_usable ? choose_stream(feed, region, via, is_presumed) : NULL;
     struct account_link *link =
         stream != NULL ? account_own_link(feed, stream->account, via) : NULL;
     check->is_open =
@@ -77,9 +78,9 @@ void account_take_reach(struct account_feed *feed, const struct account_reply *r
     }
     feed->regions[region].checks[via].is_open = false;
     if (account_region_of(feed, &info, reply->link) != region) {
-        return; /* the stream is elsewhere now, and says nothing about this region */
+        return; /* the stream has moved to another region */
     }
-    report(feed, region, via, true);
+    report_reach(feed, region, via, true);
     if (account_own_link(feed, NO_INDEX, region) == NULL) {
         account_report_endpoint(feed, region, reply->link, reply->rtt_ns);
     }

@@ -32,7 +32,7 @@ static size_t position_of(const struct account_feed *feed, int account, const ch
     return low;
 }
 
-static bool make_room(struct account_feed *feed)
+static bool reserve_stream(struct account_feed *feed)
 {
     if (feed->stream_count < feed->stream_capacity) {
         return feed->stream_count < ACCOUNT_STREAMS_MOST;
@@ -52,7 +52,7 @@ void account_add_stream(struct account_feed *feed, int account, const char *name
     if (at < feed->stream_count && compare(&feed->streams[at], account, name) == 0) {
         return;
     }
-    char *copy = name[0] != '\0' && make_room(feed) ? strdup(name) : NULL;
+    char *copy = name[0] != '\0' && reserve_stream(feed) ? strdup(name) : NULL;
     if (copy == NULL) {
         feed->has_skipped_streams = true;
         return;

@@ -1,10 +1,9 @@
 /*
- * decode.c - the envelope around every reply, goodbyes, advisories, and what all decoders share.
+ * decode.c - the envelope around every reply, shutdown events, advisories, and shared helpers.
  *
- * Why:   a server answers `{"server":{…},"data":{…}}`; who it is decides what the rest means.
- * How:   one walk; "data" is decoded where it stands when "server" came first (it always does),
- *        else its span is kept until the end.
- * Rules: outside data never fails an assertion; what is not understood is a note and a flag.
+ * How:   a reply is `{"server":{…},"data":{…}}`, and the server decides what the rest means. "data"
+ *        is decoded in place when "server" came first (it always does), else at the end.
+ * Rules: outside data never fails an assertion; what cannot be parsed yields a note and a flag.
  * See:   src/feeds/decode/decode.h; tests/unit/feeds/decode/test_decode.c; tests/fuzz
  */
 #include "decode.h"
@@ -19,7 +18,7 @@
 
 #define NOTE_BYTES 400
 
-/* Raw texts are nearly always plain ASCII: look at those bytes before anything slower. */
+/* Raw texts are nearly always plain ASCII, so that is checked first. */
 static bool is_clean(const char *bytes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -88,7 +87,7 @@ struct envelope {
     struct decode decode;
     const char *raw;       /* the whole text of a push */
     bool is_wanted;        /* its server is known, and not foreign */
-    struct json_span body; /* that came before the server */
+    struct json_span body; /* set if it came before the server */
     struct json_span error;
 };
 
@@ -205,8 +204,9 @@ static void put_error(const struct decode *decode, struct json_span error)
     decode_note(decode, line);
 }
 
-static void run(const char *text, size_t length, const struct decode_context *context,
-                const struct event_sink *out, struct decode_result *result, const char *raw)
+static void decode_envelope(const char *text, size_t length, const struct decode_context *context,
+                            const struct event_sink *out, struct decode_result *result,
+                            const char *raw)
 {
     static const struct json_field fields[] = {
         {"server", JSON_AS_CALL(read_server)},
@@ -241,12 +241,13 @@ static void run(const char *text, size_t length, const struct decode_context *co
 void decode_reply(const char *text, size_t length, const struct decode_context *context,
                   const struct event_sink *out, struct decode_result *result)
 {
-    run(text, length, context, out, result, NULL);
+    decode_envelope(text, length, context, out, result, NULL);
 }
 
 /*
- * Said by an operator for a dead server, so that a fence is taken (core/plan_steps.c): no sign of
- * life. A server with JetStream tells its numbers always; what is announced has none.
+ * True if an operator published this for a dead server, so that a fence is accepted
+ * (core/plan/plan_steps.c). It is no sign of life. A real server always includes its JetStream
+ * statistics.
  */
 static bool is_announced(struct json_span push)
 {
@@ -264,11 +265,11 @@ void decode_stats_push(const char *text, size_t length, const struct decode_cont
         return;
     }
     const char *raw = decode_raw(&scratch, json_span(text, length));
-    run(text, length, context, out, result, raw);
+    decode_envelope(text, length, context, out, result, raw);
     free(scratch.raw);
 }
 
-/* ---- goodbyes and advisories ---- */
+/* ---- shutdown events and advisories ---- */
 
 void decode_bye(const char *text, size_t length, enum bye_kind kind,
                 const struct decode_context *context, const struct event_sink *out,
@@ -291,7 +292,7 @@ void decode_bye(const char *text, size_t length, enum bye_kind kind,
                                            }});
 }
 
-/* A hint that comes at once, where a poll takes up to a second (nats-server jetstream_events.go). */
+/* An advisory arrives at once, unlike a poll (nats-server jetstream_events.go). */
 struct advisory {
     char id[DECODE_NAME_BYTES];
     char account[DECODE_NAME_BYTES];

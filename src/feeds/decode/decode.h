@@ -1,11 +1,11 @@
 /*
- * decode.h - replies and pushes of NATS servers into typed events. Private to feeds.
+ * decode.h - decode NATS servers' replies and system events into typed events. Private to feeds.
  *
- * Pure functions over bytes: no NATS, no clock, no loop, so that fixtures and fuzzers drive them.
- * They run on nats.c's delivery threads. The sink gets each event during the call, in the order
- * that core/events.h gives: parts before the event that closes them.
- * Source  shapes: nats-server 2.9.10 to 2.15.2, tests/fixtures/nats; unknown members are passed
- *         over, known members of another kind keep their zero value.
+ * These are pure functions over bytes, so that fixtures and fuzzers can drive them. They run on
+ * nats.c's delivery threads. The sink gets each event during the call, in the order of
+ * core/events.h: parts before the event that closes them.
+ * They read nats-server 2.9.10 to 2.15.2 (tests/fixtures/nats). Unknown members are ignored, and
+ * known members of the wrong type keep their zero value.
  */
 #ifndef FARSHORE_SRC_FEEDS_DECODE_H
 #define FARSHORE_SRC_FEEDS_DECODE_H
@@ -24,26 +24,24 @@
 #define DECODE_GATEWAYS 4096             /* connections in one reply */
 #define DECODE_PEERS 1024
 #define DECODE_CONSUMERS 5000 /* of one stream */
-#define DECODE_REPLICAS 32    /* other servers of the same cluster, told once a reply */
+#define DECODE_REPLICAS 32    /* other servers of the cluster, in one reply */
 
-/* What the decoder must know of the question. */
+/* What the decoder must know about the request. */
 struct decode_context {
     enum ask_kind kind;
-    const char *cluster; /* that was asked: replies of others are foreign; NULL takes any */
+    const char *cluster; /* replies of other clusters are foreign; NULL accepts any */
     const char *via;
     int64_t rtt_ns;
     bool asked_leaders_only;
     bool asked_consumers; /* with asked_leaders_only: followers reply too, for their consumers */
-    bool keeps_raw;       /* of every config; else of mirrors and of what is_origin() says */
+    bool keeps_raw;       /* for every config; else for mirrors and is_origin() streams */
     bool (*is_origin)(void *context, const char *account, const char *stream);
     void *origin_context;
-    /* Is its word wanted, asked before any of it is given to the sink? NULL: everybody's is. */
+    /* Filters a server's reply before the sink gets any of it. NULL accepts all. */
     bool (*is_wanted)(void *context, const struct jsz_server *server);
     void *wanted_context;
-    /*
-     * Replace the server's cluster by its region, where that is a tag or a single server. False: it is of
-     * no region, and unwanted. NULL: its cluster is its region.
-     */
+    /* Replaces the server's cluster by its region, where that is a tag or a single server; false if
+     * it is in no region, and so unwanted. NULL: the cluster is the region. */
     bool (*place)(void *context, struct jsz_server *server, struct json_span tags);
     /* Is this the name or the id of a known server? NULL: every one is known. */
     bool (*is_server)(void *context, const char *name);
@@ -53,17 +51,17 @@ struct decode_context {
 
 struct decode_result {
     bool has_server; /* an envelope whose server is known */
-    bool is_foreign; /* not of the cluster that was asked, or unwanted; the sink got nothing */
-    bool is_broken;  /* not JSON, or it broke off; what was read before was given */
-    bool is_error;   /* the server answered with an error (a note was given) */
+    bool is_foreign; /* of another cluster, or unwanted; the sink got nothing */
+    bool is_broken;  /* not JSON, or truncated; the part before was reported */
+    bool is_error;   /* the server returned an error, reported as a note */
     struct jsz_server server;
-    int64_t streams;           /* the server's own count; -1 not said */
+    int64_t streams;           /* the server's own count; -1 if not reported */
     int64_t consumers;         /* the same, of a JSZ reply */
     int64_t max_pending_bytes; /* of a VARZ reply: what it buffers for one client; 0 not given */
     uint64_t identity;         /* of an advisory: hash of its id; 0 without */
 };
 
-/* A reply to a question of context->kind. */
+/* A reply to a request of context->kind. */
 void decode_reply(const char *text, size_t length, const struct decode_context *context,
                   const struct event_sink *out, struct decode_result *result);
 
@@ -91,7 +89,7 @@ struct decode {
     size_t raw_capacity;
 };
 
-/* The member "data" (or "statsz") that in stands before, of a server that is known. */
+/* `in` is positioned at the member "data" (or "statsz") of a known server's reply. */
 void decode_jsz(struct decode *decode, struct json_reader *in);
 void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_peer_links(struct decode *decode, struct json_reader *in); /* LEAFZ or ROUTEZ */
@@ -115,10 +113,9 @@ void decode_sources(const struct decode *decode, struct json_span sources,
 /* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
 const char *decode_raw(struct decode *decode, struct json_span raw);
 
-/* Say how many parts of a reply were over their limit; 0 or less says nothing. */
+/* Report how many parts of a reply were over their limit, if any. */
 void decode_put_lost(const struct decode *decode, const char *where, int64_t count);
 
-/* Shorthands: put an event, put a note of a server. */
 void decode_put(const struct decode *decode, const struct event *event);
 void decode_note(const struct decode *decode, const char *text);
 

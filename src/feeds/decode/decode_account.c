@@ -89,16 +89,16 @@ bool decode_stream_info(struct json_span reply, struct stream_info *out)
            stream->name[0] != '\0';
 }
 
-struct reporting {
+struct report_ctx {
     struct decode_context context;
     struct decode_result result;
     struct decode decode;
 };
 
-static void begin_report(struct reporting *out, const struct account_reporter *reporter,
+static void begin_report(struct report_ctx *out, const struct account_reporter *reporter,
                          const struct event_sink *sink)
 {
-    *out = (struct reporting){.context = {.kind = ASK_CONFIGS, .keeps_raw = true}};
+    *out = (struct report_ctx){.context = {.kind = ASK_CONFIGS, .keeps_raw = true}};
     struct jsz_server *server = &out->result.server;
     text_copy(server->name, sizeof(server->name), reporter->endpoint);
     text_copy(server->cluster, sizeof(server->cluster), reporter->region);
@@ -108,16 +108,16 @@ static void begin_report(struct reporting *out, const struct account_reporter *r
 void decode_report_stream(const struct account_reporter *reporter, const struct stream_info *info,
                           bool with_config)
 {
-    struct reporting reporting;
+    struct report_ctx report_ctx;
     struct jsz_stream stream = info->stream;
     if (stream.leader[0] != '\0') {
         text_copy(stream.leader, sizeof(stream.leader), reporter->endpoint);
     }
     stream.replicas = stream.consumers = (struct json_span){0};
     stream.config = with_config ? stream.config : (struct json_span){0};
-    begin_report(&reporting, reporter, reporter->out);
-    decode_jsz_stream(&reporting.decode, reporter->account, &stream);
-    free(reporting.decode.raw);
+    begin_report(&report_ctx, reporter, reporter->out);
+    decode_jsz_stream(&report_ctx.decode, reporter->account, &stream);
+    free(report_ctx.decode.raw);
 }
 
 static void put_from_leader(void *context, const struct event *event)
@@ -133,12 +133,12 @@ static void put_from_leader(void *context, const struct event *event)
 void decode_report_consumers(const struct account_reporter *reporter, const char *stream,
                              struct json_span config, const struct api_envelope *page)
 {
-    struct reporting reporting;
+    struct report_ctx report_ctx;
     struct event_sink out = *reporter->out;
     const struct event_sink sink = {.context = &out, .put = put_from_leader};
     struct jsz_stream owner = {.config = config, .consumers = page->consumers};
     text_copy(owner.name, sizeof(owner.name), stream);
-    begin_report(&reporting, reporter, &sink);
-    decode_jsz_consumers(&reporting.decode, reporter->account, &owner);
-    free(reporting.decode.raw);
+    begin_report(&report_ctx, reporter, &sink);
+    decode_jsz_consumers(&report_ctx.decode, reporter->account, &owner);
+    free(report_ctx.decode.raw);
 }

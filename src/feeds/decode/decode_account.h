@@ -46,7 +46,7 @@ struct stream_info {
 /* STREAM.INFO. False when it describes no stream. */
 bool decode_stream_info(struct json_span reply, struct stream_info *out);
 
-/* In whose name events are reported (core/events_account_api.h), and where they go. */
+/* The endpoint that events are attributed to (core/events_account_api.h), and their sink. */
 struct account_reporter {
     const char *endpoint, *region;
     const struct jsz_account *account;

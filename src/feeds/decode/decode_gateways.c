@@ -1,12 +1,12 @@
 /*
- * decode_gateways.c - GATEWAYZ: which clusters a server is connected to, each way.
+ * decode_gateways.c - GATEWAYZ: a server's inbound and outbound gateway connections.
  *
- * Why:   a lost gateway has no state at the server, its entry is simply absent; so every connection
- *        is an event and EVT_GATEWAYS says that this was all.
- * How:   outbound is one connection a remote cluster, inbound a list. connection.name is the id of
- *        the server at the other end. rtt is a Go duration, refreshed by pings only.
- * Rules: uptime comes from start and now: the server's own text has years and days in a form of its
- *        own.
+ * Why:   a lost gateway is simply absent from the reply. So every connection is an event, and
+ *        EVT_GATEWAYS ends the list.
+ * How:   each remote cluster has one outbound connection and a list of inbound ones.
+ *        connection.name is the peer's server id. rtt is a Go duration, refreshed by pings only.
+ * Rules: uptime is computed from start and now, because the server's text has a nonstandard form
+ *        for years and days.
  * See:   tests/fixtures/nats; nats-server server/monitor.go Gatewayz
  */
 #include "decode.h"
@@ -131,7 +131,7 @@ void decode_gatewayz(struct decode *decode, struct json_reader *in)
     struct gateways gateways = {.decode = decode};
     const struct jsz_server *server = &decode->result->server;
     if (!json_read_object(in, fields, &gateways)) {
-        return; /* what was not read is not gone */
+        return; /* a partial list must not delete links */
     }
     decode_put_lost(decode, "gateways of a reply", gateways.lost);
     decode_put(decode, &(struct event){.type = EVT_GATEWAYS,

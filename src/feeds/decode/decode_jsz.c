@@ -84,7 +84,7 @@ static void on_meta(void *context, const struct jsz_meta *meta)
 
 /* ---- one stream ---- */
 
-/* Another server of this cluster; each once a reply. */
+/* Report another server of this cluster, once for each reply. */
 static void put_replica(struct jsz *jsz, const char *peer)
 {
     /* A peer whose name the server does not know yet (nats-server jetstream_cluster.go). */
@@ -185,7 +185,7 @@ static void put_mirror(const struct jsz *jsz, const struct jsz_stream *stream)
                                }});
 }
 
-/* The name at a path in each element, joined by blanks; an ellipsis stands for what does not fit. */
+/* The name at a path in each element, joined by spaces; an ellipsis replaces what does not fit. */
 static const char *join_names(struct json_list list, bool (*next)(struct json_list *list),
                               const char *path, char out[DECODE_SUBJECTS_BYTES])
 {
@@ -252,9 +252,8 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
 }
 
 /*
- * A consumer is reported by its own leader, which knows its ack floor (a follower's lags, and is 0 on
- * 2.9), and by the stream's leader, whose list says which ones exist. One that ends with its client is
- * left out.
+ * A consumer is reported by its own leader, which knows its ack floor (a follower's lags, and is 0
+ * on 2.9), and by the stream's leader, which knows that it exists. Ephemeral consumers are skipped.
  */
 static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                          const struct jsz_consumer *consumer, bool is_fenced)

@@ -108,7 +108,7 @@ void decode_peer_links(struct decode *decode, struct json_reader *in)
     const char *cluster = decode_text_or_null(server->cluster);
     struct peers peers = {.decode = decode, .is_route = decode->context->kind == ASK_ROUTES};
     if (!json_read_object(in, peers.is_route ? routez : leafz, &peers)) {
-        return; /* what was not read is not gone */
+        return; /* a partial list must not delete links */
     }
     for (size_t i = 0; i < peers.count; i++) {
         const struct connection *sum = &peers.sums[i];

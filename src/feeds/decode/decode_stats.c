@@ -1,11 +1,9 @@
 /*
- * decode_stats.c - STATSZ (asked and pushed) and VARZ: a server's load and how it is joined to others.
+ * decode_stats.c - STATSZ (polled and pushed) and VARZ: a server's load and topology.
  *
- * Why:   two shapes of the same numbers; VARZ alone says which clusters a server is configured to
- *        reach.
- * How:   counts are exact integers; cpu is the one decimal number, kept in thousandths of a
- *        percent.
- * Rules: "sent" is what left the server (out), "received" what came in.
+ * Both have the same numbers, but only VARZ lists the configured gateways. cpu is stored in
+ * thousandths of a percent. "sent" means outbound, and "received" inbound.
+ *
  * See:   nats-server server/events.go ServerStats, server/monitor.go Varz
  */
 #include "decode.h"
@@ -18,7 +16,7 @@ struct stats {
     int64_t max_pending_bytes;
     int64_t remotes; /* gateways in the config so far */
     int64_t cluster_port, gateway_port, leaf_port, leaf_remotes;
-    bool has_leaf; /* every VARZ has this member, be it empty */
+    bool has_leaf; /* every VARZ has this member, even if empty */
 };
 
 /* A decimal number, in thousandths. */

@@ -1,12 +1,11 @@
 /*
- * dns_alias.c - whose addresses are these, where a record is an alias?
+ * dns_alias.c - map the addresses in an answer back to the alias that they belong to.
  *
- * Why:   a server answers for an alias with the addresses of what it names. A load balancer has others tomorrow, and some
- *        of them at a time: no configuration can list them.
- * How:   the names of all targets' aliases are asked for, too, and the addresses of the last minutes kept. An answer that
- *        has one of them, and none of another alias, is told as the alias itself: so servers, caches and the provider's
- *        API agree or differ by what users get, and not by which addresses came.
- * Rules: what belongs to no target stays as it came.
+ * Why:   a server answers for an alias with the addresses of its target. A load balancer's
+ *        addresses change, and each answer has only some, so no configuration can list them.
+ * How:   every alias is resolved too, and its recent addresses are cached. An answer with an
+ *        address of exactly one alias is reported as that alias, so that servers, resolvers and the
+ *        provider's API can be compared. Other answers are left unchanged.
  * See:   core/alias.h; docs/CONCEPTS.md "DNS"
  */
 #include <stdlib.h>
@@ -18,21 +17,21 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/alias.h"
 
-#define ASK_NS (30 * NS_PER_S)   /* a load balancer's own answers live for a minute */
-#define KEEP_NS (600 * NS_PER_S) /* an address that it may still have */
+#define RESOLVE_NS (30 * NS_PER_S) /* a load balancer's TTL is a minute */
+#define CACHE_NS (600 * NS_PER_S)  /* how long an address stays cached */
 #define ADDRESSES 64
 
-struct known {
-    char address[256]; /* or the value of a CNAME; "" free */
-    int64_t mono_ns;   /* when it was told last */
+struct cached {
+    char address[256]; /* or the value of a CNAME; "" if unused */
+    int64_t mono_ns;   /* when it was last seen */
 };
 
 struct dns_alias {
     struct dns_record *record;
     char *value; /* one of a target's: weighted records may have several aliases in a region */
-    bool is_asked, was_told;
+    bool is_pending, has_answer;
     int64_t mono_next_ns;
-    struct known known[ADDRESSES];
+    struct cached cached[ADDRESSES];
 };
 
 static bool add_alias(struct dns_record *record, const char *value, size_t length)
@@ -72,31 +71,32 @@ void dns_aliases_free(struct dns_record *record)
     free(record->aliases);
 }
 
-/* ---- where they lead ---- */
+/* ---- resolving ---- */
 
-/* Its own place, a free one, or that of the one that was not told for longest. */
-static void know(struct dns_alias *alias, const char *address, size_t length, int64_t now_ns)
+/* Use the address's own slot, else a free one, else the least recently seen. */
+static void cache_address(struct dns_alias *alias, const char *address, size_t length,
+                          int64_t now_ns)
 {
-    struct known *place = &alias->known[0];
+    struct cached *slot = &alias->cached[0];
     for (size_t i = 0; i < ADDRESSES; i++) {
-        struct known *one = &alias->known[i];
+        struct cached *one = &alias->cached[i];
         if (strlen(one->address) == length && memcmp(one->address, address, length) == 0) {
-            place = one;
+            slot = one;
             break;
         }
-        place = one->mono_ns < place->mono_ns ? one : place;
+        slot = one->mono_ns < slot->mono_ns ? one : slot;
     }
-    if (length < sizeof(place->address)) {
-        memcpy(place->address, address, length);
-        place->address[length] = '\0';
-        place->mono_ns = now_ns;
+    if (length < sizeof(slot->address)) {
+        memcpy(slot->address, address, length);
+        slot->address[length] = '\0';
+        slot->mono_ns = now_ns;
     }
 }
 
 static bool is_waiting(const struct dns_record *record)
 {
     for (size_t i = 0; i < record->alias_count; i++) {
-        if (record->aliases[i].is_asked && !record->aliases[i].was_told) {
+        if (record->aliases[i].is_pending && !record->aliases[i].has_answer) {
             return true;
         }
     }
@@ -116,13 +116,13 @@ static void on_addresses(void *context, const struct resolver_answer *answer)
     dns_word(answer, alias_name(alias->value, strlen(alias->value)), record->type, false, &word,
              &values);
     for (const char *at = values.text; (length = strcspn(at, " ")) > 0; at += strspn(at, " ")) {
-        know(alias, at, length, now_ns);
+        cache_address(alias, at, length, now_ns);
         at += length;
     }
-    record->feed->next_cache += word.is_reported ? 0 : 1; /* perhaps another one knows */
-    alias->mono_next_ns = now_ns + (word.is_reported ? ASK_NS : DNS_SEARCH_AGAIN_NS);
-    alias->is_asked = false;
-    alias->was_told = true;
+    record->feed->next_cache += word.is_reported ? 0 : 1; /* try the next resolver */
+    alias->mono_next_ns = now_ns + (word.is_reported ? RESOLVE_NS : DNS_SEARCH_AGAIN_NS);
+    alias->is_pending = false;
+    alias->has_answer = true;
     strbuf_destroy(&values);
     if (was_waiting && !is_waiting(record)) {
         dns_record_begin_round(record);
@@ -134,9 +134,9 @@ bool dns_aliases_ask(struct dns_record *record, int64_t now_ns)
     struct dns_feed *feed = record->feed;
     for (size_t i = 0; i < record->alias_count && feed->cache_count > 0; i++) {
         struct dns_alias *alias = &record->aliases[i];
-        if (!alias->is_asked && now_ns >= alias->mono_next_ns) {
+        if (!alias->is_pending && now_ns >= alias->mono_next_ns) {
             const struct dns_server *cache = feed->caches[feed->next_cache % feed->cache_count];
-            alias->is_asked = true;
+            alias->is_pending = true;
             resolver_ask(cache->resolver, alias_name(alias->value, strlen(alias->value)),
                          record->type, on_addresses, alias);
         }
@@ -144,15 +144,15 @@ bool dns_aliases_ask(struct dns_record *record, int64_t now_ns)
     return is_waiting(record);
 }
 
-/* ---- whose they are ---- */
+/* ---- matching ---- */
 
 static bool has_one_of(const struct dns_alias *alias, const char *values)
 {
-    int64_t since_ns = clock_mono_ns() - KEEP_NS;
+    int64_t since_ns = clock_mono_ns() - CACHE_NS;
     size_t length = 0;
     for (const char *at = values; (length = strcspn(at, " ")) > 0; at += strspn(at, " ")) {
         for (size_t i = 0; i < ADDRESSES; i++) {
-            const struct known *one = &alias->known[i];
+            const struct cached *one = &alias->cached[i];
             if (one->mono_ns > since_ns && strlen(one->address) == length &&
                 memcmp(one->address, at, length) == 0) {
                 return true;
@@ -172,7 +172,7 @@ void dns_aliases_know(const struct dns_record *record, struct strbuf *values)
             continue;
         }
         if (found != NULL) {
-            return; /* both are behind the same addresses */
+            return; /* two aliases share these addresses */
         }
         found = alias;
     }

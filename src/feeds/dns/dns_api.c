@@ -1,7 +1,7 @@
 /*
- * dns_api.c - asks the providers of DNS records now and then, off the loop.
+ * dns_api.c - poll the DNS providers' APIs on a worker thread.
  *
- * See: include/farshore/feeds/dns_api.h; tests/unit/feeds/dns/test_dns_api.c
+ * See:   include/farshore/feeds/dns_api.h; tests/unit/feeds/dns/test_dns_api.c
  */
 #include "farshore/feeds/dns_api.h"
 
@@ -16,10 +16,10 @@
 struct dns_api {
     struct dns_api_options options;
     ev_timer timer;
-    struct worker *worker; /* NULL: nobody is asked now */
+    struct worker *worker; /* NULL between polls */
 };
 
-static void run(void *context)
+static void read_providers(void *context)
 {
     struct dns_api *api = context;
     struct bridge_writer writer;
@@ -35,7 +35,7 @@ static void wait_for(struct dns_api *api, int64_t wait_ns)
     ev_timer_start(api->options.loop, &api->timer);
 }
 
-static void done(void *context)
+static void on_read_done(void *context)
 {
     struct dns_api *api = context;
     worker_join(api->worker);
@@ -46,7 +46,7 @@ static void done(void *context)
 static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct dns_api *api = timer->data;
-    struct worker_job job = {run, done, api};
+    struct worker_job job = {read_providers, on_read_done, api};
     struct err err = {0};
     (void)loop;
     (void)events;

@@ -1,9 +1,9 @@
 /*
- * dns_ask.c - one question to one server for one record, and what came of it.
+ * dns_ask.c - query one server for one record, and report the result.
  *
- * How:   a server of the zone is asked for the zone's serial first: the set that it tells afterwards is at least as
- *        new. Who does not answer the first question is not asked the second. A name without its CNAME is queried for
- *        addresses: if it has some, the CNAME is flattened, and the record is not missing.
+ * How:   an authoritative server is queried for the zone's serial first, so that the record set is
+ *        at least as new. If that gets no answer, the second query is skipped. A name without its
+ *        CNAME is queried for addresses: if it has some, the CNAME is flattened, not missing.
  * See:   dns_word.c for what an answer means
  */
 #include <stdlib.h>
@@ -59,7 +59,7 @@ static bool is_rotation(const struct dns_record *record, const char *before, con
     return record->reported.may_be_weighted && target != NULL && target == target_of(record, after);
 }
 
-/* Other values than before: caches have the old ones for a while. */
+/* After a change, poll faster while caches may hold the old values. */
 static void note_change(struct dns_poller *poller, const char *values, int64_t ttl_s)
 {
     if (text_equal(poller->values, values)) {

@@ -1,10 +1,9 @@
 /*
- * dns_feed.c - asks everybody who answers for the configured records, in rounds.
+ * dns_feed.c - poll all servers of the configured records, in rounds.
  *
- * How:   a record has a timer: each round asks all of its servers that have answered, or given up, since the last
- *        one. Rounds are DNS_CALM_NS apart; DNS_SOON_NS while something changes. A change is other values than
- *        before from any server.
- * Rules: no server is asked for a record more often than every DNS_SOON_NS, whoever hurries.
+ * How:   each record has a timer. A round queries every server that has no query pending. Rounds
+ *        are DNS_CALM_NS apart, or DNS_SOON_NS after any server's values have changed.
+ * Rules: a server is never queried for a record more often than every DNS_SOON_NS.
  * See:   dns_ask.c, dns_pollers.c; docs/CONCEPTS.md "DNS"; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include "farshore/feeds/dns_feed.h"
@@ -17,11 +16,11 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 
-#define FIRST_NS (10 * NS_PER_S)      /* often, so that pools of caches are known soon */
+#define FIRST_NS (10 * NS_PER_S)      /* fast polls at first, to find cache pools */
 #define SPREAD_NS NS_PER_S            /* first rounds begin within it */
 #define LEAST_SOON_NS (30 * NS_PER_S) /* after a change */
 #define MOST_SOON_NS (600 * NS_PER_S)
-#define SYSTEM_MOST 3 /* as many as the C library asks */
+#define SYSTEM_MOST 3 /* the C library's limit */
 #define LINE_BYTES 512
 
 /* ---- rounds ---- */
@@ -59,7 +58,7 @@ static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
     dns_page_ask(record);
 }
 
-/* Rounds are often until then, and the next one comes as soon as it may. */
+/* Poll fast for that long, and begin the next round as soon as allowed. */
 static void hurry(struct dns_record *record, int64_t for_ns)
 {
     int64_t now_ns = clock_mono_ns();
@@ -95,10 +94,10 @@ void dns_feed_hurry(struct dns_feed *feed)
     }
 }
 
-/* ---- what is told at the beginning ---- */
+/* ---- the configuration ---- */
 
 /* A copy that lives as long as the feed; NULL for NULL. Without memory is_whole becomes false. */
-static const char *keep(struct dns_feed *feed, const char *text, bool *is_whole)
+static const char *copy_text(struct dns_feed *feed, const char *text, bool *is_whole)
 {
     char **texts =
         text != NULL ? reallocarray(feed->texts, feed->text_count + 1, sizeof(*texts)) : NULL;
@@ -121,31 +120,31 @@ static bool copy_record(struct dns_record *record, const struct dns_feed_record 
     bool is_whole = targets != NULL;
     record->targets = targets;
     record->reported = (struct dns_feed_record){
-        .name = keep(feed, reported->name, &is_whole),
-        .kind = keep(feed, reported->kind, &is_whole),
-        .provider = keep(feed, reported->provider, &is_whole),
+        .name = copy_text(feed, reported->name, &is_whole),
+        .kind = copy_text(feed, reported->kind, &is_whole),
+        .provider = copy_text(feed, reported->provider, &is_whole),
         .targets = targets,
         .target_count = is_whole ? reported->target_count : 0,
         .server_count = reported->server_count,
-        .zone = keep(feed, reported->zone, &is_whole),
-        .own = keep(feed, reported->own, &is_whole),
-        .page_url = keep(feed, reported->page_url, &is_whole),
+        .zone = copy_text(feed, reported->zone, &is_whole),
+        .own = copy_text(feed, reported->own, &is_whole),
+        .page_url = copy_text(feed, reported->page_url, &is_whole),
         .is_private = reported->is_private,
         .are_resolvers = reported->are_resolvers,
         .may_be_weighted = reported->may_be_weighted,
-        .txt = {keep(feed, reported->txt.prefix, &is_whole),
-                keep(feed, reported->txt.suffix, &is_whole),
-                keep(feed, reported->txt.wildcard, &is_whole)},
+        .txt = {copy_text(feed, reported->txt.prefix, &is_whole),
+                copy_text(feed, reported->txt.suffix, &is_whole),
+                copy_text(feed, reported->txt.wildcard, &is_whole)},
     };
     for (size_t i = 0; i < record->reported.target_count; i++) {
-        targets[i].region = keep(feed, reported->targets[i].region, &is_whole);
-        targets[i].values = keep(feed, reported->targets[i].values, &is_whole);
-        targets[i].page_text = keep(feed, reported->targets[i].page_text, &is_whole);
+        targets[i].region = copy_text(feed, reported->targets[i].region, &is_whole);
+        targets[i].values = copy_text(feed, reported->targets[i].values, &is_whole);
+        targets[i].page_text = copy_text(feed, reported->targets[i].page_text, &is_whole);
     }
     return is_whole && dns_aliases_open(record) && dns_owner_open(record);
 }
 
-static void tell_record(const struct dns_record *record)
+static void report_record(const struct dns_record *record)
 {
     const struct dns_feed_record *reported = &record->reported;
     for (size_t i = 0; i < reported->target_count; i++) {
@@ -207,7 +206,7 @@ static enum fs_status add_cache(struct dns_feed *feed, const char *label, const 
     return status;
 }
 
-/* Those that every program of this machine asks. One that cannot be used is passed over, as they do. */
+/* Add this machine's resolvers. Like the C library, skip an unusable one. */
 static void add_system(struct dns_feed *feed, const char *path)
 {
     char line[LINE_BYTES];
@@ -253,7 +252,7 @@ static enum fs_status open_record(struct dns_record *record, const struct dns_fe
         return err_set(err, ST_NO_MEMORY, "dns: no memory");
     }
     record->type = wire_type_of(reported->kind);
-    tell_record(record);
+    report_record(record);
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < reported->server_count && status == ST_OK; i++) {
         status = add_server(record, DNS_ROLE_AUTH, reported->servers[i], reported->servers[i], err);
@@ -305,7 +304,7 @@ void dns_feed_close(struct dns_feed *feed)
         return;
     }
     for (struct dns_server *server = feed->servers; server != NULL; server = server->next) {
-        resolver_close(server->resolver); /* no question is answered any more */
+        resolver_close(server->resolver); /* no callback follows */
         server->resolver = NULL;
     }
     for (size_t i = 0; i < feed->record_count; i++) {

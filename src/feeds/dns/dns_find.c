@@ -1,8 +1,7 @@
 /*
  * dns_find.c - from a name to the addresses of its zone's servers.
  *
- * Rules: each address counts as a server of its own. One that no route leads to from here (IPv6 where there is none)
- *        is left out, as long as its name has another.
+ * Rules: each address counts as a server. One without a route from here (such as IPv6) is skipped.
  * See:   dns_find.h; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include "dns_find.h"
@@ -34,7 +33,7 @@ static void add_server(struct dns_find *find, const char *name, const char *addr
     server->address[length] = '\0';
 }
 
-/* The length of the word that a set begins with; false at its end. */
+/* Measure the first value of a set; false at its end. */
 static bool next_value(const char *const *set, size_t *length)
 {
     *length = strcspn(*set, " ");
@@ -66,7 +65,7 @@ static void on_v6(void *context, const struct resolver_answer *answer)
     struct find_name *name = context;
     take_addresses(name, answer, WIRE_AAAA);
     if (!name->has_address) {
-        add_server(name->find, name->name, "", 0); /* a delegation that leads nowhere is shown */
+        add_server(name->find, name->name, "", 0); /* show the broken delegation */
     }
     finish(name->find);
 }
@@ -110,7 +109,7 @@ static bool is_in_zone(const char *name, const char *zone)
     return zone_length <= name_length && strcmp(end, zone) == 0 && (end == name || end[-1] == '.');
 }
 
-/* The root has no records of anybody: who is sent there asks for a name that no zone has. */
+/* An answer with the root zone's SOA means that no zone has the name. */
 static void on_zone(void *context, const struct resolver_answer *answer)
 {
     struct dns_find *find = context;
@@ -119,7 +118,7 @@ static void on_zone(void *context, const struct resolver_answer *answer)
         resolver_ask(find->resolver, find->zone, WIRE_NS, on_names, find);
         return;
     }
-    /* A name that leads on to another one is answered with the zone of that. */
+    /* For a CNAME, the answer has the zone of its target: try the parent name. */
     const char *dot = strchr(find->asked, '.');
     if (is_reported && !is_in_zone(find->asked, find->zone) && dot != NULL && dot[1] != '\0') {
         find->asked = dot + 1;

@@ -1,8 +1,8 @@
 /*
- * dns_find.h - which servers have the zone that a name is in. Private to feeds.
+ * dns_find.h - find the authoritative servers of a name. Private to feeds.
  *
- * A search asks a resolver for the zone (SOA), its NS records and their addresses. It always ends by itself;
- * whoever closes the resolver before may free it.
+ * A search queries a resolver for the zone (SOA), its NS records and their addresses. It always
+ * ends by itself, and may be freed earlier once the resolver is closed.
  */
 #ifndef FARSHORE_SRC_FEEDS_DNS_FIND_H
 #define FARSHORE_SRC_FEEDS_DNS_FIND_H
@@ -16,7 +16,7 @@
 
 struct found_server {
     const char *name;                 /* "ns1.example.org." */
-    char address[FIND_ADDRESS_BYTES]; /* "" it has none */
+    char address[FIND_ADDRESS_BYTES]; /* "" if it has none */
 };
 
 struct dns_find;
@@ -31,8 +31,8 @@ struct dns_find {
     struct resolver *resolver;
     void (*done)(void *context, const struct dns_find *find);
     void *context;
-    const char *asked;          /* the name, or what is left of it */
-    unsigned pending;           /* questions; 0: no search is under way */
+    const char *asked;          /* the name, or one of its parents */
+    unsigned pending;           /* open queries; 0 when idle */
     char zone[WIRE_NAME_BYTES]; /* "" not found */
     struct find_name names[FIND_NAMES];
     size_t name_count;
@@ -41,11 +41,11 @@ struct dns_find {
     bool is_cut; /* there are more than fit */
 };
 
-/* Begin; zeroed before its first use. name lives until the end. done is called once, with what was found: server_count 0, nothing. */
+/* `find` is zeroed before its first use, and `name` outlives the search. `done` is called once;
+ * server_count is 0 if nothing was found. */
 void dns_find_begin(struct dns_find *find, struct resolver *resolver, const char *name,
                     void (*done)(void *context, const struct dns_find *find), void *context);
 
-/* Free what it holds. */
 void dns_find_end(struct dns_find *find);
 
 #endif

@@ -15,7 +15,7 @@
 #define DNS_SEARCH_AGAIN_NS (10 * NS_PER_S) /* after one that found none */
 #define DNS_HURRY_NS (15 * NS_PER_S)        /* after dns_feed_hurry() */
 
-/* One server, for all records that it is asked for. */
+/* One server, shared by all records. */
 struct dns_server {
     struct dns_server *next;
     struct resolver *resolver;
@@ -24,18 +24,18 @@ struct dns_server {
     char address[]; /* with its port, if it has one */
 };
 
-/* One server that is asked for one record. */
+/* Polls one server for one record. */
 struct dns_poller {
     struct dns_poller *next;
     struct dns_record *record;
     struct dns_server *server; /* NULL: there is no address */
     enum dns_role role;
-    bool is_asked;         /* a question is under way */
-    bool is_gone;          /* to be dropped when its question has ended */
+    bool is_asked;         /* a query is pending */
+    bool is_gone;          /* to be dropped when its query has ended */
     bool is_kept;          /* the last search found it again */
-    int64_t mono_begin_ns; /* of the last question */
+    int64_t mono_begin_ns; /* of the last query */
     uint32_t serial;
-    char *values; /* that it told last; NULL never */
+    char *values; /* last answer; NULL if none yet */
     char label[];
 };
 
@@ -44,19 +44,19 @@ struct dns_owner;
 
 struct dns_record {
     struct dns_feed *feed;
-    struct dns_feed_record reported; /* texts are the feed's */
-    struct dns_feed_target *targets; /* told.targets */
+    struct dns_feed_record reported; /* a copy of the options; the feed owns the strings */
+    struct dns_feed_target *targets; /* owns reported.targets */
     uint16_t type;
     struct dns_poller *askers;
     ev_timer timer;
-    int64_t mono_round_ns;  /* when all were asked last */
-    int64_t mono_soon_ns;   /* until then often */
-    int64_t mono_search_ns; /* no search for the zone's servers before */
+    int64_t mono_round_ns;  /* start of the last round */
+    int64_t mono_soon_ns;   /* poll fast until then */
+    int64_t mono_search_ns; /* earliest next search for the zone's servers */
     struct dns_find find;
-    bool is_missed; /* the last search found nobody; that was said */
-    char *zone;     /* that was found; NULL: as told, or unknown */
+    bool is_missed; /* the last search failed, and that was reported */
+    char *zone;     /* as found; NULL: as configured, or unknown */
     struct http_call *page;
-    bool has_page;             /* its page tells who serves it */
+    bool has_page;             /* only its page shows which region serves it */
     struct dns_alias *aliases; /* of its targets */
     size_t alias_count;
     struct dns_owner *owner; /* the lookup of external-dns's TXT records */
@@ -68,24 +68,23 @@ struct dns_feed {
     struct dns_record *records;
     size_t record_count;
     struct dns_server *servers;
-    struct dns_server *caches[16]; /* that find a zone's servers */
+    struct dns_server *caches[16]; /* the recursive resolvers */
     size_t cache_count, next_cache;
     struct http_client *client; /* NULL: no record has a page */
-    char **texts;               /* copies of the options' */
+    char **texts;               /* copies of the options' strings */
     size_t text_count;
 };
 
 /* ---- dns_feed.c ---- */
 
-/* Ask it again soon, for as long as answers of so many seconds may live. */
+/* Poll the record fast while answers with this TTL may be cached. */
 void dns_record_unsettle(struct dns_record *record, int64_t ttl_s);
 
-/* Ask everybody now. */
+/* Query all its servers now. */
 void dns_record_begin_round(struct dns_record *record);
 
 /* ---- dns_ask.c ---- */
 
-/* Does a set have the value of that length? */
 bool dns_set_has(const char *set, const char *value, size_t length);
 
 void dns_poller_query(struct dns_poller *poller);
@@ -93,25 +92,25 @@ void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *ans
 
 /* ---- dns_pollers.c ---- */
 
-/* The one server object of an address; NULL without memory, or for an address that is none. */
+/* The shared server of an address; NULL without memory, or for a malformed address. */
 struct dns_server *dns_server_take(struct dns_feed *feed, const char *address, bool is_recursive,
                                    struct err *err);
 void dns_server_release(struct dns_feed *feed, struct dns_server *server);
 
-/* One more who is asked; his server is taken over. Says so. */
+/* Add a poller and report it. Takes over the reference to the server. */
 struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role, const char *label,
                                   struct dns_server *server);
 
-/* Drop those that are gone and wait for nothing. */
+/* Drop the pollers that are gone and have no query pending. */
 void dns_askers_sweep(struct dns_record *record);
 void dns_askers_free(struct dns_record *record);
 
-/* Look for the zone's servers when it is time. */
+/* Search for the zone's servers if that is due. */
 void dns_search(struct dns_record *record, int64_t now_ns);
 
 /* ---- dns_page.c ---- */
 
-/* A server of the zone told a set: who stands before the name, if nothing that they have is a target? */
+/* After an authoritative answer: fetch the page from now on if no address matches a target. */
 void dns_page_look(struct dns_record *record);
 void dns_page_ask(struct dns_record *record);
 
@@ -129,11 +128,11 @@ void dns_owner_ask(struct dns_record *record, const struct dns_poller *poller);
 bool dns_aliases_open(struct dns_record *record);
 void dns_aliases_free(struct dns_record *record);
 
-/* Ask where they lead when it is time. True: no answer can be understood before the first word of each is there, and then
- * the next round begins at once. */
+/* Resolve the aliases if that is due. True while one awaits its first answer, without which no
+ * other answer can be matched; the next round then begins as soon as they have come. */
 bool dns_aliases_ask(struct dns_record *record, int64_t now_ns);
 
-/* Where a set is what an alias leads to, make it that alias. */
+/* Replace a set of addresses by the alias that resolves to them, if there is one. */
 void dns_aliases_know(const struct dns_record *record, struct strbuf *values);
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * dns_page.c - who serves a name whose addresses say nothing of it.
+ * dns_page.c - find which region serves a proxied name.
  *
- * Why:   where somebody stands before a name (a proxied record of Cloudflare), a flip changes no answer of DNS:
- *        users are led elsewhere behind it.
- * How:   while the zone's servers tell no address of any target, the page that the regions' probes know is asked by
- *        the name itself, and the text that only one of them has tells which region answered.
+ * Why:   with a proxy in front of a name (as at Cloudflare), a flip changes no DNS answer.
+ * How:   while the authoritative servers return no target's address, the page of the regions'
+ *        probes is fetched by the name itself. Text that only one region has identifies it.
  * See:   docs/CONCEPTS.md "DNS"
  */
 #include <string.h>
@@ -30,8 +29,8 @@ static bool is_ours(const struct dns_feed_record *record, const char *values)
     return false;
 }
 
-/* A server that still has an address of ours says that the name is no other's yet. */
-static bool is_hidden(const struct dns_record *record)
+/* The name is not proxied while any authoritative server returns a target's address. */
+static bool is_proxied(const struct dns_record *record)
 {
     bool is_any = false;
     for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
@@ -48,7 +47,7 @@ static bool is_hidden(const struct dns_record *record)
 
 void dns_page_look(struct dns_record *record)
 {
-    bool has_page = record->reported.page_url != NULL && is_hidden(record);
+    bool has_page = record->reported.page_url != NULL && is_proxied(record);
     if (has_page == record->has_page) {
         return;
     }

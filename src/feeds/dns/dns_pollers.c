@@ -1,8 +1,8 @@
 /*
- * dns_pollers.c - who is asked for a record: servers that are shared, and what a search for them found.
+ * dns_pollers.c - a record's pollers, their shared servers, and the results of a search.
  *
- * Rules: a server whose question is under way is dropped when that has ended. A search that finds nobody changes
- *        nothing: those who were known stay.
+ * Rules: a poller is dropped only after its query has ended. A failed search leaves the known
+ *        servers in place.
  * See:   dns_find.c
  */
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "farshore/base/text.h"
 
 #define WAIT_NS (500 * NS_PER_MS)
-#define WAIT_RECURSIVE_NS NS_PER_S /* it may have to ask others */
+#define WAIT_RECURSIVE_NS NS_PER_S /* it may have to recurse */
 #define LABEL_BYTES (WIRE_NAME_BYTES + FIND_ADDRESS_BYTES)
 
 /* ---- servers ---- */
@@ -64,9 +64,9 @@ void dns_server_release(struct dns_feed *feed, struct dns_server *server)
     free(server);
 }
 
-/* ---- askers ---- */
+/* ---- pollers ---- */
 
-static void say_asked(const struct dns_poller *poller, bool is_asked)
+static void report_poller(const struct dns_poller *poller, bool is_asked)
 {
     const struct dns_record *record = poller->record;
     struct event event = {.type = EVT_DNS_SERVER,
@@ -98,7 +98,7 @@ struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role,
         link = &(*link)->next;
     }
     *link = poller;
-    say_asked(poller, true);
+    report_poller(poller, true);
     return poller;
 }
 
@@ -153,7 +153,7 @@ static void take_found(struct dns_record *record, const struct found_server *fou
     }
 }
 
-static void say_missed(struct dns_record *record, const char *zone)
+static void report_failed_search(struct dns_record *record, const char *zone)
 {
     char text[WIRE_NAME_BYTES + 64];
     (void)snprintf(text, sizeof(text), "no resolver returned the name servers of %s%s",
@@ -167,8 +167,8 @@ static void say_missed(struct dns_record *record, const char *zone)
     record->is_missed = true;
 }
 
-/* Nobody of the zone is known: its provider's own server is one. */
-static void ask_own(struct dns_record *record)
+/* Fall back to the provider's own server while no authoritative server is known. */
+static void add_provider_server(struct dns_record *record)
 {
     for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
         if (poller->role == DNS_ROLE_AUTH && !poller->is_gone) {
@@ -190,9 +190,9 @@ static void on_found(void *context, const struct dns_find *find)
     int64_t now_ns = clock_mono_ns();
     if (find->server_count == 0) {
         record->mono_search_ns = now_ns + DNS_SEARCH_AGAIN_NS;
-        feed->next_cache++; /* perhaps another one knows */
-        say_missed(record, find->zone);
-        ask_own(record);
+        feed->next_cache++; /* try the next resolver */
+        report_failed_search(record, find->zone);
+        add_provider_server(record);
         return;
     }
     record->is_missed = false;
@@ -210,9 +210,9 @@ static void on_found(void *context, const struct dns_find *find)
     for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
         if (!poller->is_kept && !poller->is_gone) {
             poller->is_gone = true;
-            say_asked(poller, false);
+            report_poller(poller, false);
         } else if (!poller->is_asked && poller->values == NULL && poller->role == DNS_ROLE_AUTH) {
-            dns_poller_query(poller); /* new ones at once */
+            dns_poller_query(poller); /* query new servers at once */
         }
     }
 }

@@ -1,9 +1,11 @@
 /*
- * dns_word.c - from a server's bytes to what it says of a record.
+ * dns_word.c - interpret a server's answer for a record.
  *
- * Rules: a server of the zone that answers without authority says nothing: it may be a cache, or know the zone no
- *        more. A name that leads on to another one, which did not come with the answer, leads to that name.
- * See:   include/farshore/net/dns_wire.h; tests/unit/feeds/dns/test_dns_word.c, tests/fuzz/fuzz_feeds_dns.c
+ * Rules: a non-authoritative answer from a zone's server is unusable: it may be a cache, or have
+ *        lost the zone. For a CNAME whose target is not in the answer, the value is the target's
+ *        name.
+ * See:   include/farshore/net/dns_wire.h; tests/unit/feeds/dns/test_dns_word.c,
+ *        tests/fuzz/fuzz_feeds_dns.c
  */
 #include "dns_word.h"
 
@@ -50,8 +52,8 @@ static void read_answer(const struct resolver_answer *answer, const char *name, 
     if (out->outcome == DNS_ANSWER_ERROR) {
         text_copy(out->detail, sizeof(out->detail), wire_rcode_word(wire.header.rcode, room));
     }
-    bool leads_on = strcmp(wire.name, name) != 0 && wire.value_count == 0;
-    if (leads_on && is_of_zone &&
+    bool is_bare_cname = strcmp(wire.name, name) != 0 && wire.value_count == 0;
+    if (is_bare_cname && is_of_zone &&
         (out->outcome == DNS_ANSWER_NODATA || out->outcome == DNS_ANSWER_NXDOMAIN)) {
         out->outcome = DNS_ANSWER_OK;
         strbuf_put(values, wire.name);

@@ -1,13 +1,13 @@
 /*
- * survey.c - ask once, slowly and by reads alone, what a readiness check must know.
+ * survey.c - a read-only, one-time scan of everything that a readiness check needs.
  *
- * Why:   a check may take seconds and megabytes; the feed's beat must not.
- * How:   one connection a login, all opened together. Then rounds: pings and the operators' small
- *        questions to all, then every region's streams, one region after the other. All replies come
- *        through one queue, so this thread alone fills the facts.
- * Rules: publishes only questions that read. A region whose own connection fails or is silent is
- *        asked through another one. A round ends when all have answered, or at its limit.
- * See:   survey_route.c; survey_login.c; docs/SETUP.md "Check readiness"; tests/integration/setup/check.py
+ * Why:   a check may take seconds and megabytes, which the feed's polls cannot afford.
+ * How:   each login gets a connection. Pings and the logins' small requests go out together, then
+ *        each region's streams are requested in turn. One queue brings all replies to this thread.
+ * Rules: a region whose own connection fails or is silent is queried through another one. A round
+ *        ends when all have responded, or at its timeout.
+ * See:   survey_route.c; survey_login.c; docs/SETUP.md "Check readiness";
+ *        tests/integration/setup/check.py
  */
 #include "farshore/feeds/survey.h"
 
@@ -23,7 +23,7 @@
 #include "farshore/core/permission.h"
 #include "survey_impl.h"
 
-/* Two servers that take a connection and say nothing, and then a third one. */
+/* Enough for two servers that accept a connection and stay silent, and then a third. */
 #define CONNECT_NS ((2 * NATS_CONNECT_MS + 1000) * NS_PER_MS)
 #define ANSWER_NS (5 * NS_PER_S)
 #define STEP_NS (100 * NS_PER_MS)
@@ -53,7 +53,7 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
         link->has_user = link->is_user_info_denied = true;
     } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
-    } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0) { /* nor does it need this */
+    } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0) { /* also optional */
         link->survey->open_rehearsal_reads -= link->survey->open_rehearsal_reads > 0 ? 1 : 0;
     } else if (error->kind == NATS_FAULT_PERMISSION && !link->is_forbidden) {
         link->is_forbidden = true;
@@ -142,12 +142,12 @@ static void await_links(struct survey *survey)
     }
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
-                 const struct survey_request *ask)
+                 const struct survey_request *request)
 {
-    struct survey_request tag = *ask;
+    struct survey_request tag = *request;
     tag.sent_wall_ns = clock_wall_ns();
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY, .tag = &tag, .tag_bytes = sizeof(tag)};
@@ -205,15 +205,15 @@ static bool ping_region(struct survey *survey, size_t index)
     return true;
 }
 
-/* Has every region been heard, or was it silent over every connection? */
+/* Has every region responded, or been silent over every connection? */
 static bool have_regions_answered(struct survey *survey, bool is_over[SURVEY_REGIONS])
 {
     bool is_all = true;
     for (size_t i = 0; i < survey->options->region_count; i++) {
         if (!is_over[i]) {
-            enum survey_outcome received = survey_receive(survey, i, clock_mono_ns());
+            enum survey_outcome outcome = survey_receive(survey, i, clock_mono_ns());
             is_over[i] =
-                received == SURVEY_QUIET || (received == SURVEY_SILENT && !ping_region(survey, i));
+                outcome == SURVEY_QUIET || (outcome == SURVEY_SILENT && !ping_region(survey, i));
         }
         is_all = is_all && is_over[i];
     }
@@ -231,13 +231,13 @@ static void ping_round(struct survey *survey)
     survey_query_logins(survey, false);
     while (!is_stopping(survey)) {
         int64_t now_ns = clock_mono_ns();
-        bool is_reported =
+        bool have_logins =
             survey_have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
-        if (have_regions_answered(survey, is_over) && is_reported) {
+        if (have_regions_answered(survey, is_over) && have_logins) {
             break;
         }
         if (!is_again && now_ns - begin_ns >= SURVEY_TURN_NS / 2) {
-            is_again = true; /* 2.9 loses a first request of an account that was silent so far */
+            is_again = true; /* 2.9 loses the first request of an idle account */
             survey_query_logins(survey, true);
         }
         survey_look_up_accounts(survey, is_again);
@@ -245,8 +245,8 @@ static void ping_round(struct survey *survey)
     }
 }
 
-/* Find out how large the region's lists are, and how much the server behind link buffers. */
-static void ask_sizes(struct survey *survey, size_t index, struct survey_link *link)
+/* Find out how large the region's lists are, and how much the link's server buffers. */
+static void query_sizes(struct survey *survey, size_t index, struct survey_link *link)
 {
     const struct survey_sizes *sizes = &survey->sizes;
     int64_t servers = survey->facts->regions[index].servers;
@@ -264,8 +264,8 @@ static void ask_sizes(struct survey *survey, size_t index, struct survey_link *l
 }
 
 /* Ask all servers of the region, or the one named, for their streams, and wait for the replies. */
-static void ask_servers(struct survey *survey, size_t index, struct survey_link *link,
-                        const char *server)
+static void query_servers(struct survey *survey, size_t index, struct survey_link *link,
+                          const char *server)
 {
     const struct ready_region *row = &survey->facts->regions[index];
     int64_t before = row->listed;
@@ -278,30 +278,30 @@ static void ask_servers(struct survey *survey, size_t index, struct survey_link 
     }
 }
 
-static void ask_streams(struct survey *survey, size_t index, struct survey_link *link)
+static void query_streams(struct survey *survey, size_t index, struct survey_link *link)
 {
     const struct ready_facts *facts = survey->facts;
-    ask_sizes(survey, index, link);
+    query_sizes(survey, index, link);
     if (survey_choose_listing(survey) != SURVEY_IN_TURN) {
-        ask_servers(survey, index, link, NULL);
+        query_servers(survey, index, link, NULL);
         return;
     }
     for (uint32_t i = 0; i < facts->server_count && !is_stopping(survey); i++) {
         const struct ready_server *server = &facts->servers[i];
         if (server->has_jetstream && !server->has_listed &&
             text_equal(server->region, facts->regions[index].name)) {
-            ask_servers(survey, index, link, server->name);
+            query_servers(survey, index, link, server->name);
         }
     }
 }
 
-/* By the way that its first answer came; when that fell silent since, by the next one. */
+/* Use the route of the region's first response, then the next ones if that has gone silent. */
 static void stream_round(struct survey *survey, size_t index)
 {
     const struct ready_region *row = &survey->facts->regions[index];
     struct survey_link *link = row->servers > 0 ? survey->asked[index].way : NULL;
     while (link != NULL && row->listed == 0 && !is_stopping(survey)) {
-        ask_streams(survey, index, link);
+        query_streams(survey, index, link);
         link = survey_next_way(survey, index);
     }
 }
@@ -341,7 +341,7 @@ static void read_rehearsal(struct survey *survey)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- the survey ---- */
 
 static bool add_regions(struct survey *survey)
 {
@@ -361,7 +361,7 @@ static bool add_regions(struct survey *survey)
     return true;
 }
 
-static void run(struct survey *survey)
+static void run_rounds(struct survey *survey)
 {
     nats_queue_watch_links(survey->queue);
     for (size_t i = 0; i < survey->options->login_count; i++) {
@@ -403,7 +403,7 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
     if (survey->queue == NULL || survey->links == NULL) {
         facts->has_failed = true;
     } else if (add_regions(survey)) {
-        run(survey);
+        run_rounds(survey);
         facts->has_lost = survey->has_lost;
         ready_facts_settle(facts);
         facts->mono_ns = clock_mono_ns();

@@ -1,7 +1,7 @@
 /*
- * survey_decode.h - replies to a survey's questions into facts. Private to feeds.
+ * survey_decode.h - decode the replies to a survey into facts. Private to feeds.
  *
- * Pure functions over bytes, as decode.h; the caller holds the facts for itself alone.
+ * Pure functions over bytes, as in decode.h; the caller has exclusive access to the facts.
  */
 #ifndef FARSHORE_SRC_FEEDS_SURVEY_DECODE_H
 #define FARSHORE_SRC_FEEDS_SURVEY_DECODE_H
@@ -18,23 +18,19 @@
 struct survey_server {
     char name[SURVEY_TEXT_BYTES], cluster[SURVEY_TEXT_BYTES];
     bool has_jetstream;
-    int64_t time_ns; /* UTC by its own clock; 0 not told */
+    int64_t time_ns; /* UTC by its own clock; 0 if not reported */
     int64_t assets;  /* replicated streams and consumers on it, of a ping */
 };
 
-/* A reply to PING. False when it is none. */
+/* False if the text is not a reply to PING. */
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out);
 
-/*
- * A reply to JSZ with accounts, streams, config and consumers: adds streams, and the store to the
- * server's row (made when new).
- *
- * Returns  whether the reply was whole and of the cluster that was asked.
- */
+/* Add the streams of a JSZ reply with configs and consumers, and the store to the server's row
+ * (created if new). Returns whether the reply was complete and from that cluster. */
 bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
                        struct ready_facts *facts);
 
-/* What the two kinds of API answers say; texts are empty when they were not told. */
+/* A reply to USER.INFO or the JetStream API; missing strings are empty. */
 struct survey_answer {
     bool is_answer; /* JSON without an error member */
     int64_t code;   /* err_code of an error; 0 none */
