@@ -1,10 +1,9 @@
 /*
- * survey_decode.c - replies to a survey's questions into facts.
+ * survey_decode.c - decode the replies to a survey into facts.
  *
- * Why:   whether a failover would work hangs on what the once-a-second feed does not carry:
- *        retention, metadata, consumers, stores, limits, permissions.
- * How:   JSZ through core/jsz.h; a stream is one row of facts.
- * Rules: numbers stay integers; unknown members are passed over; what is missing stays -1 or NULL.
+ * Why:   a failover depends on details that the feed does not carry: retention, metadata,
+ *        consumers, stores, limits and permissions.
+ * Rules: numbers stay integers; unknown members are ignored; missing ones stay -1 or NULL.
  * See:   nats-server events.go UserInfo; jetstream_api.go JSApiAccountInfoResponse
  */
 #include "survey_decode.h"
@@ -37,7 +36,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
 struct jsz {
     struct ready_facts *facts;
     const char *server, *version;
-    const char *region, *account; /* texts of the facts */
+    const char *region, *account; /* strings owned by the facts */
 };
 
 static const char *text_or_null(struct ready_facts *facts, const char *text)
@@ -45,7 +44,7 @@ static const char *text_or_null(struct ready_facts *facts, const char *text)
     return text[0] != '\0' ? ready_text(facts, text) : NULL;
 }
 
-/* The text at a path in each element, joined by blanks and never cut: the last one may overlap. */
+/* The string at a path in each element, joined by spaces. Never truncated: any may overlap. */
 static const char *join_texts(struct ready_facts *facts, struct json_span array, const char *path)
 {
     struct strbuf joined;
@@ -219,7 +218,7 @@ static bool on_account(void *context, const struct jsz_account *account)
     return jsz->account != NULL;
 }
 
-static void keep_store(const struct jsz *jsz, struct json_span data,
+static void take_store(const struct jsz *jsz, struct json_span data,
                        const struct jsz_summary *summary)
 {
     struct ready_facts *facts = jsz->facts;
@@ -270,7 +269,7 @@ bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
     bool is_listed =
         jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
     if (is_listed) {
-        keep_store(&jsz, reply.data, &summary);
+        take_store(&jsz, reply.data, &summary);
     }
     return is_listed;
 }

@@ -15,16 +15,16 @@
 #include "survey_decode.h"
 
 #define SURVEY_REGIONS 16
-/* Replicated streams and consumers of a server above which followers are not asked together. */
+/* Above this many replicated streams and consumers on a server, followers are queried in turn. */
 #define SURVEY_MANY_ASSETS 2000
-#define SURVEY_TURN_NS (2 * NS_PER_S) /* so long may a connection be silent before the next one */
+#define SURVEY_TURN_NS (2 * NS_PER_S) /* silence before the next connection is tried */
 
 enum survey_kind {
     SURVEY_PING, /* of a region's servers, by the view login */
     SURVEY_JSZ,
-    SURVEY_COUNTS, /* JSZ without details, which says how large the next one would be */
+    SURVEY_COUNTS, /* JSZ without details, to estimate the size of a full one */
     SURVEY_VARZ,   /* for max_pending */
-    SURVEY_USER,   /* by an operator's login: who am I */
+    SURVEY_USER,   /* USER.INFO, by the login itself */
     SURVEY_CONNZ,  /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
     SURVEY_REHEARSAL, /* the result of the last `drill canary` */
@@ -47,7 +47,7 @@ struct survey_link {
     struct nats_link nats;
     char reason[SURVEY_TEXT_BYTES]; /* why it is not up, or what is forbidden */
     bool is_up, has_failed, is_forbidden;
-    /* What it was told; of a view login has_ping counts servers' answers. */
+    /* Which replies have arrived. For a view login, has_ping means any server's reply. */
     bool has_user, has_ping, is_ping_refused, has_info, has_names;
     struct account_id account; /* its key is "" until it is established */
     char server_id[SURVEY_TEXT_BYTES];
@@ -58,15 +58,15 @@ struct survey_link {
     bool is_connz_denied;            /* of a view login */
     bool is_user_info_denied;
     struct survey_answer user, info, names;
-    const char *publish, *usage; /* texts of the facts, from USER.INFO and $JS.API.INFO */
+    const char *publish, *usage; /* from USER.INFO and $JS.API.INFO; owned by the facts */
 };
 
-/* How far a region was asked; times are 0 before the first. */
+/* The progress of a region's ping; times are 0 at first. */
 struct survey_asked {
     uint64_t tried;          /* a bit for the view link of each region */
-    struct survey_link *way; /* that brought the first answer; NULL none yet */
+    struct survey_link *way; /* brought the first reply; NULL if none yet */
     int64_t sent_mono_ns, last_mono_ns;
-    int64_t trip_ns; /* the longest of its answers */
+    int64_t trip_ns; /* the longest round trip */
 };
 
 /* What the servers of the region whose streams are read next hold. */
@@ -74,7 +74,7 @@ struct survey_sizes {
     size_t region;
     int64_t replies, consumers;
     int64_t bytes, largest_bytes; /* estimated, of all replies with consumers and of one */
-    int64_t max_pending_bytes;    /* the lowest on the way to them; 0 unknown */
+    int64_t max_pending_bytes;    /* the lowest on the route; 0 if unknown */
 };
 
 struct survey {
@@ -91,7 +91,6 @@ struct survey {
     struct survey_link *links; /* one for each login */
 };
 
-/* One reply. */
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message);
 
@@ -106,7 +105,7 @@ enum survey_listing survey_choose_listing(const struct survey *survey);
 
 /* Send a request; false when it was not queued. */
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
-                 const struct survey_request *ask);
+                 const struct survey_request *request);
 
 /* ---- survey_login.c ---- */
 
@@ -134,8 +133,8 @@ void survey_note_ping(struct survey_link *link, size_t region, int64_t mono_ns, 
 
 enum survey_outcome {
     SURVEY_WAITING,
-    SURVEY_SILENT, /* nothing came over the connection that was asked last */
-    SURVEY_QUIET,  /* all that answer have */
+    SURVEY_SILENT, /* no reply over the connection that was tried last */
+    SURVEY_QUIET,  /* the replies have stopped coming */
 };
 
 enum survey_outcome survey_receive(const struct survey *survey, size_t region, int64_t now_ns);
@@ -143,7 +142,7 @@ enum survey_outcome survey_receive(const struct survey *survey, size_t region, i
 /* How many servers of the region are known, and how many of those listed their streams. */
 void survey_count_servers(struct ready_facts *facts, struct ready_region *region);
 
-/* Every login's and account's row, after the last reply. */
+/* Fill in the rows of all logins and accounts, after the last reply. */
 void survey_settle_logins(struct survey *survey);
 
 #endif

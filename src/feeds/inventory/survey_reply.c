@@ -1,8 +1,8 @@
 /*
- * survey_reply.c - what a survey's answers say: servers, their clocks, and the operators' logins.
+ * survey_reply.c - evaluate a survey's replies: servers, their clocks, and the logins.
  *
- * Rules: a clock is compared at the middle of the round trip; the smallest round trip wins, as it
- *        errs the least. A login that has not answered all its questions does not work.
+ * Rules: a clock is compared at the middle of the shortest round trip, which has the least error. A
+ *        login works only if all its requests were answered.
  */
 #include <string.h>
 
@@ -14,15 +14,15 @@
 #define KEY_NOT_FOUND 404
 
 /* A copy that lives as long as the facts; NULL for an empty span. */
-static const char *keep_json(struct ready_facts *facts, struct json_span json)
+static const char *copy_json(struct ready_facts *facts, struct json_span json)
 {
     struct strbuf copy;
     strbuf_init(&copy, facts->alloc);
     strbuf_put_bytes(&copy, json.text, json.length);
-    const char *kept = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
+    const char *text = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
     facts->has_failed = facts->has_failed || copy.has_failed;
     strbuf_destroy(&copy);
-    return kept;
+    return text;
 }
 
 static struct ready_server *server_of(struct survey *survey, const char *name, const char *region)
@@ -44,11 +44,11 @@ static struct ready_server *server_of(struct survey *survey, const char *name, c
 }
 
 static void take_ping(struct survey *survey, struct survey_link *link,
-                      const struct survey_request *ask, int64_t sent_mono_ns,
+                      const struct survey_request *tag, int64_t sent_mono_ns,
                       const struct nats_message *message)
 {
     struct survey_server server;
-    struct ready_region *region = &survey->facts->regions[ask->region];
+    struct ready_region *region = &survey->facts->regions[tag->region];
     if (!survey_decode_ping(message->data, message->length, &server) ||
         strcmp(server.cluster, region->name) != 0) {
         return;
@@ -59,28 +59,28 @@ static void take_ping(struct survey *survey, struct survey_link *link,
     if (row == NULL || trip_ns < 0) {
         return;
     }
-    survey_note_ping(link, ask->region, message->mono_ns, trip_ns);
+    survey_note_ping(link, tag->region, message->mono_ns, trip_ns);
     row->has_jetstream = row->has_jetstream || server.has_jetstream;
     survey_count_servers(survey->facts, region);
-    if (server.assets > survey->assets[ask->region]) {
-        survey->assets[ask->region] = server.assets;
+    if (server.assets > survey->assets[tag->region]) {
+        survey->assets[tag->region] = server.assets;
     }
     if (server.time_ns > 0 && (!row->has_clock || trip_ns / 2 < row->error_ns)) {
         row->has_clock = true;
         row->error_ns = trip_ns / 2;
-        row->offset_ns = server.time_ns - (ask->sent_wall_ns + trip_ns / 2);
+        row->offset_ns = server.time_ns - (tag->sent_wall_ns + trip_ns / 2);
     }
 }
 
-static void take_jsz(struct survey *survey, const struct survey_request *ask,
+static void take_jsz(struct survey *survey, const struct survey_request *tag,
                      const struct nats_message *message)
 {
-    struct ready_region *region = &survey->facts->regions[ask->region];
+    struct ready_region *region = &survey->facts->regions[tag->region];
     (void)survey_decode_jsz(message->data, message->length, region->name, survey->facts);
     survey_count_servers(survey->facts, region);
 }
 
-static void take_sizes(struct survey *survey, const struct survey_request *ask,
+static void take_sizes(struct survey *survey, const struct survey_request *tag,
                        struct json_span body)
 {
     struct survey_sizes *sizes = &survey->sizes;
@@ -89,7 +89,7 @@ static void take_sizes(struct survey *survey, const struct survey_request *ask,
         (sizes->max_pending_bytes == 0 || most < sizes->max_pending_bytes)) {
         sizes->max_pending_bytes = most;
     }
-    if (ask->kind != SURVEY_COUNTS || ask->region != sizes->region ||
+    if (tag->kind != SURVEY_COUNTS || tag->region != sizes->region ||
         !json_get_i64(body, "data.streams", &streams)) {
         return;
     }
@@ -133,40 +133,40 @@ static void take_rehearsal(struct survey *survey, const struct nats_message *mes
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message)
 {
-    struct survey_request ask;
+    struct survey_request tag;
     struct survey_server server;
     struct account_id account;
     const struct json_span body = json_span(message->data, message->length);
-    memcpy(&ask, request->tag, sizeof(ask));
-    switch (ask.kind) {
+    memcpy(&tag, request->tag, sizeof(tag));
+    switch (tag.kind) {
     case SURVEY_PING:
         link->is_ping_refused =
             link->is_ping_refused || message->status == NATS_STATUS_NO_RESPONDERS;
-        take_ping(link->survey, link, &ask, request->sent_ns, message);
+        take_ping(link->survey, link, &tag, request->sent_ns, message);
         return;
     case SURVEY_JSZ:
-        take_jsz(link->survey, &ask, message);
+        take_jsz(link->survey, &tag, message);
         return;
     case SURVEY_COUNTS:
     case SURVEY_VARZ:
-        take_sizes(link->survey, &ask, body);
+        take_sizes(link->survey, &tag, body);
         return;
-    case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
+    case SURVEY_USER: /* empty before 2.10, which has no responder */
         if (account_is_from_other_server(message->data, message->length, link->server_id)) {
             return;
         }
         link->has_user = true;
         (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
         survey_decode_user(message->data, message->length, &link->user);
-        link->publish = keep_json(link->survey->facts, permission_read(body));
+        link->publish = copy_json(link->survey->facts, permission_read(body));
         if (account_read_user_info(message->data, message->length, &account)) {
             link->account = account;
         }
         return;
     case SURVEY_CONNZ:
-        if (account_read_connz(message->data, message->length, ask.about->server_id,
-                               ask.about->client_id, &account)) {
-            ask.about->account = account;
+        if (account_read_connz(message->data, message->length, tag.about->server_id,
+                               tag.about->client_id, &account)) {
+            tag.about->account = account;
         }
         return;
     case SURVEY_SYS_PING:
@@ -180,7 +180,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_INFO:
         link->has_info = true;
         survey_decode_api(message->data, message->length, &link->info);
-        link->usage = keep_json(link->survey->facts, body);
+        link->usage = copy_json(link->survey->facts, body);
         return;
     case SURVEY_NAMES:
         link->has_names = true;
@@ -191,7 +191,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
 
 /* ---- logins ---- */
 
-/* An API's refusal: the login is not able, or (10008, no meta leader) nobody can say. */
+/*
+ * An API error means that the login is unable, except 10008 (no meta leader), which proves nothing.
+ */
 static enum ready_login_state state_of(const struct survey_answer *answer)
 {
     return answer->is_answer       ? READY_LOGIN_WORKS
@@ -199,7 +201,7 @@ static enum ready_login_state state_of(const struct survey_answer *answer)
                                    : READY_LOGIN_UNABLE;
 }
 
-static void judge_app(const struct survey_link *link, struct ready_login *row, const char **why)
+static void evaluate_app(const struct survey_link *link, struct ready_login *row, const char **why)
 {
     const struct survey_answer *first = &link->info;
     if (!link->has_info || !link->has_names) {
@@ -214,14 +216,14 @@ static void judge_app(const struct survey_link *link, struct ready_login *row, c
     *why = first->error[0] != '\0' ? first->error : "no responders: JetStream is not available";
 }
 
-/* nats.c tells a refusal in words alone once all servers were tried. */
+/* Once all servers were tried, nats.c reports a refusal only as text. */
 static bool is_refusal(const char *reason)
 {
     return strcasestr(reason, "authorization") != NULL ||
            strcasestr(reason, "authentication") != NULL;
 }
 
-static void judge_link(const struct survey_link *link, struct ready_login *row, const char **why)
+static void evaluate_link(const struct survey_link *link, struct ready_login *row, const char **why)
 {
     *why = link->reason[0] != '\0' ? link->reason : "the connection timed out";
     if (!link->is_up) {
@@ -233,7 +235,7 @@ static void judge_link(const struct survey_link *link, struct ready_login *row, 
         return;
     }
     if (link->login->use == SURVEY_APP) {
-        judge_app(link, row, why);
+        evaluate_app(link, row, why);
     } else if (link->login->use == SURVEY_VIEW && link->survey->options->has_no_system_account) {
         row->state = link->user.is_answer ? READY_LOGIN_WORKS : READY_LOGIN_UNABLE;
         *why = ACCOUNT_USER_INFO " got no response: it needs nats-server 2.10, and permission";
@@ -313,7 +315,7 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     row->is_user_info_denied = link->is_user_info_denied;
     row->state = link->login->state;
     if (row->state == READY_LOGIN_WORKS) {
-        judge_link(link, row, &why);
+        evaluate_link(link, row, &why);
     }
     if (link->user.user[0] != '\0' && !may_be_token(link->login, link->user.user)) {
         row->user = ready_text(facts, link->user.user);

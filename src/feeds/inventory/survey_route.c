@@ -1,12 +1,12 @@
 /*
- * survey_route.c - through which connection a survey asks a region, and when it has been heard.
+ * survey_route.c - choose the connection for a region's requests, and decide when its replies are
+ * in.
  *
- * Why:   a connection may be up and silent: its server hangs, or nobody was told yet that the line
- *        is dead. The region may answer through another all the same.
- * How:   its own first, then every other view connection that is up, once each, the next one when
- *        the last was silent for a turn. Servers are counted by name, not by answers: one that
- *        missed the ping and listed its streams must not stand in for one that did neither.
- * Rules: no answer yet is not quiet; quiet is no answer for a while after the first one.
+ * Why:   a connection may be up but silent, because its server hangs or its loss is not detected
+ *        yet. The region may still respond through another.
+ * How:   the region's own connection is tried first, then each other view connection once, after
+ *        SURVEY_TURN_NS of silence. Servers are counted by name, so that one that missed the ping
+ *        but listed its streams cannot hide one that did neither.
  * See:   survey.c; tests/unit/feeds/inventory/test_survey_route.c
  */
 #include <string.h>
@@ -14,7 +14,7 @@
 #include "farshore/base/duration.h"
 #include "survey_impl.h"
 
-#define QUIET_NS (300 * NS_PER_MS) /* no further server after that long, or a round trip */
+#define QUIET_NS (300 * NS_PER_MS) /* after the last reply; at least a round trip */
 
 struct survey_link *survey_next_way(struct survey *survey, size_t region)
 {

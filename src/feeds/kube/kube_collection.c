@@ -35,7 +35,7 @@ static struct kube_feed *feed_of(const struct kube_collection *collection)
     return collection->poller->feed;
 }
 
-static void finish(struct kube_collection *collection, const struct kube_result *result)
+static void finish_task(struct kube_collection *collection, const struct kube_result *result)
 {
     enum kube_task task = collection->task;
     kube_collection_cancel(collection);
@@ -45,9 +45,9 @@ static void finish(struct kube_collection *collection, const struct kube_result 
     kube_poller_task_done(collection, task, result);
 }
 
-static void fail(struct kube_collection *collection, const char *detail)
+static void fail_task(struct kube_collection *collection, const char *detail)
 {
-    finish(collection, &(struct kube_result){.detail = detail});
+    finish_task(collection, &(struct kube_result){.detail = detail});
 }
 
 /* ---- requests ---- */
@@ -99,7 +99,7 @@ static void on_send(struct ev_loop *loop, ev_timer *timer, int events)
                                   NULL) == ST_OK;
     strbuf_destroy(&path);
     if (!is_sent) {
-        fail(collection, "out of memory");
+        fail_task(collection, "out of memory");
     }
 }
 
@@ -151,7 +151,7 @@ static void enqueue(struct kube_collection *collection, const struct strbuf *bod
     struct kube_feed *feed = feed_of(collection);
     struct kube_pending *pending = malloc(sizeof(*pending) + body->length);
     if (pending == NULL) {
-        fail(collection, "out of memory");
+        fail_task(collection, "out of memory");
         return;
     }
     pending->next = NULL;
@@ -187,14 +187,15 @@ static void on_response(void *context, const struct kube_response *response)
     collection->call = NULL;
     if (response->outcome != KUBE_OK) {
         if (!retry(collection, response)) {
-            finish(collection, &(struct kube_result){.status = response->status,
-                                                     .retry_after_ns = response->retry_after_ns,
-                                                     .detail = response->message});
+            finish_task(collection,
+                        &(struct kube_result){.status = response->status,
+                                              .retry_after_ns = response->retry_after_ns,
+                                              .detail = response->message});
         }
     } else if (collection->task == KUBE_TASK_WATCH &&
                response->elapsed_ns < collection->watch_s * NS_PER_S * 9 / 10) {
         /* The server has ended it, usually with 410, and later changes would be missing. */
-        fail(collection, "the watch ended early");
+        fail_task(collection, "the watch ended early");
     } else {
         enqueue(collection, &response->body);
     }
@@ -236,9 +237,9 @@ static void end_page(struct kube_collection *collection, const struct kube_reply
         kube_known_sweep(&collection->known, post_gone, collection);
         text_copy(collection->version, sizeof(collection->version), reply->version);
         collection->listed_mono_ns = clock_mono_ns();
-        finish(collection, &(struct kube_result){.is_ok = true});
+        finish_task(collection, &(struct kube_result){.is_ok = true});
     } else if (++collection->pages == MOST_PAGES) {
-        fail(collection, "the list has more than 2,000 pages");
+        fail_task(collection, "the list has more than 2,000 pages");
     } else {
         strbuf_reset(&collection->next_page);
         strbuf_put(&collection->next_page, reply->next_page);
@@ -253,11 +254,11 @@ static void decode_item(struct kube_collection *collection)
     enum kube_task task = collection->task;
     enum kube_item item = kube_reply_next(&collection->pending->reply, &object);
     if (item == KUBE_ITEM_MALFORMED) {
-        fail(collection, "the reply is not a Kubernetes list");
+        fail_task(collection, "the reply is not a Kubernetes list");
     } else if (item == KUBE_ITEM_END && task == KUBE_TASK_LIST) {
         end_page(collection, &collection->pending->reply);
     } else if (item == KUBE_ITEM_END) {
-        finish(collection, &(struct kube_result){.is_ok = true});
+        finish_task(collection, &(struct kube_result){.is_ok = true});
     } else if (task != KUBE_TASK_CONFIRM) {
         if (item == KUBE_ITEM_OBJECT) {
             post_if_changed(collection, &object);

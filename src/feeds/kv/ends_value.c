@@ -1,7 +1,7 @@
 /*
- * ends_value.c - the value of the key `ends`: where returned streams ended, as each keeper found it.
+ * ends_value.c - the value of the key `ends`: the last sequences of streams that have returned.
  *
- * See: run_watch.h; state_value.h has the form
+ * See:   run_watch.h; state_value.h for the format
  */
 #include <stdlib.h>
 
@@ -12,9 +12,9 @@
 #include "state_value.h"
 
 #define VALUE_BYTES ((size_t)256 << 10)
-#define KEPT_NS (30 * 24 * 60 * NS_PER_MINUTE)
+#define RETAIN_NS (30 * 24 * 60 * NS_PER_MINUTE)
 
-struct merging {
+struct merge {
     struct event_sink parts;
     const struct evt_stream_end *ends;
     size_t count;
@@ -26,19 +26,19 @@ static bool is_of_same_stream(const struct evt_stream_end *a, const struct evt_s
     return text_equal(a->account, b->account) && text_equal(a->stream, b->stream);
 }
 
-/* What another keeper found stays for a while, but of these streams. */
+/* Retain recent entries of other fence watchdogs, except for these streams. */
 static void put_old(void *context, const struct event *event)
 {
-    const struct merging *merging = context;
-    if (event->type != EVT_STREAM_END || event->u.stream_end.after_ns < merging->oldest_ns) {
+    const struct merge *merge = context;
+    if (event->type != EVT_STREAM_END || event->u.stream_end.after_ns < merge->oldest_ns) {
         return;
     }
-    for (size_t i = 0; i < merging->count; i++) {
-        if (is_of_same_stream(&merging->ends[i], &event->u.stream_end)) {
+    for (size_t i = 0; i < merge->count; i++) {
+        if (is_of_same_stream(&merge->ends[i], &event->u.stream_end)) {
             return;
         }
     }
-    merging->parts.put(merging->parts.context, event);
+    merge->parts.put(merge->parts.context, event);
 }
 
 void ends_value_print(const char *old, size_t old_bytes, const struct evt_stream_end *ends,
@@ -53,16 +53,16 @@ void ends_value_print(const char *old, size_t old_bytes, const struct evt_stream
     }
     state_parts_begin(parts, VALUE_BYTES);
     int64_t now_ns = clock_wall_ns();
-    struct merging merging = {state_parts_sink(parts), ends, count, now_ns - KEPT_NS};
+    struct merge merge = {state_parts_sink(parts), ends, count, now_ns - RETAIN_NS};
     for (size_t i = 0; i < count; i++) {
-        merging.parts.put(merging.parts.context,
-                          &(struct event){.type = EVT_STREAM_END, .u.stream_end = ends[i]});
+        merge.parts.put(merge.parts.context,
+                        &(struct event){.type = EVT_STREAM_END, .u.stream_end = ends[i]});
     }
     if (state_read_head(old, old_bytes, &head, &body, NULL) == ST_OK) {
         (void)state_read_body(body, old_bytes - (size_t)(body - old), 0,
-                              &(struct event_sink){&merging, put_old}, NULL);
+                              &(struct event_sink){&merge, put_old}, NULL);
     }
-    parts->count = 1; /* the oldest are behind it */
+    parts->count = 1; /* drops the oldest entries if they do not fit */
     head = (struct state_head){.at_ns = now_ns};
     text_copy(head.writer, sizeof(head.writer), host);
     state_parts_print(parts, 0, &head, out);

@@ -1,8 +1,8 @@
 /*
- * own_route.c - which region's connection leads to farshore's own streams now.
+ * own_route.c - choose the connection through which farshore's own streams are reached.
  *
- * Why:   they live in one region, and every region's servers lead there. After a switchover the region that is
- *        asked by habit may be the one that dies.
+ * Why:   they are stored in one region, but every region's servers can reach them. After a
+ *        switchover, the usual region may be the one that fails.
  * See:   own_route.h; tests/unit/feeds/kv/test_own_route.c
  */
 #include "own_route.h"
@@ -52,7 +52,7 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
     bool was_up = link->is_up;
     (void)context;
     link->is_up = status->state == CONN_UP;
-    link->is_denied = link->is_denied && !link->is_up; /* its login may be another one */
+    link->is_denied = link->is_denied && !link->is_up; /* the login may have changed */
     link->max_payload = status->max_payload;
     if (link == &route->links[0] && was_up && !link->is_up) {
         route->lost_ns = clock_mono_ns();
@@ -60,7 +60,7 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
     update_route(route, link == route->used);
 }
 
-/* What another region's login may not request, the next one's may; else it is as if there were none. */
+/* If another region's login is denied, its link is skipped and the next one is tried. */
 static void on_error(void *context, struct nats_link *nats, const struct nats_error *error)
 {
     struct own_route_link *link = nats->context;

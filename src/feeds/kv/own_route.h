@@ -36,7 +36,7 @@ struct own_route {
     struct own_route_link links[NATS_FEED_REGIONS]; /* the first is that of the lock's region */
     size_t link_count;
     struct own_route_link *used; /* NULL none */
-    int64_t lost_ns;             /* since when the first one is not up */
+    int64_t lost_ns;             /* when the first link went down */
 };
 
 /* options: context, on_state and on_error are set here. Returns as nats_client_open(). */

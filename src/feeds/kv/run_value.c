@@ -1,7 +1,7 @@
 /*
- * run_value.c - the value of the key `run`: a run and its steps, as the bucket's other values are.
+ * run_value.c - the value of the key `run`: a run and its steps.
  *
- * See: run_watch.h; state_value.h has the form
+ * See:   run_watch.h; state_value.h for the format
  */
 #include <stdlib.h>
 
@@ -11,23 +11,23 @@
 #include "farshore/feeds/run_watch.h"
 #include "state_value.h"
 
-#define VALUE_BYTES ((size_t)256 << 10) /* as much as hand_over_run() ever tells fits */
+#define VALUE_BYTES ((size_t)256 << 10) /* enough for any output of hand_over_run() */
 
-struct printing {
+struct print_ctx {
     struct event_sink parts;
     const struct evt_run *end;
 };
 
-static void put(void *context, const struct event *event)
+static void put_run_event(void *context, const struct event *event)
 {
-    const struct printing *printing = context;
+    const struct print_ctx *print_ctx = context;
     struct event copy = *event;
-    if (event->type == EVT_RUN && printing->end != NULL) {
-        copy.u.run.state = printing->end->state;
-        copy.u.run.text = printing->end->text;
+    if (event->type == EVT_RUN && print_ctx->end != NULL) {
+        copy.u.run.state = print_ctx->end->state;
+        copy.u.run.text = print_ctx->end->text;
         copy.u.run.age_ns = 0;
     }
-    printing->parts.put(printing->parts.context, &copy);
+    print_ctx->parts.put_run_event(print_ctx->parts.context, &copy);
 }
 
 void run_value_print(const struct model *model, const char *host, const struct evt_run *end,
@@ -38,10 +38,10 @@ void run_value_print(const struct model *model, const char *host, const struct e
     if (parts == NULL) {
         return;
     }
-    struct printing printing = {state_parts_sink(parts), end};
+    struct print_ctx print_ctx = {state_parts_sink(parts), end};
     text_copy(head.writer, sizeof(head.writer), host);
     state_parts_begin(parts, VALUE_BYTES);
-    hand_over_run(model, &(struct event_sink){&printing, put});
+    hand_over_run(model, &(struct event_sink){&print_ctx, put_run_event});
     if (parts->count > 0) {
         state_parts_print(parts, 0, &head, out);
     }

@@ -1,11 +1,11 @@
 /*
- * run_watch.c - ask each second who changes the servers, and tell what changed.
+ * run_watch.c - poll the run, the lock and related keys each second, and report changes.
  *
- * How:   one route (own_route.h), four questions without a body. An answer is decoded on nats.c's thread, its
- *        events go through the bridge; after them its result says on the loop what was answered.
- * Rules: a replica that is behind may answer with an older value: only a later sequence counts. How
- *        old a value is, its writer's clock says, but one that is new since the last look is no older
- *        than that look.
+ * How:   four direct gets go over one route (own_route.h). A reply is decoded on nats.c's thread;
+ *        its events and then its summary reach the loop through the bridge.
+ * Rules: a lagging replica may return an old value, so only a higher sequence counts. A value's age
+ *        comes from its writer's clock, but is at most the time since the poll that did not have
+ *        it.
  * See:   include/farshore/feeds/run_watch.h; tests/unit/feeds/kv/test_run_watch.c
  */
 #include "farshore/feeds/run_watch.h"
@@ -29,8 +29,8 @@
 
 #define EVERY_S 1.0
 #define SILENT_NS (5 * NS_PER_S)
-#define ENDS_TURNS 3 /* the long one, that changes once an outage, is asked once in so many */
-#define DENIED_AGAIN_NS (10 * NS_PER_MINUTE) /* each time the server writes it down */
+#define ENDS_TURNS 3 /* `ends` is large and rarely changes: poll it every third tick */
+#define DENIED_AGAIN_NS (10 * NS_PER_MINUTE) /* the server logs every denial */
 #define NOT_FOUND 404
 #define MOVES_MOST 500
 #define HISTORY 256 /* requests whose replies still count: those of about two minutes */
@@ -40,17 +40,17 @@
 enum answer {
     ANSWER_NONE,
     ANSWER_VALUE,
-    ANSWER_ABSENT, /* there is the bucket, and no such key */
-    ANSWER_NOBODY, /* there is no bucket, or no way to it */
+    ANSWER_ABSENT,        /* the bucket has no such key */
+    ANSWER_NO_RESPONDERS, /* the bucket is missing or unreachable */
     ANSWER_DENIED,
     ANSWER_SILENCE,
 };
 
-struct question {
+struct key_poll {
     const char *subject;
-    atomic_uint_fast64_t seen;   /* the sequence of the value that was told last; 0 none */
-    atomic_int_fast64_t look_ns; /* when a value was answered last; 0 never */
-    enum answer answer;          /* the loop's, from here on */
+    atomic_uint_fast64_t seen;   /* sequence of the last reported value; 0 none */
+    atomic_int_fast64_t read_ns; /* when a value last arrived; 0 never */
+    enum answer answer;          /* this and the rest belong to the loop */
     int64_t contact_ns, denied_ns;
 };
 
@@ -58,7 +58,7 @@ struct question {
 struct reply_summary {
     enum run_question which;
     enum answer answer;
-    uint64_t seen; /* the question's, before this reply */
+    uint64_t seen; /* the poll's `seen` before this reply */
 };
 
 struct run_watch {
@@ -68,10 +68,10 @@ struct run_watch {
     ev_timer ticker;
     bool is_stopped, is_up, is_view;
     unsigned turn;
-    struct question questions[RUN_QUESTIONS];
+    struct key_poll polls[RUN_QUESTIONS];
 };
 
-/* By whether the login is `view`. */
+/* Indexed by whether the login is `view`. */
 static const char *const subjects[2][RUN_QUESTIONS] = {
     {[ASK_MOVES] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.moves",
      [ASK_RUN] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
@@ -101,13 +101,13 @@ void run_watch_read_lock(const char *text, size_t length, int64_t wall_ns, int64
     out->put(out->context, &event);
 }
 
-/* The bucket's reader takes all that is ever handed on; by each key only its own may speak. */
+/* The value format allows any handover event, so each key accepts only its own types. */
 static void put_run(void *context, const struct event *event)
 {
     const struct event_sink *out = context;
     struct event copy = *event;
     if (event->type == EVT_RUN) {
-        copy.u.run.is_here = false; /* whatever it says */
+        copy.u.run.is_here = false; /* overrides the stored value */
     }
     if (event->type == EVT_RUN || event->type == EVT_STEP) {
         out->put(out->context, &copy);
@@ -174,77 +174,78 @@ void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int6
 
 /* ---- on the loop ---- */
 
-static void say(const struct run_watch *watch, enum lock_state state, const char *why)
+static void report_lock(const struct run_watch *watch, enum lock_state state, const char *why)
 {
     struct event event = {.type = EVT_LOCK, .u.lock = {.state = state, .age_ns = -1, .text = why}};
     watch->sink.put(watch->sink.context, &event);
 }
 
-/* Only the lock's question tells of trouble: where it has none, a run without a word has ended. */
-static void tell_lock(struct run_watch *watch, enum answer answer)
+/* Only the lock's poll reports errors: while that works, a run without a heartbeat has ended. */
+static void report_lock_answer(struct run_watch *watch, enum answer answer)
 {
     switch (answer) {
     case ANSWER_ABSENT:
-        say(watch, LOCK_FREE, NULL);
+        report_lock(watch, LOCK_FREE, NULL);
         break;
-    case ANSWER_NOBODY:
-        say(watch, watch->is_view ? LOCK_UNASKED : LOCK_MISSING,
-            watch->is_view ? "the wallboard cannot read the lock; see `farshore setup users`"
-                           : "bucket FARSHORE_LOCK has no responders");
+    case ANSWER_NO_RESPONDERS:
+        report_lock(watch, watch->is_view ? LOCK_UNASKED : LOCK_MISSING,
+                    watch->is_view
+                        ? "the wallboard cannot read the lock; see `farshore setup users`"
+                        : "bucket FARSHORE_LOCK has no responders");
         break;
     case ANSWER_DENIED:
-        say(watch, LOCK_UNASKED, "permission to read the lock is denied");
+        report_lock(watch, LOCK_UNASKED, "permission to read the lock is denied");
         break;
     case ANSWER_SILENCE:
-        say(watch, LOCK_SILENT,
-            watch->is_up ? "bucket FARSHORE_LOCK does not respond"
-                         : "no connection to the lock's region");
+        report_lock(watch, LOCK_SILENT,
+                    watch->is_up ? "bucket FARSHORE_LOCK does not respond"
+                                 : "no connection to the lock's region");
         break;
     case ANSWER_NONE:
-    case ANSWER_VALUE: /* was told by its event */
+    case ANSWER_VALUE: /* the value's own event reports it */
         break;
     }
 }
 
 static void take_answer(struct run_watch *watch, enum run_question which, enum answer answer)
 {
-    struct question *question = &watch->questions[which];
-    question->contact_ns = clock_mono_ns();
-    question->denied_ns = answer == ANSWER_DENIED ? question->contact_ns : 0;
-    if (question->answer == answer || watch->is_stopped) {
+    struct key_poll *key_poll = &watch->polls[which];
+    key_poll->contact_ns = clock_mono_ns();
+    key_poll->denied_ns = answer == ANSWER_DENIED ? key_poll->contact_ns : 0;
+    if (key_poll->answer == answer || watch->is_stopped) {
         return;
     }
-    question->answer = answer;
+    key_poll->answer = answer;
     if (answer != ANSWER_VALUE) {
-        atomic_store(&question->seen, 0); /* the next value is news again */
+        atomic_store(&key_poll->seen, 0); /* report the next value again */
     }
     if (which == ASK_LOCK) {
-        tell_lock(watch, answer);
+        report_lock_answer(watch, answer);
     }
 }
 
-static void ask(struct run_watch *watch, int64_t now_ns)
+static void send_polls(struct run_watch *watch, int64_t now_ns)
 {
     watch->turn++;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
-        struct question *question = &watch->questions[i];
+        struct key_poll *key_poll = &watch->polls[i];
         if (i == ASK_ENDS && watch->turn % ENDS_TURNS != 0) {
             continue;
         }
-        if (question->answer == ANSWER_DENIED) {
-            if (now_ns - question->denied_ns < DENIED_AGAIN_NS) {
+        if (key_poll->answer == ANSWER_DENIED) {
+            if (now_ns - key_poll->denied_ns < DENIED_AGAIN_NS) {
                 continue;
             }
-            question->denied_ns = question->contact_ns = now_ns; /* asked once; nobody was silent */
+            key_poll->denied_ns = key_poll->contact_ns = now_ns; /* a denial is not silence */
         }
-        if (now_ns - question->contact_ns > SILENT_NS) {
-            int64_t contact_ns = question->contact_ns;
+        if (now_ns - key_poll->contact_ns > SILENT_NS) {
+            int64_t contact_ns = key_poll->contact_ns;
             take_answer(watch, (enum run_question)i, ANSWER_SILENCE);
-            question->contact_ns = contact_ns;
+            key_poll->contact_ns = contact_ns;
         }
         if (watch->is_up) {
             (void)own_route_send(&watch->route,
-                                 &(struct nats_outgoing){.subject = question->subject},
+                                 &(struct nats_outgoing){.subject = key_poll->subject},
                                  &(struct nats_request_options){.tag = &i, .tag_bytes = sizeof(i)});
         }
     }
@@ -255,7 +256,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     struct run_watch *watch = timer->data;
     (void)loop;
     (void)events;
-    ask(watch, clock_mono_ns());
+    send_polls(watch, clock_mono_ns());
     own_route_tick(&watch->route);
 }
 
@@ -266,18 +267,18 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
     (void)max_payload;
     watch->is_up = is_up;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
-        struct question *question = &watch->questions[i];
-        if (question->answer == ANSWER_SILENCE && watch->is_up != was_up) {
-            question->answer = ANSWER_NONE; /* a silence that lasts has another reason now */
+        struct key_poll *key_poll = &watch->polls[i];
+        if (key_poll->answer == ANSWER_SILENCE && watch->is_up != was_up) {
+            key_poll->answer = ANSWER_NONE; /* report a lasting silence with its new reason */
         }
         if (watch->is_up) {
-            atomic_store(&question->seen, 0); /* the bucket may be another one */
-            question->contact_ns = clock_mono_ns();
-            question->answer = question->answer == ANSWER_DENIED ? ANSWER_NONE : question->answer;
+            atomic_store(&key_poll->seen, 0); /* the bucket may have been replaced */
+            key_poll->contact_ns = clock_mono_ns();
+            key_poll->answer = key_poll->answer == ANSWER_DENIED ? ANSWER_NONE : key_poll->answer;
         }
     }
     if (watch->is_up && !watch->is_stopped) {
-        ask(watch, clock_mono_ns());
+        send_polls(watch, clock_mono_ns());
     }
 }
 
@@ -285,7 +286,7 @@ static void on_denied(void *context, const char *subject)
 {
     struct run_watch *watch = context;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
-        if (text_equal(subject, watch->questions[i].subject)) {
+        if (text_equal(subject, watch->polls[i].subject)) {
             take_answer(watch, (enum run_question)i, ANSWER_DENIED);
         }
     }
@@ -296,7 +297,7 @@ static bool on_result(void *context, const struct nats_result *result)
     struct run_watch *watch = context;
     const struct reply_summary *summary = result->data;
     if (result->has_dropped_events) { /* so that the value is read again */
-        atomic_store(&watch->questions[summary->which].seen, summary->seen);
+        atomic_store(&watch->polls[summary->which].seen, summary->seen);
     }
     take_answer(watch, summary->which, summary->answer);
     return true;
@@ -311,33 +312,34 @@ static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int
     [ASK_LOCK] = run_watch_read_lock,
     [ASK_ENDS] = run_watch_read_ends};
 
-/* A value that is new goes to the bridge as events. */
+/* Post a new value to the bridge as events. */
 static void on_reply(void *context, const struct nats_reply *reply)
 {
     struct run_watch *watch = context;
     const struct nats_message *message = reply->message;
     unsigned index = 0;
     memcpy(&index, reply->request->tag, sizeof(index));
-    struct question *question = &watch->questions[index];
+    struct key_poll *key_poll = &watch->polls[index];
     const struct reply_summary summary = {.which = (enum run_question)index,
-                                          .answer = message->status == 0           ? ANSWER_VALUE
-                                                    : message->status == NOT_FOUND ? ANSWER_ABSENT
-                                                                                   : ANSWER_NOBODY,
-                                          .seen = atomic_load(&question->seen)};
+                                          .answer = message->status == 0 ? ANSWER_VALUE
+                                                    : message->status == NOT_FOUND
+                                                        ? ANSWER_ABSENT
+                                                        : ANSWER_NO_RESPONDERS,
+                                          .seen = atomic_load(&key_poll->seen)};
     if (summary.answer == ANSWER_VALUE) {
         int64_t now_ns = clock_mono_ns();
-        int64_t look_ns = atomic_exchange(&question->look_ns, now_ns);
+        int64_t read_ns = atomic_exchange(&key_poll->read_ns, now_ns);
         const struct event_sink out = bridge_writer_sink(reply->writer);
         if (message->stored_seq > summary.seen) {
             readers[index](message->data, message->length, clock_wall_ns(),
-                           summary.seen != 0 ? now_ns - look_ns : INT64_MAX, &out);
-            atomic_store(&question->seen, message->stored_seq);
+                           summary.seen != 0 ? now_ns - read_ns : INT64_MAX, &out);
+            atomic_store(&key_poll->seen, message->stored_seq);
         }
     }
     nats_reply_post(reply, &summary, sizeof(summary));
 }
 
-/* ---- life ---- */
+/* ---- open and close ---- */
 
 enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
                               const struct event_sink *sink, struct err *err)
@@ -362,8 +364,8 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
     watch->loop = loop;
     watch->sink = *sink;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
-        watch->questions[i].subject = subjects[0][i];
-        watch->questions[i].contact_ns = clock_mono_ns();
+        watch->polls[i].subject = subjects[0][i];
+        watch->polls[i].contact_ns = clock_mono_ns();
     }
     ev_timer_init(&watch->ticker, on_tick, EVERY_S, EVERY_S);
     watch->ticker.data = watch;
@@ -380,16 +382,16 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endp
     }
     watch->is_view = is_view;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
-        watch->questions[i].subject = subjects[is_view ? 1 : 0][i];
+        watch->polls[i].subject = subjects[is_view ? 1 : 0][i];
     }
     return own_route_connect(&watch->route, region, is_first, err);
 }
 
 bool run_watch_knows_run(const struct run_watch *watch)
 {
-    enum answer answer = watch->questions[ASK_RUN].answer;
+    enum answer answer = watch->polls[ASK_RUN].answer;
     return (answer == ANSWER_VALUE || answer == ANSWER_ABSENT) &&
-           watch->questions[ASK_MOVES].answer != ANSWER_NONE;
+           watch->polls[ASK_MOVES].answer != ANSWER_NONE;
 }
 
 void run_watch_stop(struct run_watch *watch)

@@ -1,7 +1,7 @@
 /*
- * run_watch_impl.h - the values that say who changes the servers, and what came of it, as events. Private to feeds.
+ * run_watch_impl.h - decode the values of the run watch's keys into events. Private to feeds.
  *
- * Pure functions over texts from outside, for tests and fuzzers.
+ * Pure functions over untrusted text, for tests and fuzzers.
  */
 #ifndef FARSHORE_SRC_FEEDS_RUN_WATCH_IMPL_H
 #define FARSHORE_SRC_FEEDS_RUN_WATCH_IMPL_H
@@ -12,7 +12,7 @@
 #include "farshore/core/event.h"
 
 enum run_question {
-    ASK_MOVES, /* first: a run that has ended must not be seen with its moves for a moment */
+    ASK_MOVES, /* first, so that an ended run is never seen with outdated moves */
     ASK_RUN,
     ASK_LOCK,
     ASK_ENDS,
@@ -20,10 +20,7 @@ enum run_question {
 };
 
 /*
- * Tell what a value says.
- *
- * wall_ns  now, UTC.
- * most_ns  it is no older, whatever the writer's clock says.
+ * wall_ns is the current UTC time. most_ns caps the value's age, whatever the writer's clock says.
  */
 void run_watch_read_run(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                         const struct event_sink *out);

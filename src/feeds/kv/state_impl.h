@@ -1,10 +1,9 @@
 /*
  * state_impl.h - the parts of the state store. Private to feeds.
  *
- * Threads  everything belongs to the loop thread, but what stands last and is guarded by the mutex:
- *          nats.c's threads note there what they have read.
- * Flow     state_request.c sends a request, decodes its reply into events, and calls state_answered() on
- *          the loop, which tells the reader (state_read.c) or the writer (state_write.c).
+ * Threads: the loop's, except for the members after the mutex, which nats.c's threads also use.
+ * Flow:    state_request.c sends a request, decodes its reply into events, and calls
+ *          state_answered() on the loop, which passes it to state_read.c or state_write.c.
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_IMPL_H
 #define FARSHORE_SRC_FEEDS_STATE_IMPL_H
@@ -21,33 +20,32 @@
 #include "own_route.h"
 #include "state_value.h"
 
-/* From a run's end until its streams were looked at. */
+/* From a run's end until the feed has polled the streams that it changed. */
 #define STATE_MADE_NS (2 * INT64_C(1000000000))
-#define STATE_ANSWER_NS (3 * INT64_C(1000000000)) /* how long one is waited for */
+#define STATE_ANSWER_NS (3 * INT64_C(1000000000)) /* request timeout */
 #define STATE_EVERY_NS (10 * INT64_C(1000000000))
-#define STATE_DENIED_NS                                                                            \
-    (600 * INT64_C(1000000000)) /* until one is tried again: each time the server writes it down */
-#define STATE_SILENT_NS (30 * INT64_C(1000000000)) /* an observer that wrote so long ago is gone */
+#define STATE_DENIED_NS (600 * INT64_C(1000000000)) /* retry after a denial; the server logs each */
+#define STATE_SILENT_NS (30 * INT64_C(1000000000))  /* an observer this silent is gone */
 
 /* Keys of the bucket, in the order in which they are read and written. */
 enum state_key {
-    STATE_OBSERVER, /* its own word and the verdicts; whoever may write it may write the rest */
+    STATE_OBSERVER, /* heartbeat and verdicts; only its writer may write the rest */
     STATE_STREAMS,
     STATE_CONSUMERS,
     STATE_SERVERS,
     STATE_KUBERNETES, /* the workloads; only where Kubernetes is configured */
     STATE_VERDICTS,   /* the history */
-    STATE_STANDBY,    /* the word of another observer that stands by */
+    STATE_STANDBY,    /* the heartbeat of an observer that stands by */
     STATE_KEYS,
 };
 
 enum state_result {
     STATE_DONE,
     STATE_ABSENT,    /* no such key */
-    STATE_NO_BUCKET, /* nobody answers for it */
+    STATE_NO_BUCKET, /* no responders */
     STATE_REFUSED,   /* another observer wrote meanwhile */
-    STATE_TOO_LARGE, /* the bucket takes only smaller values */
-    STATE_NEWER,     /* a newer farshore wrote it, in a form that this one does not know */
+    STATE_TOO_LARGE, /* over the bucket's size limit */
+    STATE_NEWER,     /* written by a newer farshore, in an unknown format */
     STATE_FAILED,    /* anything else */
     STATE_SILENCE,   /* no answer in time */
 };
@@ -59,7 +57,7 @@ struct state_request {
     bool is_put;
 };
 
-/* What an answer says, on the loop. */
+/* The result of a request, as the loop gets it. */
 struct state_answer {
     struct state_request request;
     enum state_result result;
@@ -70,21 +68,21 @@ struct state_answer {
     bool is_ours; /* this process wrote it */
 };
 
-/* One key on its way in. */
+/* The progress of reading one key. */
 struct state_want {
     int64_t parts;
-    int64_t at_ns; /* of its first part: others of another round do not fit it */
+    int64_t at_ns; /* of its first part; all parts must be from that round */
     uint8_t had[STATE_PARTS_MOST];
-    uint8_t tries;    /* parts that did not fit together */
+    uint8_t tries;    /* restarts because parts did not match */
     uint8_t silences; /* in a row */
 };
 
-/* The observer's word as it was seen last, so that clocks that differ tell no lies. */
+/* The observer's last heartbeat, timed by our own clock to be safe from clock skew. */
 struct state_word {
     uint64_t seq;
     int64_t seen_ns;  /* when that value was seen first */
     int64_t age_ns;   /* how old it was then */
-    int64_t asked_ns; /* when the key was answered last; 0 never */
+    int64_t asked_ns; /* when the key was last read; 0 never */
 };
 
 struct state_store {
@@ -100,39 +98,39 @@ struct state_store {
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_reported;
-    bool is_get_denied, is_put_denied;          /* told of this connection */
+    bool is_get_denied, is_put_denied;          /* on this connection */
     size_t open_count;                          /* requests in flight */
     uint8_t open[STATE_KEYS][STATE_PARTS_MOST]; /* the same, by key and part */
     int64_t opened_ns;
-    uint64_t trouble; /* hash of what was said last */
+    uint64_t trouble; /* hash of the last note */
 
     /* reading */
-    bool is_reading, is_known; /* all that was there was read */
-    bool has_history;          /* of the verdicts: once, as this one goes on with it */
-    bool has_read_again;       /* the streams, after its first seconds */
+    bool is_reading, is_known; /* the whole bucket was read */
+    bool has_history;          /* the verdict history is read once, and then extended */
+    bool has_read_again;       /* the streams were reread after the first seconds */
     struct state_want wants[STATE_KEYS];
-    int64_t read_ns; /* when a reading may begin, or the observer was asked last */
+    int64_t read_ns; /* earliest next read, or the last poll of the heartbeat */
 
-    /* writing: a round puts the observer's word, and when it is time all the rest behind it */
+    /* writing: a round puts the heartbeat, and then the other keys if they are due */
     size_t limit; /* of a value */
     bool is_writing, is_unsure, is_standing_by, is_bulk;
     enum state_key next_key;
     size_t next_part;
     struct state_parts parts; /* of next_key */
-    bool has_lost;            /* lines had no room; it was said */
+    bool has_lost;            /* some lines did not fit, and that was reported */
     struct state_head head;   /* of this round */
     int64_t round_ns, bulk_ns, pause_ns;
-    int64_t made_ns;     /* from then on it is known what a run has made; 0: none ended */
-    int64_t away_ns;     /* when it had a connection last */
-    int64_t bulk_bytes;  /* of the last round */
-    int64_t kube_due_ns; /* when the workloads may be written again */
+    int64_t made_ns;                /* when the model will show a finished run's changes; 0 none */
+    int64_t away_ns;                /* when it was last connected */
+    int64_t bulk_bytes;             /* of the last round */
+    int64_t kube_due_ns;            /* when the workloads may be written again */
     uint64_t changes, bulk_changes; /* of the model, when they were written */
-    uint64_t own_seq;               /* that the observer's word must have when it is replaced */
-    int64_t own_at_ns;              /* UTC: when ours was taken last; 0 never */
-    uint64_t other_seq;             /* of another's word, whom we stand by for */
-    int64_t other_ns, also_ns;      /* when that was new; when another that stands by was heard */
+    uint64_t own_seq;               /* the heartbeat's expected sequence, for the next put */
+    int64_t own_at_ns;              /* UTC: when our heartbeat was last accepted; 0 never */
+    uint64_t other_seq;             /* of the active observer's heartbeat, while standing by */
+    int64_t other_ns, also_ns;      /* when that last changed; when a standby was last seen */
     uint64_t also_seq;
-    char also[STATE_WRITER_BYTES]; /* its host */
+    char also[STATE_WRITER_BYTES]; /* the standby's host */
     struct strbuf history;         /* lines of EVT_VERDICT */
     bool has_new_history;
 
@@ -143,17 +141,17 @@ struct state_store {
 
 /* ---- state_request.c ---- */
 
-/* Ask for a value. False: it could not be sent now. */
+/* Request a value. False if the request cannot be sent now. */
 bool state_get(struct state_store *store, enum state_key key, int part);
 
-/* Put one; expected: the sequence that the key must have, -1 any. */
+/* Put a value. `expected` is the sequence that the key must have, or -1 for any. */
 bool state_put(struct state_store *store, enum state_key key, int part, const char *text,
                int64_t expected);
 
 /* Open the route, with the hooks that end in state_answered(). */
 enum fs_status state_open_route(struct state_store *store, struct err *err);
 
-/* Say it, unless it was the last that was said; NULL: all is well again. */
+/* Emit a note unless it repeats the last one. NULL clears that after a recovery. */
 void state_say(struct state_store *store, enum severity severity, const char *text);
 
 /* ---- state_store.c ---- */
@@ -162,7 +160,7 @@ void state_answered(struct state_store *store, const struct state_answer *answer
 
 /* ---- state_read.c ---- */
 
-/* Nobody writes, or nothing can be known of it: tell why. */
+/* Report why no observer is writing, or why that is unknown. */
 void state_fail_requests(struct state_store *store, const char *why);
 
 void state_read_begin(struct state_store *store);
@@ -171,7 +169,7 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
 
 /* ---- state_write.c ---- */
 
-/* Say when there has been no connection for a while, also while all is still being read. */
+/* Warn of a lasting disconnection, even while the first read is incomplete. */
 void state_write_watch(struct state_store *store, int64_t now_ns);
 
 void state_write_tick(struct state_store *store, int64_t now_ns);

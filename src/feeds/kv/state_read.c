@@ -1,10 +1,10 @@
 /*
- * state_read.c - what the bucket knows, on its way in: all of it once, then the observer's word.
+ * state_read.c - read the whole bucket once, and then poll the observer's heartbeat.
  *
- * How:   a list of keys; each is asked for its first part, which says how many there are. Parts that
- *        were written in different rounds do not fit: then the key is read again.
- * Rules: a reading ends by itself: a part that does not come in three tries ends it, and another
- *        begins after 10 s, as an observer must know all before it writes.
+ * How:   the first part of each key gives the number of parts. If the parts are from different
+ *        rounds, the key is read again.
+ * Rules: a part that fails three times ends the read. Another begins after 10 s, because an
+ *        observer must know everything before it writes.
  * See:   src/feeds/kv/state_impl.h
  */
 #include <string.h>
@@ -15,16 +15,16 @@
 
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */
 #define TRIES 3
-#define EARLY_NS (6 * NS_PER_S) /* clocks may differ: the observer is heard twice soon */
+#define EARLY_NS (6 * NS_PER_S) /* poll fast at first, in case of clock skew */
 #define DENIED "the observe login may not read bucket FARSHORE_STATE"
 #define NO_BUCKET "bucket FARSHORE_STATE has no responders; `farshore setup` creates it"
-#define NOBODY "no observer has written to bucket FARSHORE_STATE yet"
+#define NO_OBSERVER "no observer has written to bucket FARSHORE_STATE yet"
 #define NEWER "cannot read bucket FARSHORE_STATE: a newer farshore wrote it"
 #define SILENT "bucket FARSHORE_STATE does not respond"
 #define VIEW_DENIED "the view login may not read FARSHORE_STATE; see `farshore setup users`"
 #define VIEW_UNMAPPED "FARSHORE_STATE is missing or not mapped; see `farshore setup users`"
 
-/* Who stands by is the observer's own affair, and so is the history: it goes on with it. */
+/* Only an observer needs the standby key, and the history, which it extends. */
 static bool is_wanted(const struct state_store *store, enum state_key key)
 {
     if (key == STATE_KUBERNETES) {
@@ -50,12 +50,12 @@ void state_read_begin(struct state_store *store)
     store->read_ns = clock_mono_ns();
 }
 
-static void fail(struct state_store *store, const char *why)
+static void fail_read(struct state_store *store, const char *why)
 {
     state_read_begin(store);
     store->read_ns += STATE_EVERY_NS;
     if (store->is_known) {
-        return; /* the observer's last word ages */
+        return; /* the last heartbeat just ages */
     }
     state_fail_requests(store, why);
     if (store->model != NULL) {
@@ -63,8 +63,8 @@ static void fail(struct state_store *store, const char *why)
     }
 }
 
-/* Ask for what is missing; true when nothing is. */
-static bool ask_rest(struct state_store *store)
+/* Request the missing parts; true if there are none. */
+static bool request_missing(struct state_store *store)
 {
     bool is_whole = true;
     for (unsigned k = 0; k < STATE_KEYS; k++) {
@@ -82,7 +82,7 @@ static bool ask_rest(struct state_store *store)
     return is_whole;
 }
 
-static void end(struct state_store *store)
+static void finish_read(struct state_store *store)
 {
     store->is_reading = false;
     store->is_known = true;
@@ -92,9 +92,9 @@ static void end(struct state_store *store)
 }
 
 /*
- * The observer saves a change up to 2 s after it saw it, so a process that starts right after a failover first
- * reads the streams as they were. It reads them again: each second while it is new if they are one value, and
- * once after that.
+ * The observer saves a change up to 2 s late, so a process that starts right after a failover first
+ * reads outdated streams. It rereads them each second at first, if they fit in one value, and once
+ * after that.
  */
 static void read_streams_again(struct state_store *store, bool is_early)
 {
@@ -105,7 +105,7 @@ static void read_streams_again(struct state_store *store, bool is_early)
     memset(store->wants, 0, sizeof(store->wants));
     store->wants[STATE_STREAMS].parts = 1;
     store->is_reading = true;
-    (void)ask_rest(store);
+    (void)request_missing(store);
 }
 
 void state_read_tick(struct state_store *store, int64_t now_ns)
@@ -116,10 +116,10 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
     if (store->is_reading) {
         if (store->is_get_denied) {
             store->is_get_denied = false;
-            fail(store, store->is_view ? VIEW_DENIED : DENIED);
+            fail_read(store, store->is_view ? VIEW_DENIED : DENIED);
             store->read_ns = now_ns + STATE_DENIED_NS;
-        } else if (now_ns >= store->read_ns && ask_rest(store)) {
-            end(store);
+        } else if (now_ns >= store->read_ns && request_missing(store)) {
+            finish_read(store);
         }
         return;
     }
@@ -137,7 +137,7 @@ static void take_part(struct state_store *store, const struct state_answer *answ
     bool is_first = answer->request.part == 1;
     want->silences = 0;
     if (!is_first && answer->at_ns != want->at_ns && ++want->tries < TRIES) {
-        memset(want->had, 0, sizeof(want->had)); /* written anew while it was read */
+        memset(want->had, 0, sizeof(want->had)); /* rewritten during the read */
         want->parts = 1;
         return;
     }
@@ -161,26 +161,26 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
     case STATE_ABSENT:
         want->had[answer->request.part - 1] = 1;
         if (answer->request.key == STATE_OBSERVER) {
-            state_fail_requests(store, NOBODY);
+            state_fail_requests(store, NO_OBSERVER);
         }
         break;
     case STATE_NO_BUCKET:
-        fail(store, store->is_view ? VIEW_UNMAPPED : NO_BUCKET);
+        fail_read(store, store->is_view ? VIEW_UNMAPPED : NO_BUCKET);
         return;
     case STATE_NEWER:
-        fail(store, NEWER);
+        fail_read(store, NEWER);
         return;
     case STATE_REFUSED:
     case STATE_TOO_LARGE:
     case STATE_FAILED:
     case STATE_SILENCE:
         if (++want->silences >= TRIES && store->is_reading) {
-            fail(store, SILENT);
+            fail_read(store, SILENT);
             return;
         }
         break;
     }
-    if (store->is_reading && ask_rest(store)) {
-        end(store);
+    if (store->is_reading && request_missing(store)) {
+        finish_read(store);
     }
 }

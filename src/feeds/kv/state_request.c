@@ -1,14 +1,12 @@
 /*
- * state_request.c - requests to the bucket, to get a value or put one, and their replies as events.
+ * state_request.c - get and put the bucket's values, and decode the replies into events.
  *
- * Why:   in an outage the meta group may have no leader: only what a stream's own servers answer
- *        works, which are direct gets and publishes.
- * How:   replies are decoded on nats.c's threads: thousands of origins take tens of milliseconds, and the
- *        loop has 5. A reply that comes after its timeout is ignored.
- * Rules: how old a value is, its writer's clock says. Where the observer's word is read again and
- *        again, our own clock knows better: a new one is no older than the last look, and one that
- *        did not change has aged since.
- * See:   src/feeds/kv/state_impl.h "Flow"; src/feeds/probe/write_decode.h for what a stream answers to a put
+ * Why:   in an outage the meta group may have no leader, so only direct gets and publishes work.
+ * How:   replies are decoded on nats.c's threads, because thousands of origins take tens of
+ *        milliseconds and the loop's budget is 5 ms. A reply after its timeout is ignored.
+ * Rules: a value's age comes from its writer's clock. The polled heartbeat uses ours too: a new one
+ *        is no older than the last poll, and an unchanged one keeps aging.
+ * See:   src/feeds/kv/state_impl.h "Flow"; src/feeds/probe/write_decode.h for replies to a put
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,8 +114,8 @@ static int64_t least(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-/* How old the observer's word is; under the mutex. */
-static int64_t age_of_word(struct state_word *word, uint64_t seq, int64_t by_clock_ns)
+/* The age of the observer's heartbeat. Call with the mutex held. */
+static int64_t heartbeat_age(struct state_word *word, uint64_t seq, int64_t by_clock_ns)
 {
     int64_t now_ns = clock_mono_ns();
     if (word->seq != seq) {
@@ -130,7 +128,7 @@ static int64_t age_of_word(struct state_word *word, uint64_t seq, int64_t by_clo
     return word->age_ns + (now_ns - word->seen_ns);
 }
 
-static void keep_history(struct state_store *store, const char *body, size_t length)
+static void save_history(struct state_store *store, const char *body, size_t length)
 {
     char *copy = strndup(body, length);
     pthread_mutex_lock(&store->mutex);
@@ -139,11 +137,11 @@ static void keep_history(struct state_store *store, const char *body, size_t len
     pthread_mutex_unlock(&store->mutex);
 }
 
-/* By each key only its own may speak: whoever writes one could tell of a run of ours else. */
-struct speaking {
+/* Each key accepts only its own event types; otherwise its writer could forge a local run. */
+struct key_filter {
     const struct event_sink *out;
     enum state_key key;
-    bool is_ahead; /* first look at words of a clock that is ahead: how old they are nobody knows */
+    bool is_ahead; /* first read, and the writer's clock is ahead: ages are unknown */
 };
 
 static void put_own(void *context, const struct event *event)
@@ -155,11 +153,11 @@ static void put_own(void *context, const struct event *event)
         [STATE_SERVERS] = {EVT_PAST_SERVER, EVT_PAST_SERVER},
         [STATE_KUBERNETES] = {EVT_KUBE_LIST, EVT_KUBE_WORKLOAD},
     };
-    const struct speaking *speaking = context;
-    const enum event_type *own = types[speaking->key];
+    const struct key_filter *key_filter = context;
+    const enum event_type *own = types[key_filter->key];
     if ((event->type == own[0] || event->type == own[1]) &&
-        !(speaking->is_ahead && event->type == EVT_PAST)) {
-        speaking->out->put(speaking->out->context, event);
+        !(key_filter->is_ahead && event->type == EVT_PAST)) {
+        key_filter->out->put(key_filter->out->context, event);
     }
 }
 
@@ -170,17 +168,17 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     const char *body = NULL;
     enum fs_status status = state_read_head(message->data, message->length, &head, &body, NULL);
     if (status != ST_OK || head.part != answer->request.part) {
-        /* Deleted (the bucket keeps an empty mark), or nobody's: it may be written over. */
+        /* A delete marker, or not farshore's value: it may be overwritten. */
         answer->result = status == ST_UNSUPPORTED ? STATE_NEWER : STATE_ABSENT;
         return;
     }
     int64_t passed_ns = clock_wall_ns() - head.at_ns;
-    struct speaking speaking = {.out = out, .key = answer->request.key};
-    const struct event_sink own = {&speaking, put_own};
+    struct key_filter key_filter = {.out = out, .key = answer->request.key};
+    const struct event_sink own = {&key_filter, put_own};
     pthread_mutex_lock(&store->mutex);
-    speaking.is_ahead = passed_ns < -AHEAD_NS && store->word.asked_ns == 0;
+    key_filter.is_ahead = passed_ns < -AHEAD_NS && store->word.asked_ns == 0;
     if (answer->request.key == STATE_OBSERVER) {
-        passed_ns = age_of_word(&store->word, message->stored_seq, passed_ns > 0 ? passed_ns : 0);
+        passed_ns = heartbeat_age(&store->word, message->stored_seq, passed_ns > 0 ? passed_ns : 0);
     }
     pthread_mutex_unlock(&store->mutex);
     size_t length = message->length - (size_t)(body - message->data);
@@ -191,7 +189,7 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     answer->started_ns = head.started_ns;
     answer->is_ours = head.started_ns == store->started_ns && strcmp(head.writer, store->host) == 0;
     if (answer->request.key == STATE_VERDICTS) {
-        keep_history(store, body, length);
+        save_history(store, body, length);
     } else if (answer->request.key != STATE_STANDBY &&
                state_read_body(body, length, passed_ns, &own, NULL) != ST_OK) {
         answer->result = STATE_FAILED;
@@ -251,7 +249,7 @@ static bool on_result(void *context, const struct nats_result *result)
 {
     struct state_answer answer = *(const struct state_answer *)result->data;
     if (result->has_dropped_events) {
-        answer.result = STATE_FAILED; /* the loop stood still: not all of it is known now */
+        answer.result = STATE_FAILED; /* the loop stalled, and events were lost */
     }
     finish_request(context, &answer);
     return true;
@@ -264,7 +262,7 @@ static void on_timeout(void *context, const struct nats_request *request)
     finish_request(context, &answer);
 }
 
-/* Write probes report a login that is refused: they use the same one. */
+/* A refused login is not reported here: the write probes use the same one, and report it. */
 static void on_change(void *context, bool is_up, int64_t max_payload)
 {
     struct state_store *store = context;
@@ -281,7 +279,7 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
         clock_mono_ns(); /* our own disconnection is not the other observer's silence */
     store->pause_ns = 0;
     if (!store->is_stopped) {
-        state_read_tick(store, clock_mono_ns()); /* who just started waits for it */
+        state_read_tick(store, clock_mono_ns()); /* startup is waiting for this read */
     }
 }
 

@@ -1,8 +1,8 @@
 /*
- * state_store.c - the bucket FARSHORE_STATE: open, connect, the clock of all that it does, close.
+ * state_store.c - open, connect and close the state store, and run its timer.
  *
- * How:   one timer looks what is due: state_read.c first, then, of an observer, state_write.c.
- * Rules: loop thread only.
+ * Each tick runs state_read.c and then, in an observer, state_write.c. Thread: the loop's.
+ *
  * See:   include/farshore/feeds/state_store.h; src/feeds/kv/state_impl.h
  */
 #include "farshore/feeds/state_store.h"
@@ -19,10 +19,10 @@
 
 #define TICK_S 0.25
 #define READY_NS (3 * NS_PER_S)
-#define LIMIT_BYTES ((size_t)256 << 10) /* of a value; less where the server takes less */
+#define LIMIT_BYTES ((size_t)256 << 10) /* of a value, unless the server's limit is lower */
 #define HISTORY_BYTES ((size_t)64 << 10)
 
-static void tell_ready(struct state_store *store, int64_t now_ns)
+static void notify_ready(struct state_store *store, int64_t now_ns)
 {
     bool is_over = store->is_known || now_ns - store->opened_ns >= READY_NS;
     if (is_over && !store->is_ready_reported) {
@@ -46,7 +46,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     if (store->model != NULL && store->is_known) {
         state_write_tick(store, now_ns);
     }
-    tell_ready(store, now_ns);
+    notify_ready(store, now_ns);
     own_route_tick(&store->route);
 }
 
@@ -57,7 +57,7 @@ void state_answered(struct state_store *store, const struct state_answer *answer
     } else {
         state_write_answered(store, answer);
     }
-    tell_ready(store, clock_mono_ns());
+    notify_ready(store, clock_mono_ns());
 }
 
 enum fs_status state_store_open(struct state_store **out, const struct state_store_options *options,
@@ -101,7 +101,7 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
                : own_route_connect(&store->route, region, is_first, err);
 }
 
-/* Oldest lines first; they go when there is no room. */
+/* The history has the oldest lines first, and drops them when it is full. */
 void state_store_note(struct state_store *store, const struct event *event)
 {
     struct strbuf *history = &store->history;

@@ -1,11 +1,11 @@
 /*
- * state_value.c - the values of the bucket FARSHORE_STATE as text, both ways.
+ * state_value.c - encode and decode the values of the bucket FARSHORE_STATE.
  *
- * Why:   a server takes messages of a megabyte at most, often less; a deployment may have thousands
- *        of origins. Another program must be able to read them with any JSON reader.
- * Rules: what is read is from outside: bounded, cleaned by the codec, and only types that are
- *        handed on reach the sink.
- * See:   docs/FORMATS.md "State bucket"; tests/unit/feeds/kv/test_state_value.c; tests/fuzz/fuzz_feeds_state.c
+ * Why:   a server accepts messages of 1 MB or less, and a deployment may have thousands of origins.
+ *        Other programs must be able to read the values with any JSON reader.
+ * Rules: input is untrusted: it is bounded and cleaned, and only handover events reach the sink.
+ * See:   docs/FORMATS.md "State bucket"; tests/unit/feeds/kv/test_state_value.c;
+ *        tests/fuzz/fuzz_feeds_state.c
  */
 #include "state_value.h"
 

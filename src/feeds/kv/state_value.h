@@ -1,9 +1,11 @@
 /*
- * state_value.h - the values of the bucket FARSHORE_STATE as text, both ways. Private to feeds.
+ * state_value.h - encode and decode the values of the bucket FARSHORE_STATE. Private to feeds.
  *
- * A value is JSON lines: a head that says whose words they are and when, then events as
- * core/event_codec.h writes them. What is too long for one value lies in several, by whole lines.
- * Pure functions over texts, for tests and fuzzers. Source: docs/FORMATS.md "State bucket"
+ * A value is JSON lines: a header with the writer and the time, then events as in
+ * core/event_codec.h. A long value is split into parts at line ends. These are pure functions, for
+ * tests and fuzzers.
+ *
+ * See:   docs/FORMATS.md "State bucket"
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_VALUE_H
 #define FARSHORE_SRC_FEEDS_STATE_VALUE_H
@@ -23,12 +25,12 @@
 struct state_head {
     int64_t format;
     int64_t part, parts;             /* from 1 */
-    int64_t at_ns;                   /* wall clock of the writer: ages in the lines are of then */
-    int64_t started_ns;              /* of the writer: tells two on one host apart */
+    int64_t at_ns;                   /* the writer's wall clock; the lines' ages are as of then */
+    int64_t started_ns;              /* distinguishes two writers on one host */
     char writer[STATE_WRITER_BYTES]; /* its host */
 };
 
-/* Lines that are becoming values of at most limit bytes each, head included. */
+/* Collects lines into values of at most `limit` bytes each, header included. */
 struct state_parts {
     size_t limit;
     struct strbuf texts[STATE_PARTS_MOST]; /* without their heads */
@@ -36,35 +38,27 @@ struct state_parts {
     int64_t lost; /* lines too long for any value, or beyond the last one */
 };
 
-/* Begin with none; a struct that was ended, or is all zero, is reused. */
+/* Start empty. The struct must be zeroed, or have been used before. */
 void state_parts_begin(struct state_parts *parts, size_t limit);
 void state_parts_end(struct state_parts *parts);
 
-/* Takes events; context is the struct. */
+/* A sink that encodes events into the parts. */
 struct event_sink state_parts_sink(struct state_parts *parts);
 
-/* One line of an event that was encoded before, with its line feed. */
+/* Add an encoded event, including its line feed. */
 void state_parts_put(struct state_parts *parts, const char *line, size_t length);
 
-/* The value numbered from 0; head's part and parts are filled in. Nothing was put: one empty value.
- */
+/* Print one part, counted from 0, with its header. Without lines there is one empty part. */
 void state_parts_print(const struct state_parts *parts, size_t part, const struct state_head *head,
                        struct strbuf *out);
 
-/*
- * Read a value's first line. *body is what follows.
- *
- * Returns  ST_OK; ST_UNSUPPORTED for a newer format; ST_INVALID for what is no head.
- */
+/* Read a value's first line; *body is what follows. Returns ST_OK, ST_UNSUPPORTED for a newer
+ * format, or ST_INVALID if it is no header. */
 enum fs_status state_read_head(const char *text, size_t length, struct state_head *head,
                                const char **body, struct err *err);
 
-/*
- * Read its events: those that are handed on go to the sink, older by passed_ns.
- *
- * unread   receives how many lines could not be read and were passed over; may be NULL.
- * Returns  ST_OK; ST_NO_MEMORY, then nothing was read.
- */
+/* Emit a value's handover events, aged by passed_ns. `unread`, which may be NULL, receives the
+ * number of skipped lines. Returns ST_OK, or ST_NO_MEMORY with nothing read. */
 enum fs_status state_read_body(const char *body, size_t length, int64_t passed_ns,
                                const struct event_sink *out, int64_t *unread);
 

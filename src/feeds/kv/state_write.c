@@ -1,14 +1,12 @@
 /*
- * state_write.c - what an observer's model knows, on its way into the bucket.
+ * state_write.c - write an observer's model to the bucket.
  *
- * Why:   whoever starts in the middle of an outage needs what was seen before it.
- * How:   rounds. Each begins with the observer's own word and the verdicts, under the condition that
- *        nobody else wrote there meanwhile; then the rest follows, one value after the other's
- *        acknowledgement. Whose word is refused asks whose is there: the observer that began last
- *        goes on, the other stands by.
- * Rules: at most RATE bytes a second on average, so that ten thousand origins cost the standby
- *        little: they are written less often. An observer that hears no server writes nothing, so
- *        that another one can take over.
+ * Why:   a process that starts during an outage needs what was seen before it.
+ * How:   a round first puts the heartbeat and verdicts, on condition that no other observer has
+ *        written them. The other values follow, each after the last one's ack. If the heartbeat is
+ *        rejected, it is read: the observer that started last continues, and the other stands by.
+ * Rules: at most RATE bytes a second on average, so large deployments are written less often. An
+ *        observer without contact to any server writes nothing, so that another can take over.
  * See:   include/farshore/feeds/state_store.h; docs/FORMATS.md "State bucket"
  */
 #include <stdio.h>
@@ -22,18 +20,18 @@
 #include "farshore/core/view.h"
 #include "state_impl.h"
 
-#define DOUBT_NS NS_PER_S         /* between the observer's words while a region is in doubt */
-#define NEWS_NS (NS_PER_S / 4)    /* the same, when something changed */
-#define CHANGE_NS (2 * NS_PER_S)  /* between writings of all the rest, when something changed */
-#define RATE ((int64_t)256 << 10) /* bytes a second */
-#define KUBE_RATE (RATE / 8)      /* the workloads change rarely, and must not delay the streams */
+#define UNHEALTHY_NS NS_PER_S              /* between heartbeats while a region is unhealthy */
+#define HEARTBEAT_CHANGE_NS (NS_PER_S / 4) /* between heartbeats after a change */
+#define CHANGE_NS (2 * NS_PER_S)           /* between writes of the other keys after a change */
+#define RATE ((int64_t)256 << 10)          /* bytes a second */
+#define KUBE_RATE (RATE / 8) /* the workloads change rarely, and must not delay the streams */
 #define LIMIT_LEAST ((size_t)8 << 10)
 #define LINE_BYTES 256
 #define DENIED "the observe login may not write to bucket FARSHORE_STATE"
 
 /* ---- what is written ---- */
 
-static bool is_in_doubt(const struct model *model)
+static bool has_unhealthy_region(const struct model *model)
 {
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
@@ -45,14 +43,14 @@ static bool is_in_doubt(const struct model *model)
     return false;
 }
 
-static bool hears_anybody(const struct model *model)
+static bool has_server_contact(const struct model *model)
 {
     struct session_view session;
     view_session(model, &session);
     return session.data_age_ns >= 0 && session.data_age_ns < STATE_EVERY_NS;
 }
 
-static struct event word_of(const struct state_store *store)
+static struct event heartbeat_of(const struct state_store *store)
 {
     struct recorder_view recorder;
     view_recorder(store->model, &recorder);
@@ -77,8 +75,8 @@ static void put_history(struct state_store *store)
     }
 }
 
-/* Once: the same lines are too long in each round. */
-static void say_lost(struct state_store *store)
+/* Warn only once, because the same lines are too long in every round. */
+static void warn_lost_lines(struct state_store *store)
 {
     char line[LINE_BYTES];
     if (store->parts.lost > 0 && !store->has_lost) {
@@ -91,15 +89,15 @@ static void say_lost(struct state_store *store)
     }
 }
 
-/* The values of a key as the model is now. */
-static void make_parts(struct state_store *store, enum state_key key)
+/* Encode the current model as the values of a key. */
+static void encode_key(struct state_store *store, enum state_key key)
 {
     struct event_sink sink = state_parts_sink(&store->parts);
-    struct event word = word_of(store);
+    struct event heartbeat = heartbeat_of(store);
     state_parts_begin(&store->parts, store->limit);
     switch (key) {
     case STATE_OBSERVER:
-        sink.put(sink.context, &word);
+        sink.put(sink.context, &heartbeat);
         hand_over_emit(store->model, HAND_OVER_REGIONS, &sink);
         break;
     case STATE_STREAMS:
@@ -120,12 +118,12 @@ static void make_parts(struct state_store *store, enum state_key key)
         put_history(store);
         break;
     case STATE_STANDBY:
-        sink.put(sink.context, &word);
+        sink.put(sink.context, &heartbeat);
         break;
     case STATE_KEYS:
         break;
     }
-    say_lost(store);
+    warn_lost_lines(store);
     store->next_key = key;
     store->next_part = 0;
 }
@@ -156,7 +154,7 @@ static void begin_round(struct state_store *store, int64_t now_ns, enum state_ke
     text_copy(store->head.writer, sizeof(store->head.writer), store->host);
     store->round_ns = now_ns;
     store->changes = model_changes(store->model);
-    make_parts(store, key);
+    encode_key(store, key);
     store->is_writing = put_part(store);
     store->pause_ns = store->is_writing ? 0 : now_ns + NS_PER_S;
 }
@@ -175,7 +173,7 @@ static bool is_bulk_due(const struct state_store *store, int64_t now_ns, uint64_
            now_ns - store->bulk_ns >= (apart_ns > wait_ns ? apart_ns : wait_ns);
 }
 
-/* What was read of the history stands before what came since. */
+/* Put the history that was read in front of the lines added since. */
 static void take_history(struct state_store *store)
 {
     pthread_mutex_lock(&store->mutex);
@@ -196,7 +194,7 @@ static void take_history(struct state_store *store)
 static void stand_by(struct state_store *store, int64_t now_ns)
 {
     if (now_ns - store->other_ns > STATE_SILENT_NS) {
-        /* What the other one saw last may be newer than what this one knows: read it first. */
+        /* The other observer may have seen more than this one, so read its state first. */
         store->is_standing_by = false;
         store->is_known = false;
         state_read_begin(store);
@@ -221,7 +219,7 @@ void state_write_tick(struct state_store *store, int64_t now_ns)
     uint64_t changes = model_changes(store->model);
     take_history(store);
     if (!store->is_up || store->is_writing || now_ns < store->pause_ns ||
-        !hears_anybody(store->model)) {
+        !has_server_contact(store->model)) {
         return;
     }
     if (store->is_unsure) {
@@ -233,9 +231,9 @@ void state_write_tick(struct state_store *store, int64_t now_ns)
         stand_by(store, now_ns);
         return;
     }
-    int64_t wait_ns = changes != store->changes   ? NEWS_NS
-                      : is_in_doubt(store->model) ? DOUBT_NS
-                                                  : STATE_EVERY_NS;
+    int64_t wait_ns = changes != store->changes            ? HEARTBEAT_CHANGE_NS
+                      : has_unhealthy_region(store->model) ? UNHEALTHY_NS
+                                                           : STATE_EVERY_NS;
     bool has_made = store->made_ns != 0 && now_ns >= store->made_ns;
     bool has_unsaved = store->bulk_ns != 0 && changes != store->bulk_changes &&
                        is_bulk_due(store, now_ns, changes);
@@ -268,7 +266,7 @@ static void next_value(struct state_store *store)
         return;
     }
     if (is_key_done) {
-        make_parts(store, (enum state_key)(store->next_key + 1));
+        encode_key(store, (enum state_key)(store->next_key + 1));
     }
     if (!put_part(store)) {
         end_round(store);
@@ -278,7 +276,7 @@ static void next_value(struct state_store *store)
 static void put_succeeded(struct state_store *store, const struct state_answer *answer)
 {
     store->is_put_denied = false;
-    if (!store->is_standing_by) { /* that is said once, and no news after each word of ours */
+    if (!store->is_standing_by) { /* else each heartbeat would repeat the standby warning */
         state_say(store, SEV_INFO, NULL);
     }
     if (answer->request.key == STATE_STANDBY) {
@@ -286,10 +284,10 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
         return;
     }
     if (answer->request.key == STATE_OBSERVER) {
-        struct event word = word_of(store);
+        struct event heartbeat = heartbeat_of(store);
         store->own_seq = answer->seq;
         store->own_at_ns = clock_wall_ns();
-        store->sink.put(store->sink.context, &word);
+        store->sink.put(store->sink.context, &heartbeat);
     }
     if (answer->request.key == STATE_OBSERVER && !store->is_bulk) {
         end_round(store);
@@ -300,7 +298,7 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
 
 static void put_failed(struct state_store *store, const struct state_answer *answer)
 {
-    static const char *const whys[] = {
+    static const char *const reasons[] = {
         [STATE_NO_BUCKET] = "cannot save the state: bucket FARSHORE_STATE has no responders",
         [STATE_FAILED] = "cannot save the state: bucket FARSHORE_STATE rejects writes",
         [STATE_SILENCE] = "bucket FARSHORE_STATE does not respond: its region may be down",
@@ -318,14 +316,14 @@ static void put_failed(struct state_store *store, const struct state_answer *ans
         store->bulk_ns = 0;
         store->pause_ns = now_ns + NS_PER_S;
     } else {
-        bool is_known = answer->result < ARRAY_COUNT(whys);
-        const char *why = is_denied ? DENIED : is_known ? whys[answer->result] : NULL;
-        state_say(store, SEV_WARN, why != NULL ? why : whys[STATE_FAILED]);
+        bool is_known = answer->result < ARRAY_COUNT(reasons);
+        const char *why = is_denied ? DENIED : is_known ? reasons[answer->result] : NULL;
+        state_say(store, SEV_WARN, why != NULL ? why : reasons[STATE_FAILED]);
     }
 }
 
-/* Whose word is there? */
-static void see_other(struct state_store *store, const struct state_answer *answer)
+/* Decide from the stored heartbeat which observer is active. */
+static void take_heartbeat(struct state_store *store, const struct state_answer *answer)
 {
     const char *host = answer->writer;
     char line[LINE_BYTES];
@@ -338,7 +336,7 @@ static void see_other(struct state_store *store, const struct state_answer *answ
             store->other_seq = answer->seq;
             store->other_ns = clock_mono_ns();
         }
-        store->round_ns = store->is_standing_by ? store->round_ns : 0; /* say so at once */
+        store->round_ns = store->is_standing_by ? store->round_ns : 0; /* announce it at once */
         store->is_standing_by = true;
         (void)snprintf(line, sizeof(line), "the observer on %s is active: this one is on standby",
                        host);
@@ -348,23 +346,24 @@ static void see_other(struct state_store *store, const struct state_answer *answ
     store->own_seq = answer->seq;
     if (is_there && !store->is_standing_by && store->own_at_ns != 0 &&
         clock_wall_ns() - store->own_at_ns > STATE_SILENT_NS) {
-        /* It wrote while this one was cut off, or slept, and may know what came then. */
+        /* The other observer wrote while this one was cut off or suspended, and may know more. */
         store->own_at_ns = clock_wall_ns();
         store->is_known = false;
         state_read_begin(store);
     } else if (!store->is_standing_by) {
-        /* At once: in an outage the other one writes each second. */
+        /* Write at once, because in an outage the other observer writes every second. */
         store->pause_ns = store->round_ns = 0;
         state_write_tick(store, clock_mono_ns());
     }
 }
 
-static void see_standby(struct state_store *store, const struct state_answer *answer)
+static void take_standby_heartbeat(struct state_store *store, const struct state_answer *answer)
 {
     if (answer->result == STATE_DONE && !answer->is_ours && answer->seq != store->also_seq) {
         bool is_first = store->also_seq == 0;
         bool is_fresh = clock_wall_ns() - answer->at_ns < STATE_SILENT_NS;
-        store->round_ns = store->also[0] != '\0' ? store->round_ns : 0; /* that is news */
+        /* publish a new standby at once */
+        store->round_ns = store->also[0] != '\0' ? store->round_ns : 0;
         store->also_seq = answer->seq;
         store->also_ns = !is_first || is_fresh ? clock_mono_ns() : store->also_ns;
         memcpy(store->also, answer->writer, sizeof(store->also));
@@ -378,10 +377,10 @@ void state_write_answered(struct state_store *store, const struct state_answer *
     } else if (answer->request.is_put) {
         put_failed(store, answer);
     } else if (answer->request.key == STATE_STANDBY) {
-        see_standby(store, answer);
+        take_standby_heartbeat(store, answer);
     } else if (answer->request.key == STATE_OBSERVER &&
                (answer->result == STATE_DONE || answer->result == STATE_ABSENT)) {
-        see_other(store, answer);
+        take_heartbeat(store, answer);
     } else if (answer->request.key == STATE_OBSERVER) {
         store->is_unsure = !store->is_standing_by;
     }

@@ -101,7 +101,7 @@ static enum connections_state state_of(const struct nats_feed *feed)
     return state;
 }
 
-/* With feed->mutex. A server's recent error says more, and stays. */
+/* Call with feed->mutex held. A server's recent error is more specific, so it stays. */
 static void name_silent_regions(struct nats_feed *feed, int64_t now_ns)
 {
     struct feed_connections *poll = feed->connections;

@@ -34,7 +34,7 @@ static int64_t expected_bytes(const struct feed_listing *listing, const struct f
     return count_items(server) * (listing->item_bytes > 0 ? listing->item_bytes : JSZ_ITEM_BYTES);
 }
 
-/* What the server behind the connection buffers. */
+/* What the connection's server buffers. */
 static int64_t budget_bytes(const struct feed_region *route)
 {
     return jsz_budget_bytes(route->listing.max_pending_bytes);
@@ -124,8 +124,8 @@ static void warn_too_many(struct feed_region *region, const struct feed_lister *
     feed_warn(region, text);
 }
 
-/* It has no window: the other servers are not asked, so their silence means nothing. */
-static bool ask_server(struct feed_region *region, const struct feed_lister *server)
+/* This request has no window: it goes to one server, so the others' silence means nothing. */
+static bool request_from_server(struct feed_region *region, const struct feed_lister *server)
 {
     struct feed_region *route = &region->feed->regions[region->via];
     const struct feed_request request = {.region = region->index,
@@ -171,7 +171,7 @@ void feed_consumers_continue(struct feed_region *region)
         if (server->consumers > 0 &&
             expected_bytes(listing, server) > budget_bytes(&region->feed->regions[region->via])) {
             warn_too_many(region, server);
-        } else if (ask_server(region, server)) {
+        } else if (request_from_server(region, server)) {
             listing->asked_ns = now_ns;
         }
     }

@@ -18,7 +18,7 @@
 #include "farshore/core/jsz.h"
 #include "farshore/feeds/nats_feed.h"
 
-#define FEED_RTTS 8 /* fastest replies of the last small questions */
+#define FEED_RTTS 8 /* fastest replies to the last small requests */
 #define FEED_NAME_BYTES 256
 #define FEED_SUBSCRIPTIONS 5
 #define FEED_PUSHERS 1024 /* servers whose last push is remembered */
@@ -31,32 +31,30 @@
 
 /* The tag of a request. */
 struct feed_request {
-    int region; /* that it is about; its link may be another region's */
+    int region; /* the target; the link may be another region's */
     enum ask_kind kind;
     bool is_leaders_only, has_consumers;
     bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
-    bool is_to_all;       /* whatever their cluster; it has no window */
+    bool is_to_all;       /* to every cluster; it has no window */
     bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
-    int64_t busy_ns;             /* the link's, when it was sent */
+    int64_t busy_ns;             /* the link's busy_ns when it was sent */
 };
 
-/*
- * A connection that is up, with a login that no server answers. A user of another account than the system's
- * connects like the right one, and only gets "no responders". That is no silence of the region.
- */
+/* Why no server answers on a connection that is up. A user outside the system account connects
+ * normally but gets "no responders", which must not count as silence of the region. */
 enum feed_fault {
     FAULT_NONE,
     FAULT_ACCOUNT,   /* no responders: it is not of the system account */
     FAULT_PERMISSION /* it may not send the requests */
 };
 
-/* How often one kind of question goes to one region. */
+/* How often one kind of request goes to one region. */
 struct feed_pace {
     int64_t next_ns;
     int64_t interval_ns;
     int64_t cost_ns;      /* estimate, of the slowest server */
-    int64_t ask_cost_ns;  /* slowest so far of the last question */
-    uint64_t cost_ask_id; /* that question */
+    int64_t ask_cost_ns;  /* slowest reply so far to the last request */
+    uint64_t cost_ask_id; /* that request */
     bool is_reported;
     bool is_slowed;
 };
@@ -90,29 +88,28 @@ struct feed_region {
     char name[FEED_NAME_BYTES];
     char tag[FEED_NAME_BYTES]; /* of its servers, in a stretch cluster; "" none */
     bool is_configured;
-    struct nats_link link; /* never connected: it is queried over others */
-    atomic_llong busy_ns;  /* spent in decoding what came over it */
+    struct nats_link link; /* if never connected, other regions' links are used */
+    atomic_llong busy_ns;  /* time spent decoding its messages */
 
     struct feed_single single; /* shared */
 
     /* loop */
     char url[FEED_NAME_BYTES];
     char server_id[FEED_NAME_BYTES], server_name[FEED_NAME_BYTES];
-    char elsewhere[FEED_NAME_BYTES]; /* another cluster that its URL leads to; "" none */
-    int64_t who_ns;                  /* when to ask all servers who is behind the connection */
+    char elsewhere[FEED_NAME_BYTES]; /* the wrong cluster that its URL reaches; "" none */
+    int64_t who_ns;                  /* when to ping all servers to identify the connected one */
     enum conn_state state;
     bool has_reply;        /* a server has answered since the link came up */
     enum feed_fault fault; /* why none has */
-    int via;               /* of the last question; a change forgets the round trips */
-    int64_t asked_ns[NATS_FEED_REGIONS]; /* by way: the first question without an answer; 0 none */
+    int via;               /* route of the last request; a change resets the round trips */
+    int64_t asked_ns[NATS_FEED_REGIONS]; /* by route: first unanswered request; 0 none */
     int64_t rtts[FEED_RTTS];
     unsigned rtt_count;
     struct feed_pace pace[ASK_KINDS];
     struct feed_listing listing;
-    int64_t contact_ns,
-        back_ns; /* its last answer; when they began again after a silence; 0 never */
-    int64_t streams, streams_next; /* a server, the largest, -1 unknown; being gathered */
-    bool has_asked_configs, is_large, was_home; /* its URL led to its own cluster once */
+    int64_t contact_ns, back_ns;                /* last reply; end of the last silence; 0 never */
+    int64_t streams, streams_next;              /* most on one server, -1 unknown; being counted */
+    bool has_asked_configs, is_large, was_home; /* its URL once reached its own cluster */
     bool is_wiring_known, has_gateway;          /* from VARZ */
     bool has_asked_who;                         /* since its connection came up */
     bool is_single;                             /* it is queried by its server's name */
@@ -152,10 +149,12 @@ struct nats_feed {
 /* Report a warning about the region's link, once. */
 void feed_warn(struct feed_region *region, const char *text);
 
-/* FAULT_NONE: a server answered. A login that got one reply is not faulty as a whole. */
+/*
+ * FAULT_NONE means that a server answered. After any reply, the login no longer counts as faulty.
+ */
 void feed_set_fault(struct feed_region *region, enum feed_fault fault);
 
-/* feed_route.c: loop thread, but for the first */
+/* feed_route.c: loop thread, except feed_find_region() */
 
 /* The region of a cluster; FEED_NO_REGION when unknown. */
 int feed_find_region(const struct nats_feed *feed, const char *cluster);
@@ -163,10 +162,10 @@ int feed_find_region(const struct nats_feed *feed, const char *cluster);
 /* Is the region's own connection up? */
 bool feed_route_is_up(const struct feed_region *region);
 
-/* The index of the region whose connection is asked next; FEED_NO_REGION none. */
+/* The region whose connection carries the next request; FEED_NO_REGION if none. */
 int feed_route_choose(const struct feed_region *region, int64_t now_ns);
 
-/* A question left, a server of the region answered, a connection came or went. */
+/* Note that a request was sent, a server answered, or a connection changed state. */
 void feed_route_asked(struct feed_region *region, int via, int64_t now_ns);
 void feed_route_answered(struct feed_region *region, int via);
 void feed_route_reset(struct nats_feed *feed, int via);
@@ -176,7 +175,7 @@ void feed_route_reset(struct nats_feed *feed, int via);
 /* The decoder's `place` for what came over a region's connection, which is the context. */
 bool feed_place_server(void *context, struct jsz_server *server, struct json_span tags);
 
-/* The region's connection now leads to the server with this id. */
+/* The region's connection is now to the server with this id. */
 void feed_place_connected(struct feed_region *region, const char *server_id);
 
 /* Copy the name of the region's one server. False: it is a cluster, or no server has answered. */
@@ -187,7 +186,7 @@ bool feed_place_single(struct feed_region *region, char name[FEED_NAME_BYTES]);
 /* Write the members that limit a request to the region's servers. */
 void feed_put_filter(struct json_out *out, struct feed_region *region);
 
-/* Ask what is due now; called by the ticker and when a way to a region opens. */
+/* Send the requests that are due; called on each tick and when a route opens. */
 void feed_send_due(struct nats_feed *feed);
 
 /* The client's on_timeout: a request's window is over. */
@@ -197,7 +196,7 @@ void feed_close_window(void *context, const struct nats_request *request);
 void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, int64_t net_ns,
                      int64_t streams);
 
-/* The region's own connection came or went: everything is due at once. */
+/* A connection changed state: poll at once the regions whose route changes. */
 void feed_route_changed(struct nats_feed *feed);
 
 /* How to query the region has just become known: do not wait for the next tick. */
@@ -255,7 +254,7 @@ bool feed_is_origin(void *feed, const char *account, const char *stream);
 void feed_add_server(struct nats_feed *feed, const char *name);
 bool feed_is_server(void *context, const char *name);
 
-/* feed_seen.c: loop thread. Is this note said for the first time? */
+/* feed_seen.c: loop thread. Is this the note's first occurrence? */
 bool feed_is_new_note(struct nats_feed *feed, const struct evt_note *note);
 
 #endif

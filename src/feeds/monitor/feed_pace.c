@@ -1,27 +1,27 @@
 /*
- * feed_pace.c - how often a region is asked, so that asking costs its servers next to nothing.
+ * feed_pace.c - set each region's poll intervals, so that polling costs its servers very little.
  *
- * Why:   a server answers JSZ in the one goroutine that also keeps its picture of the cluster; with
- *        thousands of streams an answer takes tens of milliseconds.
- * How:   cost = latency of a reply beyond the round trip of small questions and beyond our own
- *        decoding before it; the slowest server of a question counts; smoothed over questions. The
- *        interval is that many times the cost: streams 0.8 % of a core, configs 0.15 %.
- * Rules: meta and gateways stay at the configured interval. What slows down is told (EVT_PACE).
- * See:   facts on nats-server 2.15, polling; docs/ARCHITECTURE.md "Polling"
+ * Why:   a server answers JSZ in the goroutine that also tracks the cluster's state, and thousands
+ *        of streams take tens of milliseconds.
+ * How:   a request's cost is its slowest reply's latency, less the round trip of small requests and
+ *        our own decoding time, smoothed over requests. The interval is a multiple of the cost:
+ *        streams use 0.8 % of a core, configs 0.15 %.
+ * Rules: meta and gateways stay at the configured interval. EVT_PACE reports each slowdown.
+ * See:   docs/ARCHITECTURE.md "Polling"; measured on nats-server 2.15
  */
 #include "farshore/base/duration.h"
 #include "feed_impl.h"
 
-#define STREAMS_LARGE 1000 /* a server: above, streams are asked for separately */
-#define STREAMS_SMALL 900  /* below, together with meta again */
+#define STREAMS_LARGE 1000 /* above this many on a server, streams are polled separately */
+#define STREAMS_SMALL 900  /* below this, together with meta again */
 #define CALM_INTERVAL_NS (10 * NS_PER_S)
 #define STREAMS_FACTOR 125
 #define CONFIGS_FACTOR 667
 #define MAX_INTERVAL_NS (10 * NS_PER_MINUTE)
-#define LEAST_NS 5000 /* of a server's time for one stream in a reply */
+#define LEAST_NS 5000 /* a server's minimum time for one stream */
 #define MAX_STREAMS 1000000
-#define RISING 4  /* a higher cost weighs one in so many (a much higher one is believed at once) */
-#define FALLING 2 /* a lower one; a busy moment is soon forgotten */
+#define RISING 4  /* smoothing divisor for a higher cost */
+#define FALLING 2 /* for a lower cost, so that a spike fades soon */
 
 void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now_ns)
 {
@@ -44,7 +44,7 @@ static int64_t wanted_interval(const struct feed_region *region, enum ask_kind k
     if (!region->is_large) {
         return least_ns;
     }
-    /* A latency that drowns in our own work is measured as nothing: a stream has its least cost. */
+    /* Our own decoding time can hide the latency, so assume a minimum cost for each stream. */
     int64_t cost_ns = region->pace[kind].cost_ns;
     int64_t known_ns = (region->streams < MAX_STREAMS ? region->streams : MAX_STREAMS) * LEAST_NS;
     cost_ns = cost_ns > known_ns ? cost_ns : known_ns;
@@ -69,7 +69,7 @@ void feed_pace_emit(struct feed_region *region, enum ask_kind kind)
 }
 
 /* Take the wanted interval when it differs by more than a fifth, or slowing began or ended. */
-static void settle(struct feed_region *region, enum ask_kind kind)
+static void update_interval(struct feed_region *region, enum ask_kind kind)
 {
     struct feed_pace *pace = &region->pace[kind];
     int64_t least_ns = kind == ASK_CONFIGS ? CALM_INTERVAL_NS : region->feed->interval_ns;
@@ -85,7 +85,7 @@ static void settle(struct feed_region *region, enum ask_kind kind)
     feed_pace_emit(region, kind);
 }
 
-/* A question's slowest reply is known when the next question's replies come. */
+/* A request's slowest reply is known once replies to the next request arrive. */
 static void close_cost(struct feed_pace *pace)
 {
     if (pace->cost_ask_id == 0) {
@@ -110,13 +110,13 @@ void feed_pace_cost(struct feed_region *region, uint64_t request_id, enum ask_ki
     if (request_id > pace->cost_ask_id) {
         close_cost(pace);
         pace->cost_ask_id = request_id;
-        settle(region, kind);
+        update_interval(region, kind);
     }
     if (request_id == pace->cost_ask_id && cost_ns > pace->ask_cost_ns) {
         pace->ask_cost_ns = cost_ns;
-        if (pace->ask_cost_ns > 2 * pace->cost_ns) { /* much slower than known: believe it now */
+        if (pace->ask_cost_ns > 2 * pace->cost_ns) { /* much slower: adopt it at once */
             pace->cost_ns = pace->ask_cost_ns;
-            settle(region, kind);
+            update_interval(region, kind);
         }
     }
 }
@@ -127,8 +127,8 @@ void feed_pace_streams(struct feed_region *region, int64_t streams)
     bool is_large = streams > (region->is_large ? STREAMS_SMALL : STREAMS_LARGE);
     if (is_large != region->is_large) {
         region->is_large = is_large;
-        settle(region, ASK_STREAMS);
-        settle(region, ASK_CONFIGS);
+        update_interval(region, ASK_STREAMS);
+        update_interval(region, ASK_CONFIGS);
     }
 }
 

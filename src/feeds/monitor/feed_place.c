@@ -54,7 +54,7 @@ static struct feed_region *find_by_connection(struct nats_feed *feed, const char
     return NULL;
 }
 
-/* After a restart it has another id, and may answer through another region first. */
+/* A restarted server has a new id, and may answer through another region first. */
 static struct feed_region *find_by_name(struct nats_feed *feed, const struct jsz_server *server)
 {
     struct feed_region *found = NULL;

@@ -1,11 +1,10 @@
 /*
  * feed_reply.c - from a NATS message to events, on nats.c's threads.
  *
- * Why:   a reply of 10,000 streams takes tens of milliseconds to decode; the loop has 5.
- * How:   decode straight from the message's bytes into the bridge; then one result tells the loop
- *        thread about the reply itself.
- * Rules: but for feed_on_result(), it touches nothing of the loop thread's. The time spent here
- *        is counted, so that it is not taken for the server's.
+ * Why:   a reply of 10,000 streams takes tens of milliseconds to decode; the loop's budget is 5 ms.
+ * How:   the message is decoded straight into the bridge, followed by a summary for the loop.
+ * Rules: only feed_on_result() touches the loop's state. Time spent here is measured, so that it is
+ *        not mistaken for the server's.
  * See:   src/feeds/decode/decode.h; src/net/loop/bridge.c; docs/ARCHITECTURE.md "Threads"
  */
 #include <string.h>
@@ -118,7 +117,7 @@ bool feed_on_result(void *context, const struct nats_result *result)
 /* ---- pushes ---- */
 
 /* While the server's own region is connected, that connection's copy is the one that counts. */
-static bool is_others_affair(const struct feed_region *connection, const char *cluster)
+static bool has_own_connection_elsewhere(const struct feed_region *connection, const char *cluster)
 {
     int home = feed_find_region(connection->feed, cluster);
     return home != FEED_NO_REGION && home != connection->index &&
@@ -128,7 +127,7 @@ static bool is_others_affair(const struct feed_region *connection, const char *c
 static bool is_push_wanted(void *context, const struct jsz_server *server)
 {
     const struct feed_region *connection = context;
-    return !is_others_affair(connection, server->cluster) &&
+    return !has_own_connection_elsewhere(connection, server->cluster) &&
            feed_is_new_push(connection->feed, server->id, server->seq);
 }
 
@@ -137,7 +136,7 @@ static bool decode_push(struct feed_region *connection, enum push push,
                         const struct nats_message *message, const struct event_sink *sink)
 {
     struct decode_result result;
-    /* Whether it is wanted is asked first: one with a long text is posted before its end is read. */
+    /* The filter runs first, because a long push is posted before it is fully decoded. */
     struct decode_context context = {.kind = ASK_PUSH,
                                      .via = connection->name,
                                      .rtt_ns = -1,
@@ -174,6 +173,6 @@ void feed_on_push(void *context, struct nats_link *link, size_t subscription,
     if (!decode_push(connection, (enum push)subscription, message, &sink)) {
         bridge_writer_drop(writer);
     }
-    bridge_writer_end(writer); /* it may wait for room, which is our time too */
+    bridge_writer_end(writer); /* may block, which also counts as our time */
     atomic_fetch_add(&connection->busy_ns, clock_mono_ns() - message->mono_ns);
 }

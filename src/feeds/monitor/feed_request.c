@@ -1,12 +1,12 @@
 /*
- * feed_request.c - questions, their windows, and what replies say about the way.
+ * feed_request.c - send the polls, close their windows, and time the routes.
  *
- * Why:   silence is the only sign of a killed server; so every question has a window that closes.
- * How:   a ticker asks what is due, the same moment for all regions, so that origin and mirror are
- *        read together. A window is the request's timeout, and only marks silence: a late
- *        reply counts when it comes.
- * Rules: small questions go first: a server answers JSZ and GATEWAYZ one after the other.
- * See:   ARCHITECTURE.md; src/feeds/monitor/feed_pace.c
+ * Why:   silence is the only sign of a killed server, so every request has a window.
+ * How:   each tick sends what is due to all regions at once, so that origin and mirror are read
+ *        together. A window is the request's timeout. It only marks silence: a late reply still
+ *        counts.
+ * Rules: small requests go first, because a server answers JSZ and GATEWAYZ serially.
+ * See:   docs/ARCHITECTURE.md "Polling"; src/feeds/monitor/feed_pace.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -22,9 +22,9 @@
 #define SILENT_NS (5 * NS_PER_S)
 #define FOLLOW_RUN_NS (10 * NS_PER_S)
 #define ALERT_NS NS_PER_MINUTE
-#define WHO_NS (5 * NS_PER_S)
+#define IDENTIFY_NS (5 * NS_PER_S)
 
-/* ---- one question ---- */
+/* ---- one request ---- */
 
 static const char *endpoint(enum ask_kind kind)
 {
@@ -65,8 +65,8 @@ void feed_put_filter(struct json_out *out, struct feed_region *region)
     json_bool(out, "exact_match", true);
 }
 
-static bool make_body(struct strbuf *body, struct feed_region *region,
-                      const struct feed_request *request)
+static bool write_body(struct strbuf *body, struct feed_region *region,
+                       const struct feed_request *request)
 {
     struct json_out out = json_out_object(body);
     if (!request->is_to_all) {
@@ -102,15 +102,15 @@ static int64_t window_for(const struct feed_region *region, enum ask_kind kind)
     return window_ns > WINDOW_MOST_NS ? WINDOW_MOST_NS : window_ns;
 }
 
-enum ask_reason {
+enum request_reason {
     REASON_DUE,
-    REASON_EXTRA, /* between two that are due, for configs alone */
-    REASON_WHO,   /* to all servers */
+    REASON_EXTRA,    /* between two that are due, for configs alone */
+    REASON_IDENTIFY, /* to all servers */
 };
 
-/* False: the connection did not take it. */
+/* False if the request was not queued. */
 static bool send_request(struct feed_region *region, int via, enum ask_kind kind,
-                         enum ask_reason reason, int64_t now_ns)
+                         enum request_reason reason, int64_t now_ns)
 {
     struct nats_feed *feed = region->feed;
     struct feed_region *route = &feed->regions[via];
@@ -120,7 +120,7 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
         .region = region->index,
         .kind = kind,
         .is_leaders_only = region->is_large && (kind == ASK_STREAMS || kind == ASK_CONFIGS),
-        .is_to_all = reason == REASON_WHO,
+        .is_to_all = reason == REASON_IDENTIFY,
         .busy_ns = atomic_load(&route->busy_ns),
     };
     if (reason == REASON_DUE && kind == ASK_CONFIGS) {
@@ -133,17 +133,18 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
         .tag_bytes = sizeof(request)};
     (void)snprintf(subject, sizeof(subject), "$SYS.REQ.SERVER.PING.%s", endpoint(kind));
     strbuf_init(&body, alloc_heap());
-    bool is_made = make_body(&body, region, &request);
+    bool is_written = write_body(&body, region, &request);
     const struct nats_outgoing message = {.subject = subject, .body = body.text};
-    bool is_taken = is_made && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
-    if (is_taken && !request.is_to_all) {
+    bool is_queued =
+        is_written && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
+    if (is_queued && !request.is_to_all) {
         const struct event event = {
             .type = EVT_ASK, .u.ask = {.region = region->name, .via = route->name, .kind = kind}};
         feed_route_asked(region, via, now_ns);
         feed->sink.put(feed->sink.context, &event);
     }
     strbuf_destroy(&body);
-    return is_taken;
+    return is_queued;
 }
 
 /* ---- what is due ---- */
@@ -153,11 +154,9 @@ static bool is_due(const struct feed_region *region, enum ask_kind kind, int64_t
     return now_ns + region->feed->interval_ns / 2 >= region->pace[kind].next_ns;
 }
 
-/*
- * Ask and set the next time; keeps the beat when it is not behind by a whole interval. What was not
- * taken (a full queue) stays due for the next tick.
- */
-static bool ask_paced(struct feed_region *region, int via, enum ask_kind kind, int64_t now_ns)
+/* Send and schedule the next request, without drift unless a whole interval was missed. If the
+ * queue is full, the request stays due. */
+static bool send_paced(struct feed_region *region, int via, enum ask_kind kind, int64_t now_ns)
 {
     struct feed_pace *pace = &region->pace[kind];
     if (!send_request(region, via, kind, REASON_DUE, now_ns)) {
@@ -171,9 +170,9 @@ static bool ask_paced(struct feed_region *region, int via, enum ask_kind kind, i
 }
 
 /*
- * Is a region silent, or back for less than a minute? Then streams are promoted, and returning servers
- * take writes on subjects that are others' by now: a round of configs each 10 s would tell too late.
- * A run, too, changes a config several times within one round.
+ * Is a region silent, or back for under a minute, or is a run active? Then 10 s between configs is
+ * too slow: streams are promoted, returning servers accept writes on subjects that have moved, and
+ * a run changes a config several times.
  */
 static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
 {
@@ -188,11 +187,9 @@ static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
     return now_ns < feed->run_until_ns;
 }
 
-/*
- * What a region's configs say makes others' configs matter: the origin's is kept only once its
- * mirror is known. So all are asked once more when a region was asked for the first time.
- */
-static void ask_configs_again(struct feed_region *region, int64_t now_ns)
+/* An origin's config is stored only once its mirror is known. So after a region's first request for
+ * configs, all regions are polled again soon. */
+static void repeat_configs(struct feed_region *region, int64_t now_ns)
 {
     struct nats_feed *feed = region->feed;
     if (region->has_asked_configs) {
@@ -226,14 +223,14 @@ void nats_feed_want_consumers(struct nats_feed *feed)
     }
 }
 
-static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
+static void poll_streams(struct feed_region *region, int via, int64_t now_ns)
 {
     struct feed_pace *streams = &region->pace[ASK_STREAMS];
     if (is_due(region, ASK_CONFIGS, now_ns)) {
-        if (!ask_paced(region, via, ASK_CONFIGS, now_ns)) {
+        if (!send_paced(region, via, ASK_CONFIGS, now_ns)) {
             return;
         }
-        ask_configs_again(region, now_ns);
+        repeat_configs(region, now_ns);
         if (is_due(region, ASK_STREAMS, now_ns)) {
             streams->next_ns = now_ns + streams->interval_ns; /* configs carry states too */
         }
@@ -243,7 +240,7 @@ static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
             streams->next_ns = now_ns + streams->interval_ns;
         }
     } else if (is_due(region, ASK_STREAMS, now_ns)) {
-        (void)ask_paced(region, via, ASK_STREAMS, now_ns);
+        (void)send_paced(region, via, ASK_STREAMS, now_ns);
     }
 }
 
@@ -254,7 +251,7 @@ void nats_feed_list_now(struct nats_feed *feed, const char *region_name)
     if (region != NULL && region->streams < 0 && region->streams_next >= 0 &&
         region->via != FEED_NO_REGION) {
         feed_pace_streams(region, region->streams_next);
-        ask_streams(region, region->via, clock_mono_ns());
+        poll_streams(region, region->via, clock_mono_ns());
     }
 }
 
@@ -290,9 +287,9 @@ static enum ask_kind link_kind(const struct feed_region *region)
                                            : ASK_LEAF_NODES;
 }
 
-static void ask_region(struct feed_region *region, int64_t now_ns)
+static void poll_region(struct feed_region *region, int64_t now_ns)
 {
-    /* VARZ is first, because it says what the other replies mean. */
+    /* VARZ is first, because it determines what the other replies mean. */
     static const enum ask_kind small[] = {ASK_VARS, ASK_STATS, ASK_GATEWAYS, ASK_LEAF_NODES,
                                           ASK_ROUTES};
     int via = feed_route_choose(region, now_ns);
@@ -301,7 +298,7 @@ static void ask_region(struct feed_region *region, int64_t now_ns)
     }
     if (via != region->index && is_due(region, link_kind(region), now_ns) &&
         feed_route_is_up(region)) {
-        /* It is silent: until it answers again. */
+        /* Keep polling the silent connection, to see when it recovers. */
         (void)send_request(region, region->index, link_kind(region), REASON_DUE, now_ns);
     }
     if (via != region->via) {
@@ -310,28 +307,28 @@ static void ask_region(struct feed_region *region, int64_t now_ns)
     }
     for (size_t i = 0; i < ARRAY_COUNT(small); i++) {
         if (is_needed(region, small[i]) && is_due(region, small[i], now_ns)) {
-            (void)ask_paced(region, via, small[i], now_ns);
+            (void)send_paced(region, via, small[i], now_ns);
         }
     }
     bool is_known = region->streams >= 0;
     if ((region->is_large || !is_known) && is_due(region, ASK_META, now_ns)) {
-        (void)ask_paced(region, via, ASK_META, now_ns);
+        (void)send_paced(region, via, ASK_META, now_ns);
     }
     if (is_known) {
-        ask_streams(region, via, now_ns);
+        poll_streams(region, via, now_ns);
     }
 }
 
-/* Its region's answers name the server behind a connection, unless the URL leads to another cluster. */
-static void ask_who(struct feed_region *region, int64_t now_ns)
+/* A region's replies identify the connected server, unless its URL reaches another cluster. */
+static void identify_server(struct feed_region *region, int64_t now_ns)
 {
     /* In a stretch cluster the replies also name the servers that have none of the tags. */
     bool is_wanted =
         region->server_name[0] == '\0' || (region->feed->is_stretched && !region->has_asked_who);
     if (region->state == CONN_UP && is_wanted && now_ns >= region->who_ns) {
-        region->who_ns = now_ns + WHO_NS;
+        region->who_ns = now_ns + IDENTIFY_NS;
         region->has_asked_who = true;
-        (void)send_request(region, region->index, ASK_STATS, REASON_WHO, now_ns);
+        (void)send_request(region, region->index, ASK_STATS, REASON_IDENTIFY, now_ns);
     }
 }
 
@@ -339,8 +336,8 @@ void feed_send_due(struct nats_feed *feed)
 {
     int64_t now_ns = clock_mono_ns();
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
-        ask_region(&feed->regions[i], now_ns);
-        ask_who(&feed->regions[i], now_ns);
+        poll_region(&feed->regions[i], now_ns);
+        identify_server(&feed->regions[i], now_ns);
         feed_consumers_continue(&feed->regions[i]);
     }
 }
@@ -351,7 +348,7 @@ void feed_poll_now(struct feed_region *region)
     region->pace[ASK_VARS].next_ns = now_ns;
     region->pace[ASK_META].next_ns = now_ns;
     feed_route_answered(region, region->index);
-    ask_region(region, now_ns);
+    poll_region(region, now_ns);
 }
 
 void feed_route_changed(struct nats_feed *feed)
@@ -383,7 +380,7 @@ void feed_close_window(void *context, const struct nats_request *request)
     if (tag.is_connz) {
         return;
     }
-    if (request->state == NATS_REQUEST_SENT) { /* else silence would say nothing */
+    if (request->state == NATS_REQUEST_SENT) { /* silence means nothing if it was not sent */
         const struct event event = {.type = EVT_WINDOW,
                                     .u.window = {.region = region->name,
                                                  .via = route->name,
@@ -395,15 +392,15 @@ void feed_close_window(void *context, const struct nats_request *request)
     }
     if (route == region && request->reply_count == 0 && !region->has_asked_who) {
         region->who_ns = 0; /* it may be a server without a cluster, which no filter matched */
-        ask_who(region, clock_mono_ns());
+        identify_server(region, clock_mono_ns());
     }
     bool has_streams = tag.kind <= ASK_CONFIGS && request->state != NATS_REQUEST_UNSENT;
     if (has_streams && region->streams_next >= 0) {
         bool is_first = region->streams < 0;
         feed_pace_streams(region, region->streams_next);
         region->streams_next = -1;
-        if (is_first) { /* now it is known how to ask for them: do not wait for the tick */
-            ask_streams(region, route->index, clock_mono_ns());
+        if (is_first) { /* the size is known now: do not wait for the tick */
+            poll_streams(region, route->index, clock_mono_ns());
         }
     }
 }

@@ -1,13 +1,13 @@
 /*
- * feed_route.c - over whose connection a region is asked.
+ * feed_route.c - choose the connection over which a region is polled.
  *
- * Why:   a connection may be up and silent for seconds: the one server behind it hangs, or nobody
- *        knows yet that the line is dead. The region's other servers answer all the same.
- * How:   its own; when that is down or silent one other, the one used last first. A way is silent
- *        when no server of the region answered what was asked over it for two round trips, at
- *        least an interval, at most 2 s. When all are silent each is asked in turn.
- * Rules: ARCHITECTURE.md: through one other. Its own is asked for links beside that, so that its return
- *        is seen; a new connection is silent no more.
+ * Why:   a connection may be up but silent for seconds, because its server hangs or its loss is not
+ *        detected yet. The region's other servers can still answer.
+ * How:   the region's own connection is preferred, then the one used last, then any other. A route
+ *        is silent after two round trips without a reply (at most 2 s, but at least an interval).
+ *        When all are silent, each is tried in turn.
+ * Rules: only one other route is used at a time. A silent own connection still gets the link
+ *        request, so that its recovery is seen. A reconnect clears the silence.
  * See:   feed_request.c; docs/ARCHITECTURE.md "Polling"; tests/unit/feeds/monitor/test_feed_route.c
  */
 #include <string.h>

@@ -1,11 +1,9 @@
 /*
- * feed_seen.c - what was seen before: pushes, advisories, notes, names of origins.
+ * feed_seen.c - remember pushes, advisories, notes and the names of origins, as hashes.
  *
- * Why:   every connection of the system account carries every server's pushes; and a complaint is
- *        worth a line once, not once a second.
- * How:   hashes in fixed tables; the origins' set grows with what is used.
- * Rules: a table that is full forgets its oldest (advisories, notes) or all (pushes): they only save
- *        repetition. That of origins has room for more streams than the model.
+ * Why:   every system connection carries every server's pushes, and a warning should appear once.
+ * Rules: a full table forgets its oldest entry (advisories, notes) or all (pushes), which only
+ *        causes repetition. The set of origins grows, and can hold more streams than the model.
  * See:   src/feeds/monitor/feed_impl.h
  */
 #include <stdlib.h>
@@ -17,7 +15,9 @@
 #define ORIGINS_MIN 64
 #define ORIGINS_MAX 65536
 
-/* A server's messages are numbered: an equal or lower number is a copy that came another way. */
+/*
+ * A server numbers its messages: an equal or lower number is a duplicate from another connection.
+ */
 bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t seq)
 {
     uint64_t hash = hash_finish(hash_text(HASH_SEED, server_id)) | 1;
@@ -34,7 +34,7 @@ bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t se
             pusher->seq = is_new ? seq : pusher->seq;
             break;
         }
-        if (i + 1 == FEED_PUSHERS) { /* ids of long gone processes: begin anew */
+        if (i + 1 == FEED_PUSHERS) { /* full of dead servers' ids: start over */
             memset(feed->pushers, 0, sizeof(feed->pushers));
         }
     }

@@ -1,10 +1,9 @@
 /*
- * nats_feed.c - open and close the NATS feed; what passes on its way to the sink.
+ * nats_feed.c - open and close the NATS feed, and learn the topology from its events.
  *
- * Why:   connections, questions and replies meet here; elsewhere each is on its own.
- * How:   the bridge hands every event to pass(), which learns from it (which server is behind a link,
- *        which clusters exist, which streams are origins) and hands it on.
- * Rules: loop thread only.
+ * The bridge hands every event to on_event(), which notes each link's server, the clusters and the
+ * origins, and forwards it to the sink. Thread: the loop's.
+ *
  * See:   include/farshore/feeds/nats_feed.h; docs/ARCHITECTURE.md "Polling"
  */
 #include "farshore/feeds/nats_feed.h"
@@ -25,21 +24,21 @@
 #define SOURCE_BYTES (FEED_NAME_BYTES + 16)
 #define GIVE_UP_MS 500 /* for connections of a feed that could not be opened */
 
-static void give(struct nats_feed *feed, const struct event *event)
+static void emit(struct nats_feed *feed, const struct event *event)
 {
     feed->sink.put(feed->sink.context, event);
 }
 
 /* ---- what is learnt from events ---- */
 
-static const char *const fault_words[] = {
+static const char *const fault_texts[] = {
     [FAULT_NONE] = NULL,
     [FAULT_ACCOUNT] = "no server responds: the user is not in the system account",
     [FAULT_PERMISSION] = "no server responds: the user may not send system requests",
 };
 
-/* One that led home once and leads elsewhere now has lost its region, whatever it is connected to. */
-static void tell_conn(struct feed_region *region, const char *reason)
+/* A connection that once reached its own cluster, and now reaches another, counts as lost. */
+static void report_conn(struct feed_region *region, const char *reason)
 {
     bool is_elsewhere = region->state == CONN_UP && region->elsewhere[0] != '\0';
     bool is_up = region->state == CONN_UP && !(is_elsewhere && region->was_home);
@@ -49,7 +48,7 @@ static void tell_conn(struct feed_region *region, const char *reason)
                        ? "its URL connects to a server in %s, without the tag %s"
                        : "its URL connects to cluster %s, not to %s",
                    region->elsewhere, region->feed->is_stretched ? region->tag : region->name);
-    give(region->feed,
+    emit(region->feed,
          &(struct event){
              .type = EVT_CONN,
              .u.conn = {
@@ -58,7 +57,7 @@ static void tell_conn(struct feed_region *region, const char *reason)
                  .url = is_up ? region->url : NULL,
                  .server = is_up && region->server_name[0] != '\0' ? region->server_name : NULL,
                  .reason = is_elsewhere ? elsewhere
-                           : is_up      ? fault_words[region->fault]
+                           : is_up      ? fault_texts[region->fault]
                                         : reason,
              }});
 }
@@ -79,7 +78,7 @@ static void on_state(void *context, struct nats_link *link, const struct nats_li
     region->who_ns = clock_mono_ns() + feed->interval_ns;
     region->has_reply = false;
     region->fault = FAULT_NONE;
-    tell_conn(region, status->reason[0] != '\0' ? status->reason : NULL);
+    report_conn(region, status->reason[0] != '\0' ? status->reason : NULL);
     feed_route_reset(feed, region->index);
     feed_route_changed(feed);
 }
@@ -91,14 +90,12 @@ void feed_set_fault(struct feed_region *region, enum feed_fault fault)
     region->has_reply = region->has_reply || fault == FAULT_NONE;
     region->fault = is_news ? fault : region->fault;
     if (is_news && region->state == CONN_UP) {
-        tell_conn(region, NULL);
+        report_conn(region, NULL);
     }
 }
 
-/*
- * nats.c knows the id of the server behind a connection; its name and cluster come with its first answer. One of another
- * cluster tells nothing of this region: its gateways fail with that one's.
- */
+/* nats.c knows only the connected server's id; its name and cluster come with its first reply. A
+ * server of another cluster is no evidence about this region, because it fails with its own. */
 static void learn_server(struct nats_feed *feed, const struct evt_server *server)
 {
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
@@ -109,7 +106,7 @@ static void learn_server(struct nats_feed *feed, const struct evt_server *server
             bool is_home = server->cluster == NULL || strcmp(server->cluster, region->name) == 0;
             text_copy(region->elsewhere, sizeof(region->elsewhere), is_home ? "" : server->cluster);
             region->was_home = region->was_home || is_home;
-            tell_conn(region, NULL);
+            report_conn(region, NULL);
         }
     }
 }
@@ -126,12 +123,12 @@ static struct feed_region *add_region(struct nats_feed *feed, const char *name)
     region->via = FEED_NO_REGION;
     text_copy(region->name, sizeof(region->name), name);
     feed_pace_init(region, feed->interval_ns, clock_mono_ns());
-    region->contact_ns = clock_mono_ns(); /* one that is silent from the start counts, too */
+    region->contact_ns = clock_mono_ns(); /* so that silence from the start counts too */
     atomic_store(&feed->region_count, index + 1);
     return region;
 }
 
-/* A cluster that gateways name: it may hold the meta leader, so it is asked too. */
+/* A cluster that only gateways name is polled too, because it may hold the meta leader. */
 static void learn_cluster(struct nats_feed *feed, const char *cluster)
 {
     if (feed_find_region(feed, cluster) != FEED_NO_REGION) {
@@ -142,7 +139,7 @@ static void learn_cluster(struct nats_feed *feed, const char *cluster)
                                 .source = "nats",
                                 .text = "more than 16 clusters: the others are not polled"};
         if (feed_is_new_note(feed, &note)) {
-            give(feed, &(struct event){.type = EVT_NOTE, .u.note = note});
+            emit(feed, &(struct event){.type = EVT_NOTE, .u.note = note});
         }
     }
 }
@@ -179,7 +176,7 @@ static void learn_region(struct nats_feed *feed, const struct evt_server *server
     }
 }
 
-static void pass(void *context, const struct event *event)
+static void on_event(void *context, const struct event *event)
 {
     struct nats_feed *feed = context;
     if (event->type == EVT_NOTE && !feed_is_new_note(feed, &event->u.note)) {
@@ -197,16 +194,16 @@ static void pass(void *context, const struct event *event)
     } else if (event->type == EVT_STREAM_CONFIG && event->u.stream_config.origin != NULL) {
         feed_add_origin(feed, event->u.stream_config.account, event->u.stream_config.origin);
     }
-    give(feed, event);
+    emit(feed, event);
 }
 
 void feed_warn(struct feed_region *region, const char *text)
 {
     char source[SOURCE_BYTES];
     (void)snprintf(source, sizeof(source), "nats %s", region->name);
-    pass(region->feed,
-         &(struct event){.type = EVT_NOTE,
-                         .u.note = {.severity = SEV_WARN, .source = source, .text = text}});
+    on_event(region->feed,
+             &(struct event){.type = EVT_NOTE,
+                             .u.note = {.severity = SEV_WARN, .source = source, .text = text}});
 }
 
 static void on_error(void *context, struct nats_link *link, const struct nats_error *error)
@@ -215,7 +212,7 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
     char where[SOURCE_BYTES];
     if (error->kind == NATS_FAULT_SLOW) {
         (void)snprintf(where, sizeof(where), "nats %s queue", region->name);
-        give(context, &(struct event){.type = EVT_DROP,
+        emit(context, &(struct event){.type = EVT_DROP,
                                       .u.drop = {.where = where, .count = error->dropped}});
         return;
     }
@@ -246,7 +243,7 @@ static enum fs_status open_client(struct nats_feed *feed, struct err *err)
         .subscriptions = feed_pushes,
         .subscription_count = FEED_SUBSCRIPTIONS,
         .loop = feed->loop,
-        .sink = {.context = feed, .put = pass},
+        .sink = {.context = feed, .put = on_event},
         .handler = {.on_reply = feed_on_reply,
                     .on_message = feed_on_push,
                     .on_result = feed_on_result,
@@ -330,8 +327,6 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     *out = feed;
     return ST_OK;
 }
-
-/* ---- close ---- */
 
 enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
 {

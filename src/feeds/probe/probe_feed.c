@@ -1,11 +1,11 @@
 /*
- * probe_feed.c - runs every probe at its interval, one call of each at a time.
+ * probe_feed.c - run every probe at its interval, with one call at a time for each.
  *
- * Why:   witnesses that do not depend on NATS, and canaries of our own link.
- * How:   one timer a probe begins a call (net/http.h); its end becomes an EVT_PROBE and sets the
- *        timer anew: an interval after the begin, at once when that has passed.
- * Rules: a probe that cannot even begin says so as PROBE_ERROR, every interval: nothing is silent.
- *        A name that hangs rests for LOOKUP_REST_NS, because each lookup leaves a thread behind.
+ * Why:   these health signals do not depend on NATS, and the controls test our own network.
+ * How:   each probe's timer starts a call (net/http.h). Its end becomes an EVT_PROBE and sets the
+ *        timer to one interval after the start.
+ * Rules: a probe that cannot start reports PROBE_ERROR at every interval. After a hung DNS lookup
+ *        it pauses (LOOKUP_REST_NS), because each such lookup leaves a thread running.
  * See:   probe_judge.c for what an answer means; tests/unit/feeds/probe/test_probe_feed.c
  */
 #include "farshore/feeds/probe_feed.h"
@@ -82,7 +82,7 @@ static void on_done(void *context, const struct http_answer *answer)
                           answer->elapsed_ns >= probe->target.timeout_ns - NS_PER_MS;
     probe->call = NULL;
     probe_judge(&wish, answer, &word);
-    /* A lookup cannot be ended: rest, but speak again before the last word is out of date. */
+    /* A lookup cannot be cancelled: pause, but report again before the last result is stale. */
     int64_t rest_ns = LOOKUP_REST_NS - probe->target.timeout_ns - NS_PER_S / 2;
     wait_for_next(probe, is_lookup_late && rest_ns > 0 ? rest_ns : 0);
     post(probe, &word);
@@ -123,7 +123,7 @@ static bool copy_text(const char **text)
     return *text != NULL;
 }
 
-/* Every text becomes our own or NULL, so that a target that was copied in part can be freed. */
+/* Every string becomes a copy or NULL, so that a partly copied target can be freed. */
 static bool copy_target(struct probe_feed_target *out, const struct probe_feed_target *target)
 {
     *out = *target;
@@ -154,7 +154,7 @@ static void free_target(const struct probe_feed_target *target)
     free_text(target->ca_file);
 }
 
-static void tell_config(const struct probe *probe)
+static void report_config(const struct probe *probe)
 {
     char address[ADDRESS_BYTES];
     const struct probe_feed_target *target = &probe->target;
@@ -170,8 +170,8 @@ static void tell_config(const struct probe *probe)
     probe->feed->sink.put(probe->feed->sink.context, &event);
 }
 
-static enum fs_status fill(struct probe_feed *feed, const struct probe_feed_options *options,
-                           struct err *err)
+static enum fs_status add_probes(struct probe_feed *feed, const struct probe_feed_options *options,
+                                 struct err *err)
 {
     feed->probes =
         calloc(options->target_count > 0 ? options->target_count : 1, sizeof(*feed->probes));
@@ -199,7 +199,7 @@ enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_
     }
     feed->loop = options->loop;
     feed->sink = options->sink;
-    enum fs_status status = fill(feed, options, err);
+    enum fs_status status = add_probes(feed, options, err);
     if (status != ST_OK) {
         probe_feed_close(feed);
         return status;
@@ -208,7 +208,7 @@ enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_
         struct probe *probe = &feed->probes[i];
         int64_t within_ns =
             probe->target.interval_ns < SPREAD_NS ? probe->target.interval_ns : SPREAD_NS;
-        tell_config(probe);
+        report_config(probe);
         wait_for(probe, within_ns / (int64_t)feed->count * (int64_t)i);
     }
     *out = feed;

@@ -1,10 +1,9 @@
 /*
- * probe_judge.c - from a call's end to the word of a witness.
+ * probe_judge.c - evaluate a probe's response against its expectations.
  *
- * Why:   any status is a sign of life, also an unwanted one, and also when its body never came.
- * How:   the status first; only without one does it matter how the call ended.
- * Rules: what ended long after its deadline was held up by this process itself (stopped, suspended)
- *        and says nothing of the peer. Nothing of the body enters a detail.
+ * Rules: any HTTP status is a sign of life, even an unexpected one or one without its body. A call
+ *        that ended long after its deadline means that this process was suspended, and is no
+ *        evidence about the peer. The body never appears in a detail.
  * See:   tests/unit/feeds/probe/test_probe_judge.c
  */
 #include "probe_judge.h"
@@ -17,12 +16,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define STANDSTILL_NS NS_PER_S
+#define STALL_NS NS_PER_S
 
-static void say(struct probe_word *out, enum probe_result result, const char *format, ...)
+static void set_result(struct probe_word *out, enum probe_result result, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void say(struct probe_word *out, enum probe_result result, const char *format, ...)
+static void set_result(struct probe_word *out, enum probe_result result, const char *format, ...)
 {
     char text[PROBE_DETAIL_BYTES * 2];
     va_list args;
@@ -33,12 +32,12 @@ static void say(struct probe_word *out, enum probe_result result, const char *fo
     (void)text_clean(out->detail, sizeof(out->detail), text, strlen(text));
 }
 
-/* " Not Found": the words of RFC 9110, not those that the peer sent. "" for what is rare. */
-static const char *words_of(int status)
+/* RFC 9110's reason phrase, such as " Not Found", never the peer's; "" for a rare status. */
+static const char *reason_phrase(int status)
 {
     static const struct {
         int status;
-        const char *words;
+        const char *phrase;
     } rows[] = {
         {200, " OK"},
         {204, " No Content"},
@@ -60,7 +59,7 @@ static const char *words_of(int status)
     };
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         if (rows[i].status == status) {
-            return rows[i].words;
+            return rows[i].phrase;
         }
     }
     return "";
@@ -80,11 +79,11 @@ static bool has_text(const struct probe_wish *wish, const struct http_answer *an
            memmem(answer->body, answer->body_bytes, wish->text, strlen(wish->text)) != NULL;
 }
 
-static void judge_status(const struct probe_wish *wish, const struct http_answer *answer,
-                         struct probe_word *out)
+static void evaluate_status(const struct probe_wish *wish, const struct http_answer *answer,
+                            struct probe_word *out)
 {
     int status = answer->status;
-    const char *words = words_of(status);
+    const char *phrase = reason_phrase(status);
     char span[DURATION_TEXT_BYTES];
     bool is_whole = answer->outcome == HTTP_ANSWERED;
     out->status = status;
@@ -95,28 +94,28 @@ static void judge_status(const struct probe_wish *wish, const struct http_answer
         if (wish->status > 0) {
             snprintf(expected, sizeof(expected), ", expected %d", (int)wish->status);
         }
-        say(out, status >= 500 ? PROBE_HTTP5XX : PROBE_UNEXPECTED, "%d%s%s", status, words,
-            expected);
+        set_result(out, status >= 500 ? PROBE_HTTP5XX : PROBE_UNEXPECTED, "%d%s%s", status, phrase,
+                   expected);
     } else if (!is_whole && answer->outcome != HTTP_TIMEOUT) {
-        say(out, PROBE_UNEXPECTED, "%d%s, then: %s", status, words, answer->reason);
+        set_result(out, PROBE_UNEXPECTED, "%d%s, then: %s", status, phrase, answer->reason);
     } else if (is_whole && !has_text(wish, answer)) {
-        say(out, PROBE_UNEXPECTED, "%d%s without the expected text%s", status, words,
-            answer->body_dropped_bytes > 0 ? " in its first 64 KiB" : "");
+        set_result(out, PROBE_UNEXPECTED, "%d%s without the expected text%s", status, phrase,
+                   answer->body_dropped_bytes > 0 ? " in its first 64 KiB" : "");
     } else if (!is_whole) {
-        say(out, PROBE_SLOW, "%d%s, but its body did not end in %s", status, words, span);
+        set_result(out, PROBE_SLOW, "%d%s, but its body did not end in %s", status, phrase, span);
     } else if (answer->elapsed_ns > wish->slow_ns) {
-        say(out, PROBE_SLOW, "%d%s after %s", status, words, span);
+        set_result(out, PROBE_SLOW, "%d%s after %s", status, phrase, span);
     }
 }
 
-static void judge_connected(const struct probe_wish *wish, const struct http_answer *answer,
-                            struct probe_word *out)
+static void evaluate_connected(const struct probe_wish *wish, const struct http_answer *answer,
+                               struct probe_word *out)
 {
     char span[DURATION_TEXT_BYTES];
     out->rtt_ns = answer->elapsed_ns;
     if (answer->elapsed_ns > wish->slow_ns) {
         duration_print_rtt(span, answer->elapsed_ns);
-        say(out, PROBE_SLOW, "connected after %s", span);
+        set_result(out, PROBE_SLOW, "connected after %s", span);
     }
 }
 
@@ -146,18 +145,18 @@ void probe_judge(const struct probe_wish *wish, const struct http_answer *answer
 {
     memset(out, 0, sizeof(*out));
     out->rtt_ns = -1;
-    if (answer->elapsed_ns > wish->timeout_ns + STANDSTILL_NS) {
+    if (answer->elapsed_ns > wish->timeout_ns + STALL_NS) {
         char span[DURATION_TEXT_BYTES];
         duration_print_rtt(span, answer->elapsed_ns - wish->timeout_ns);
-        say(out, PROBE_ERROR, "farshore was paused for %s", span);
+        set_result(out, PROBE_ERROR, "farshore was paused for %s", span);
     } else if (answer->status > 0) {
-        judge_status(wish, answer, out);
+        evaluate_status(wish, answer, out);
     } else if (answer->outcome == HTTP_CONNECTED) {
-        judge_connected(wish, answer, out);
+        evaluate_connected(wish, answer, out);
     } else {
-        say(out, result_of(answer->outcome), "%s", answer->reason);
-        bool is_peers_word =
+        set_result(out, result_of(answer->outcome), "%s", answer->reason);
+        bool has_peer_responded =
             out->result == PROBE_REFUSED || out->result == PROBE_RESET || out->result == PROBE_TLS;
-        out->rtt_ns = is_peers_word ? answer->elapsed_ns : -1;
+        out->rtt_ns = has_peer_responded ? answer->elapsed_ns : -1;
     }
 }

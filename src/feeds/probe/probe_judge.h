@@ -1,5 +1,5 @@
 /*
- * probe_judge.h - what an answer means for a probe that wished for something. Pure.
+ * probe_judge.h - evaluate a probe's response against its expectations. Pure.
  */
 #ifndef FARSHORE_FEEDS_PROBE_JUDGE_H
 #define FARSHORE_FEEDS_PROBE_JUDGE_H
@@ -13,7 +13,7 @@
 #define PROBE_DETAIL_BYTES 128
 
 struct probe_wish {
-    int64_t status;   /* 0: any of 200 to 399; less: any */
+    int64_t status;   /* 0: any of 200 to 399; negative: any */
     const char *text; /* NULL any */
     int64_t timeout_ns, slow_ns;
 };
@@ -21,8 +21,8 @@ struct probe_wish {
 struct probe_word {
     enum probe_result result;
     int64_t status;                  /* 0 none */
-    int64_t rtt_ns;                  /* until the peer answered or refused; -1 it did not */
-    char detail[PROBE_DETAIL_BYTES]; /* clean; "" nothing to add */
+    int64_t rtt_ns;                  /* until the peer answered or refused; -1 if neither */
+    char detail[PROBE_DETAIL_BYTES]; /* clean; may be "" */
 };
 
 void probe_judge(const struct probe_wish *wish, const struct http_answer *answer,

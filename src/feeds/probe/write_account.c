@@ -16,8 +16,8 @@
 #include "farshore/base/text.h"
 #include "write_impl.h"
 
-#define SILENCE_NS (2 * NS_PER_S)   /* of USER.INFO, before the connection does without it */
-#define PATIENCE_NS (10 * NS_PER_S) /* before an account that is still unknown is reported */
+#define SILENCE_NS (2 * NS_PER_S)  /* of USER.INFO, before the connection does without it */
+#define OVERDUE_NS (10 * NS_PER_S) /* before an account that is still unknown is reported */
 #define SLOW_RETRY_NS (30 * NS_PER_S)
 
 /* ---- what a connection may probe ---- */
@@ -91,7 +91,7 @@ uint64_t write_probe_logins_revision(const struct write_probe *probe)
 
 /* ---- requests ---- */
 
-/* One that is not queued is sent again at the next tick. */
+/* A request that is not queued is sent again at the next tick. */
 static void send_request(struct write_conn *conn, const char *subject, const char *body,
                          struct write_conn *about)
 {
@@ -114,7 +114,7 @@ static struct write_conn *view_for(const struct write_conn *conn)
     return found;
 }
 
-static void look_up(struct write_conn *conn)
+static void look_up_account(struct write_conn *conn)
 {
     struct write_probe *probe = conn->probe;
     struct write_conn *view = view_for(conn);
@@ -137,7 +137,7 @@ static void look_up(struct write_conn *conn)
 }
 
 /* USER.INFO will not report the account. */
-static void do_without(struct write_conn *conn)
+static void skip_user_info(struct write_conn *conn)
 {
     if (conn->account_state != WRITE_ACCOUNT_PENDING) {
         return;
@@ -145,7 +145,7 @@ static void do_without(struct write_conn *conn)
     conn->account_state = WRITE_ACCOUNT_UNKNOWN;
     conn->probe->logins_revision++;
     if (conn->login_count > 1) {
-        look_up(conn);
+        look_up_account(conn);
     }
 }
 
@@ -160,7 +160,7 @@ static bool is_unsettled(const struct write_conn *conn)
 
 static void retry(struct write_conn *conn, int64_t now_ns)
 {
-    bool is_overdue = now_ns - conn->up_ns >= PATIENCE_NS;
+    bool is_overdue = now_ns - conn->up_ns >= OVERDUE_NS;
     if (is_overdue && now_ns - conn->retried_ns < SLOW_RETRY_NS) {
         return;
     }
@@ -172,14 +172,14 @@ static void retry(struct write_conn *conn, int64_t now_ns)
             "to " ACCOUNT_USER_INFO ", or allow view to publish to " ACCOUNT_CONNZ);
     }
     if (conn->account_state == WRITE_ACCOUNT_UNKNOWN) {
-        look_up(conn);
+        look_up_account(conn);
         return;
     }
     send_request(conn, ACCOUNT_USER_INFO, "", conn);
     /* A login that was established before does not fall back to probing other accounts. */
     bool may_fall_back = conn->account_key[0] == '\0' || conn->login_count > 1;
     if (may_fall_back && now_ns - conn->up_ns >= SILENCE_NS) {
-        do_without(conn);
+        skip_user_info(conn);
     }
 }
 
@@ -208,7 +208,7 @@ void write_account_begin(struct write_conn *conn)
     conn->up_ns = clock_mono_ns();
     conn->retried_ns = 0;
     if (conn->is_request_denied) {
-        do_without(conn);
+        skip_user_info(conn);
     } else {
         send_request(conn, ACCOUNT_USER_INFO, "", conn);
     }
@@ -221,14 +221,14 @@ void write_account_denied(struct write_conn *conn)
 {
     conn->is_request_denied = true;
     if (!conn->is_view) {
-        do_without(conn);
+        skip_user_info(conn);
     }
 }
 
 void write_account_answered(struct write_conn *conn, const char *key)
 {
     if (key == NULL) {
-        do_without(conn);
+        skip_user_info(conn);
         return;
     }
     bool is_new = strcmp(conn->account_key, key) != 0;

@@ -1,7 +1,7 @@
 /*
- * write_decode.h - what came back for a write probe. Private to feeds.
+ * write_decode.h - decode the reply to a write probe. Private to feeds.
  *
- * Pure functions over bytes, as decode.h.
+ * Pure functions over bytes, as in decode.h.
  */
 #ifndef FARSHORE_SRC_FEEDS_WRITE_DECODE_H
 #define FARSHORE_SRC_FEEDS_WRITE_DECODE_H
@@ -23,7 +23,7 @@ struct write_answer {
     char text[WRITE_TEXT_BYTES];
 };
 
-/* status: of a message that the server wrote; 0 none. What is not understood is an error. */
+/* `status` is that of a server's status message, else 0. An unknown reply is an error. */
 void write_decode(const char *data, size_t length, int status, struct write_answer *out);
 
 #endif
