@@ -1,16 +1,14 @@
 /*
- * bridge.h - carry events from foreign threads to the loop thread, in order and bounded.
+ * bridge.h - carry events from other threads to the loop thread, in order and bounded.
  *
- * nats.c calls subscribers on its own threads; everything else here is single-threaded. A foreign
- * thread opens a writer, puts events (which are copied, texts too) and ends it; the loop thread
- * hands each event to the sink in the order in which writers ended or filled up. All events of one
- * writer arrive consecutively, however many batches they fill.
+ * nats.c calls subscribers on its own threads. Such a thread opens a writer, puts events (which are
+ * copied with their strings) and ends it. The loop passes them to the sink in the order in which
+ * the writers ended or filled a batch. One writer's events always arrive consecutively.
  *
- * Bounded  by bytes and batches. A writer that finds the ring full waits up to wait_ns, then drops
- * its batch and the rest of its events; the count arrives as EVT_DROP. A call, and a batch with
- * EVT_CONN or EVT_BYE (few, small, and never said again), does not wait and may go on to twice the
- * limits; of a batch that is dropped its call is still made.
- * Loop     events are handed on for at most budget_ns a turn; timers and keys run in between.
+ * The ring is bounded by bytes and batches. A writer that finds it full waits up to wait_ns, then
+ * drops its batch and all its later events; the count arrives as EVT_DROP. Calls, and batches with
+ * EVT_CONN or EVT_BYE (rare, small and never repeated), do not wait and may use twice the limits. A
+ * dropped batch's call still runs. The loop delivers for at most budget_ns in each iteration.
  */
 #ifndef FARSHORE_NET_BRIDGE_H
 #define FARSHORE_NET_BRIDGE_H
@@ -34,7 +32,7 @@ struct bridge_options {
     struct event_sink sink; /* gets every event, on the loop thread */
     size_t max_bytes;       /* waiting in the ring; 0 is 8 MiB */
     size_t max_batches;     /* 0 is 1024 */
-    int64_t wait_ns;        /* a full ring holds a writer at most so long; 0 is 200 ms */
+    int64_t wait_ns;        /* a writer's longest wait on a full ring; 0 is 200 ms */
     int64_t budget_ns;      /* the longest turn on the loop; 0 is 3 ms */
 };
 
@@ -47,7 +45,7 @@ struct bridge_message {
     bool has_dropped_events; /* set on arrival: some of the writer's events before it are lost */
 };
 
-/* What it did so far; every member is a count since the start or a maximum. */
+/* Counts and maxima since the start. */
 struct bridge_figures {
     int64_t events;
     int64_t dropped;    /* events that a full ring lost */
@@ -67,13 +65,13 @@ enum fs_status bridge_open(struct bridge **out, const struct bridge_options *opt
 /* From now on writers drop silently and nothing more reaches the sink. Thread: loop thread. */
 void bridge_stop(struct bridge *bridge);
 
-/* Stop and give everything back. No writer may be open any more. NULL is fine. */
+/* Stop and free. No writer may still be open. Accepts NULL. */
 void bridge_close(struct bridge *bridge);
 
 /* Thread: loop thread. */
 void bridge_read_figures(struct bridge *bridge, struct bridge_figures *out);
 
-/* One thread's way in; lives on its stack, members are private. */
+/* One thread's handle, kept on its stack. The members are private. */
 struct bridge_writer {
     struct bridge *bridge;
     struct bridge_batch *batch;
@@ -85,30 +83,24 @@ struct bridge_writer {
 
 void bridge_writer_begin(struct bridge_writer *writer, struct bridge *bridge);
 
-/*
- * Take the memory for one call now, so that it is made even when there is none left then. Nothing
- * may be put before it.
- *
- * Returns  ST_OK, ST_NO_MEMORY.
- */
+/* Reserve the memory for one call, so that it runs even if memory is exhausted later. Must precede
+ * any put. Returns ST_OK or ST_NO_MEMORY. */
 enum fs_status bridge_writer_reserve_call(struct bridge_writer *writer);
 
-/* Copy one event with its texts; its stamps are the bus's affair. May wait (see above). */
+/* Copy one event with its strings; the bus adds the timestamps. May block (see above). */
 void bridge_put(struct bridge_writer *writer, const struct event *event);
 
-/*
- * Have a call made after what was put so far. Closes the batch. Without memory it is lost: whoever
- * waits for it has a limit of time, or reserves it.
- */
+/* Queue a call after the events so far, and close the batch. Without memory the call is lost, so
+ * code that waits for it needs a timeout, or must reserve it. */
 void bridge_call(struct bridge_writer *writer, const struct bridge_message *message);
 
-/* Take back what was put and is not posted yet: always all of it while it fits one batch. */
+/* Discard the events that are not posted yet: all of them, while they fit in one batch. */
 void bridge_writer_drop(struct bridge_writer *writer);
 
 /* Post what is left. Until then small replies are invisible to the loop. */
 void bridge_writer_end(struct bridge_writer *writer);
 
-/* The writer as a sink, for whoever produces events without knowing the bridge. */
+/* The writer as a sink, for producers that do not know the bridge. */
 struct event_sink bridge_writer_sink(struct bridge_writer *writer);
 
 #endif

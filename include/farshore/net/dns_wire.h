@@ -1,14 +1,12 @@
 /*
- * dns_wire.h - read a DNS message as it came: names, records, the set behind a name.
+ * dns_wire.h - parse a DNS message (RFC 1035, 4.1): names, records and record sets.
  *
- * Pure, no allocation but by the strbuf that is handed in. Names are in lower case with their last dot, and clean: what is
- * not plain in a label is written \DDD, a dot in it "\.".
+ * Pure; only a strbuf argument allocates. Names are in lower case, with the final dot. An
+ * unprintable byte in a label is written \DDD, and a dot "\.".
  *
- *   struct wire_reader in; struct wire_record record;
+ *   struct wire_reader in;  struct wire_record record;
  *   if (wire_begin(&in, bytes, length)) { while (wire_next(&in, &record)) { … } }
  *   if (in.is_damaged) …
- *
- * Source  RFC 1035, 4.1
  */
 #ifndef FARSHORE_NET_DNS_WIRE_H
 #define FARSHORE_NET_DNS_WIRE_H
@@ -49,7 +47,7 @@ enum wire_rcode {
     WIRE_NOTZONE = 10,
 };
 
-/* Of an update: zone, prerequisites, updates, more. */
+/* In an update these are: zone, prerequisites, updates, additional. */
 enum wire_section {
     WIRE_QUESTION,
     WIRE_ANSWER,
@@ -66,7 +64,7 @@ struct wire_reader {
     bool is_reply, is_authoritative, is_cut, is_recursive; /* QR, AA, TC, RA */
     bool is_damaged;
     uint16_t counts[WIRE_SECTIONS];
-    uint16_t left; /* of the section that is read */
+    uint16_t left; /* records left in the current section */
     enum wire_section section;
 };
 
@@ -74,7 +72,7 @@ struct wire_record {
     char name[WIRE_NAME_BYTES];
     enum wire_section section;
     uint16_t type, class;
-    uint32_t ttl_s;    /* of a question 0, as are the following */
+    uint32_t ttl_s;    /* 0 for a question */
     size_t begin, end; /* offsets of the record into the message */
     size_t data, data_bytes;
 };
@@ -85,39 +83,37 @@ bool wire_begin(struct wire_reader *in, const void *bytes, size_t length);
 /* The next question or record; false at the end, or where the message is damaged. */
 bool wire_next(struct wire_reader *in, struct wire_record *out);
 
-/* A name within the data of a record; at moves behind it. false: there is none. */
+/* Read a name in a record's data, and advance *at past it. False if it is malformed. */
 bool wire_name(const struct wire_reader *in, size_t *at, char out[WIRE_NAME_BYTES]);
 
 /* The value as text: an address, or the name of an NS or CNAME. false for any other type, and for a damaged one. */
 bool wire_value(const struct wire_reader *in, const struct wire_record *record,
                 char out[WIRE_NAME_BYTES]);
 
-/* Serial and the life of a negative answer, of an SOA record. */
+/* The serial and the negative-caching TTL of an SOA record. */
 bool wire_soa(const struct wire_reader *in, const struct wire_record *record, uint32_t *serial,
               uint32_t *negative_s);
 
-/* "A" and its number; 0 and NULL for TXT, and for a type that is not in wire_type. */
+/* Convert between "A" and its number; 0 or NULL for TXT and for types not in wire_type. */
 uint16_t wire_type_of(const char *word);
 const char *wire_type_word(uint16_t type);
 
-/* "NXDOMAIN"; "rcode 17" is written into room. */
+/* Such as "NXDOMAIN". An unknown code is written into `room`, as "rcode 17". */
 const char *wire_rcode_word(unsigned rcode, char room[16]);
 
-/* What a message says of one name and type, CNAMEs followed within it. */
+/* A message's answer for one name and type, following the CNAMEs in it. */
 struct wire_answer {
     struct wire_reader header;  /* id, rcode, flags; is_damaged */
-    char name[WIRE_NAME_BYTES]; /* that the values belong to: the end of the chain */
-    uint32_t ttl_s; /* the least on the way; without values that of the denial, 0 unknown */
+    char name[WIRE_NAME_BYTES]; /* the end of the CNAME chain */
+    uint32_t ttl_s;             /* lowest in the chain; without values the negative TTL, or 0 */
     uint32_t value_count;
     uint32_t serial; /* of an SOA in it; 0 none */
 };
 
 /*
- * Read a whole answer.
- *
- * name, type  that were asked for
- * values      appended: "192.0.2.10 192.0.2.11", sorted as texts, each once; what they are compared by
- * Returns     false when it is damaged, no reply, or no memory was left.
+ * Read the answer to a query for name and type. The values are appended sorted and unique, so that
+ * sets compare as text: "192.0.2.10 192.0.2.11". Returns false if the message is damaged or no
+ * reply, or without memory.
  */
 bool wire_answer_read(const void *bytes, size_t length, const char *name, uint16_t type,
                       struct wire_answer *out, struct strbuf *values);

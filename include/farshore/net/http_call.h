@@ -1,11 +1,11 @@
 /*
- * http_call.h - one HTTP(S) request that its thread waits for: for those who change something.
+ * http_call.h - one blocking HTTP(S) request, for callers that change something.
  *
- * Certificates are verified unless the request turns that off, no redirect is followed, and a proxy is
- * used only on request. Nothing is ever sent twice: a request without its whole answer may have been
- * made, and only reading settles it.
+ * Certificates are verified unless the request turns that off, no redirect is followed, and a proxy
+ * is used only on request. Nothing is sent twice: a request without a complete response may have
+ * been applied, and only reading back can show that.
  *
- * Thread  any but the loop's; http_start_get() is the same request for the loop.
+ * Thread: any but the loop's; http_start_get() is the same request for the loop.
  */
 #ifndef FARSHORE_NET_HTTP_CALL_H
 #define FARSHORE_NET_HTTP_CALL_H
@@ -33,13 +33,13 @@ struct http_tls {
 struct http_call_request {
     const char *method;                /* "GET", "PATCH" … */
     const char *url;                   /* without user info */
-    const char *pin;                   /* address that is asked in place of the name's; NULL none */
+    const char *pin;                   /* connect here instead of resolving the name; may be NULL */
     const char *ca_file;               /* PEM with the CAs to trust; NULL the system's */
     const struct http_header *headers; /* secrets among them are wiped with the call */
     size_t header_count;
     const char *body; /* NULL none */
     size_t body_bytes;
-    int64_t timeout_ns; /* over everything */
+    int64_t timeout_ns; /* of the whole call */
     size_t most_bytes;  /* of the answer's body; more is HTTP_FAILED */
     /* An https URL is tunnelled through $https_proxy or $HTTPS_PROXY, unless $no_proxy or $NO_PROXY exempts its host. */
     bool uses_proxy;
@@ -57,12 +57,12 @@ struct http_call_answer {
     bool is_too_large; /* the body exceeded most_bytes */
     int status;        /* HTTP; 0 none */
     int64_t elapsed_ns;
-    char reason[HTTP_REASON_BYTES]; /* why it is not answered, in clean words; else "" */
+    char reason[HTTP_REASON_BYTES]; /* clean text if it is not answered; else "" */
     struct strbuf body;             /* as it came */
     struct strbuf headers;          /* "name: value" lines as they came, names in lower case */
 };
 
-/* ST_OK: answer tells what came. ST_INVALID for a URL that is none, ST_NO_MEMORY: nothing was sent. */
+/* ST_OK: see the answer. ST_INVALID (a malformed URL) or ST_NO_MEMORY: nothing was sent. */
 enum fs_status http_call(const struct http_call_request *request, struct http_call_answer *answer,
                          struct err *err);
 void http_call_end(struct http_call_answer *answer);
@@ -79,7 +79,7 @@ enum fs_status http_start_get(struct http_client *client, const struct http_call
                               http_get_done *done, void *context, struct http_call **out,
                               struct err *err);
 
-/* The value of a header of the answer, given in lower case; NULL none. Lives as long as the answer; out receives its length. */
+/* A header's value and length, by its lower-case name; NULL if absent. Points into the answer. */
 const char *http_call_header(const struct http_call_answer *answer, const char *name,
                              size_t *length);
 

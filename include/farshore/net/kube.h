@@ -40,7 +40,7 @@ enum kube_outcome {
 /* Why the outcome is KUBE_NOT_SENT or KUBE_NO_RESPONSE. */
 enum kube_failure {
     KUBE_FAILURE_NONE,
-    KUBE_FAILURE_CREDENTIALS, /* the exec plugin or a file failed; says nothing about the server */
+    KUBE_FAILURE_CREDENTIALS, /* the exec plugin or a file failed, not the server */
     KUBE_FAILURE_UNRESOLVED,
     KUBE_FAILURE_REFUSED,
     KUBE_FAILURE_TLS,

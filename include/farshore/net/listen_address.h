@@ -20,7 +20,7 @@ struct listen_address {
     };
 };
 
-/* 127.0.0.1. Port 0 stands for any free port. */
+/* 127.0.0.1. Port 0 means any free port. */
 struct listen_address listen_address_loopback(uint16_t port);
 
 /*

@@ -31,7 +31,7 @@
 #define NATS_INBOX_BYTES 192
 #define NATS_TEXT_BYTES 256
 #define NATS_TAG_BYTES 32     /* of the caller's data in a request */
-#define NATS_RESULT_BYTES 768 /* of a decoded reply on its way to the loop */
+#define NATS_RESULT_BYTES 768 /* of a decoded reply that is passed to the loop */
 
 struct nats_client;
 struct nats_share;
@@ -46,9 +46,9 @@ struct nats_endpoint {
     struct nats_login_source source; /* zero: `login` is never fetched again */
     const char *inbox_prefix;        /* NULL is _INBOX */
     /*
-     * Not NULL: links with the same key and name use one connection, whichever clients they belong to. The key
-     * stands for the login; the first link's source is in use until the last one is closed. Only for clients
-     * without subscriptions of their own.
+     * If set, links with the same key and name share one connection, even across clients. The key
+     * identifies the login; the first link's source is in use until the last one is closed. Only
+     * for clients without subscriptions of their own.
      */
     const void *share_key;
 };
@@ -133,7 +133,7 @@ struct nats_reply {
     struct bridge_writer *writer; /* takes events for the client's sink; NULL without a loop */
 };
 
-/* What on_reply made of a reply, on the loop; valid during on_result. */
+/* A reply as decoded by on_reply, on the loop; valid during on_result. */
 struct nats_result {
     const struct nats_request *request; /* this reply is not counted in it yet */
     const void *data;                   /* as given to nats_reply_post() */

@@ -1,17 +1,17 @@
 /*
- * nats_conn.h - one NATS connection that is always wanted and never blocks its user.
+ * nats_conn.h - one NATS connection that retries forever and never blocks its user.
  *
- * Another thread makes the connection (retried for ever), subscribes, publishes what is queued
- * and closes; once connected nats.c reconnects by itself. nats.c holds a connection's lock while it
- * dials, so no call of the library may be made on the loop: this header is the only way.
+ * A thread of its own connects, subscribes, publishes what is queued and closes; once connected,
+ * nats.c reconnects by itself. nats.c holds a connection's lock while it dials, so the loop must
+ * never call the library except through this header.
  *
- * A login that is refused (user, password, creds, nkey, TLS, a file that cannot be read) is tried
- * again after 10 s, 20 s, 40 s and then every 60 s, each time with what its source holds then.
+ * A refused login (user, password, creds, nkey, TLS, an unreadable file) is retried after 10 s, 20
+ * s, 40 s and then every 60 s, each time with the current contents of its source.
  *
- * Callbacks  run on foreign threads; the user copies what it needs and bridges it (bridge.h). None
- *            runs any more when nats_conn_close() returns, whatever it returns; none may call it.
- * Secrets    neither reason nor URL ever holds a login.
- * Limits     tls_first (a handshake before INFO) needs nats.c 3.9; else the reason says so.
+ * Callbacks: run on other threads; copy what is needed and use bridge.h. None runs after
+ *            nats_conn_close() returns, whatever its result, and none may call it.
+ * Secrets:   no reason or URL ever holds a login.
+ * Limits:    tls_first (a handshake before INFO) needs nats.c 3.9; else the reason says so.
  */
 #ifndef FARSHORE_NET_NATS_CONN_H
 #define FARSHORE_NET_NATS_CONN_H
@@ -24,12 +24,12 @@
 #include "farshore/core/names.h"
 #include "farshore/net/nats_login.h"
 
-#define NATS_CONNECT_MS 4000    /* one server's time to take us: a WAN of 500 ms, with TLS */
+#define NATS_CONNECT_MS 4000    /* for one server: enough for TLS over a 500 ms WAN */
 #define NATS_SUBJECT_BYTES 1024 /* longest subject that nats_conn_publish() takes, with its NUL */
-#define NATS_BODY_BYTES 512     /* a longer body costs memory of its own */
+#define NATS_BODY_BYTES 512     /* a longer body is allocated separately */
 #define NATS_BODY_MOST_BYTES ((size_t)1 << 20) /* with its NUL; a server may allow less */
 #define NATS_HEADERS_BYTES 128        /* names and values of a message's headers, with their NULs */
-#define NATS_STATUS_NO_RESPONDERS 503 /* nobody listens to the subject of the request */
+#define NATS_STATUS_NO_RESPONDERS 503 /* the request's subject has no subscriber */
 
 struct nats_conn;
 
@@ -41,12 +41,12 @@ struct nats_subscription {
 
 struct nats_message {
     const char *subject;
-    const char *reply; /* where an answer is wanted; NULL nowhere */
+    const char *reply; /* NULL if none */
     const char *data;
     size_t length;
     int64_t mono_ns;     /* when it was handed to us */
-    int status;          /* of a message that the server itself wrote; 0: no such */
-    uint64_t stored_seq; /* of one that a stream gave directly: its sequence there; else 0 */
+    int status;          /* of a server's status message; else 0 */
+    uint64_t stored_seq; /* the stream sequence of a direct get's reply; else 0 */
     void *whole;         /* the library's, for nats_message_headers(); NULL: it has none */
 };
 
@@ -54,7 +54,7 @@ struct nats_header {
     const char *name, *value;
 };
 
-/* A message that leaves. */
+/* A message to publish. */
 struct nats_outgoing {
     const char *subject;
     const char *reply; /* NULL none */
@@ -62,12 +62,11 @@ struct nats_outgoing {
     size_t body_bytes; /* 0: up to its NUL */
     const struct nats_header *headers;
     size_t header_count;
-    /* A message as a stream has it, however long its parts are: headers as nats_message_headers()
-     * gives them, beside those above. NULL: an ordinary one. */
+    /* To copy a stored message of any size: its headers as from nats_message_headers(), in addition
+     * to those above. NULL for an ordinary message. */
     const char *packed;
     size_t packed_bytes;
-    uint64_t
-        order; /* not 0: once a message of the same order was dropped, none behind it is sent */
+    uint64_t order; /* if not 0: after one is dropped, no later message of this order is sent */
 };
 
 struct nats_conn_report {
@@ -76,13 +75,13 @@ struct nats_conn_report {
     const char *server_id; /* when connected */
     uint64_t client_id;    /* of this connection on that server, as CONNZ lists it; 0 unknown */
     const char *reason;    /* why it is not connected; NULL when it is */
-    bool is_refused;       /* by the server or by us: the login, not the way there */
+    bool is_refused;       /* the login was rejected, by the server or by us */
     int64_t max_payload;   /* of the server, in bytes, when connected */
 };
 
 enum nats_fault {
-    NATS_FAULT_SLOW,       /* a subscription's queue was full: count messages lost since */
-    NATS_FAULT_PERMISSION, /* the server refuses a subject; said once a subject by the server */
+    NATS_FAULT_SLOW,       /* a subscription's queue was full; count is the messages lost */
+    NATS_FAULT_PERMISSION, /* a subject is denied; the server reports each once */
     NATS_FAULT_OTHER,
 };
 
@@ -92,7 +91,7 @@ struct nats_conn_handler {
     /* subscription: index in the options. The message is valid during the call. */
     void (*on_message)(void *context, size_t subscription, const struct nats_message *message);
     void (*on_trouble)(void *context, enum nats_fault kind, const char *text, int64_t count);
-    /* The message with this reply subject left, or was taken and never will. NULL: who cares. */
+    /* The message with this reply subject was sent, or was dropped from the queue. May be NULL. */
     void (*on_sent)(void *context, const char *reply);
     void (*on_unsent)(void *context, const char *reply);
 };
@@ -101,8 +100,9 @@ struct nats_conn_options {
     const char *name; /* shown by the server's CONNZ */
     const char *const *urls;
     size_t url_count;
-    struct nats_login login;         /* for the first attempt */
-    struct nats_login_source source; /* after a refused login; fetch NULL: `login` for ever */
+    struct nats_login login; /* for the first attempt */
+    /* used after a refused login; fetch NULL: `login` never changes */
+    struct nats_login_source source;
     const struct nats_subscription *subscriptions;
     size_t subscription_count;
     struct nats_conn_handler handler;
@@ -126,21 +126,19 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
 enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message);
 
 /*
- * A message's headers, "name\0value\0" each; blanks around a value are not part of it.
- *
- * Returns  how many bytes they take: more than room_bytes when room does not hold them all, and then
- *          what is in it is of no use; SIZE_MAX when they are damaged, or without memory.
- * Thread   during on_message().
+ * Write a message's headers as "name\0value\0" each, with the values trimmed. Call it during
+ * on_message(). Returns their size, or SIZE_MAX if they are damaged or without memory. If the size
+ * exceeds room_bytes, the contents of `room` are unusable.
  */
 size_t nats_message_headers(const struct nats_message *message, char *room, size_t room_bytes);
 
-/* Ask for the end without waiting, so that several connections close at the same time. */
+/* Begin to close without waiting, so that several connections close in parallel. */
 void nats_conn_stop(struct nats_conn *conn);
 
 /*
- * Stop and wait at most wait_ms for the end. A thread that is inside a blocking connect then is
- * left behind: it ends and frees itself. A running callback is waited for. NULL is fine.
- * Returns  ST_OK; ST_TIMEOUT when it was left behind: its login source is still in use.
+ * Stop, and wait at most wait_ms, plus for any running callback. Accepts NULL.
+ * Returns ST_OK, or ST_TIMEOUT if the thread is in a blocking connect: it is abandoned and frees
+ * itself, and its login source is still in use.
  */
 enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms);
 

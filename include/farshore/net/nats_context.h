@@ -1,8 +1,8 @@
 /*
- * nats_context.h - the contexts of the nats CLI: who connects where, in a JSON file.
+ * nats_context.h - the contexts of the nats CLI: URLs and credentials in a JSON file.
  *
- * Source  jsm.go 0.5, natscontext: $XDG_CONFIG_HOME or ~/.config, then nats/context/NAME.json and
- *         nats/context.txt. docs/CONFIG.md "Contexts" lists the fields.
+ * See:   jsm.go 0.5, natscontext: $XDG_CONFIG_HOME or ~/.config, then nats/context/NAME.json and
+ *        nats/context.txt. docs/CONFIG.md "Contexts" lists the fields.
  */
 #ifndef FARSHORE_NET_NATS_CONTEXT_H
 #define FARSHORE_NET_NATS_CONTEXT_H

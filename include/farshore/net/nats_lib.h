@@ -1,8 +1,8 @@
 /*
- * nats_lib.h - begin and end of the nats.c library in this process.
+ * nats_lib.h - open and close the nats.c library in this process.
  *
- * Source  facts on nats.c 3.4.1: its threads inherit the creator's signal mask, nats_Open() sets
- *         SIGPIPE to SIG_IGN for the process, and after it the process must not fork but to exec.
+ * In nats.c 3.4.1, threads inherit their creator's signal mask, nats_Open() sets SIGPIPE to SIG_IGN
+ * for the process, and afterwards the process may fork only to exec.
  */
 #ifndef FARSHORE_NET_NATS_LIB_H
 #define FARSHORE_NET_NATS_LIB_H
@@ -10,20 +10,16 @@
 #include "farshore/base/err.h"
 
 /*
- * Open the library with all signals blocked for its threads, and have freed message buffers given
- * back to the system (replies of 10,000 streams are megabytes).
- *
- * Returns  ST_OK also when it is open already; ST_UNSUPPORTED when the library does not fit the
- *          header that this was built with; ST_IO.
- * Thread   main thread, before the first nats_conn_open().
+ * Open the library with all signals blocked in its threads, and make malloc return large buffers to
+ * the system (a reply of 10,000 streams has megabytes). Call it on the main thread, before the
+ * first nats_conn_open().
+ * Returns ST_OK, also if already open; ST_UNSUPPORTED if the library does not match the header of
+ * this build; ST_IO.
  */
 enum fs_status nats_lib_open(struct err *err);
 
-/*
- * End the library's threads; waits at most wait_ms. Every connection must be closed before.
- *
- * Returns  ST_OK; ST_TIMEOUT when a thread still lives, which at the end of the process is no harm.
- */
+/* End the library's threads, after all connections are closed; waits at most wait_ms. Returns
+ * ST_OK, or ST_TIMEOUT if a thread still runs, which is harmless at exit. */
 enum fs_status nats_lib_close(int wait_ms, struct err *err);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * nats_login.h - who a NATS connection is, and where that comes from.
+ * nats_login.h - the credentials of a NATS connection, and their source.
  */
 #ifndef FARSHORE_NET_NATS_LOGIN_H
 #define FARSHORE_NET_NATS_LOGIN_H
@@ -11,7 +11,7 @@
 
 #define NATS_USER_KEY_BYTES 64 /* a public nkey of 56 characters and its NUL, rounded up */
 
-/* Who we are and how we know them. Absent members are NULL. */
+/* Credentials and TLS settings. Absent members are NULL. */
 struct nats_login {
     const char *user;
     const char *password;
@@ -41,13 +41,12 @@ enum fs_status nats_login_check_keys(const struct nats_login *login, int64_t now
 /* The same for CA, certificate and key. ST_UNSUPPORTED: the linked nats.c lacks tls_first. */
 enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_s, struct err *err);
 
-/*
- * Where a login comes from, so that a changed secret is picked up without a restart. Both run on
- * the connection's thread, may block, and are never called inside each other.
- */
+/* Where a login comes from, so that a changed secret is picked up without a restart. Both callbacks
+ * run on the connection's thread, may block, and are never nested. */
 struct nats_login_source {
-    void *context; /* outlives the connection, also one that was left behind */
-    /* Fill *out anew; its texts are borrowed until forget(). On failure err says why. */
+    void *context; /* outlives the connection, even an abandoned one */
+    /* Fill *out with the current login; its strings are borrowed until forget(). Sets err on
+     * failure. */
     enum fs_status (*fetch)(void *context, struct nats_login *out, struct err *err);
     void (*forget)(void *context); /* *out was copied: wipe what it points to */
 };

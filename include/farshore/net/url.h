@@ -1,5 +1,5 @@
 /*
- * url.h - what of a URL others may see.
+ * url.h - check URLs, and remove their secrets for display.
  */
 #ifndef FARSHORE_NET_URL_H
 #define FARSHORE_NET_URL_H

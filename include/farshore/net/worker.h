@@ -1,5 +1,5 @@
 /*
- * worker.h - threads for what blocks: names, connects, files on slow disks.
+ * worker.h - threads for blocking work: name lookups, connects, files on slow disks.
  */
 #ifndef FARSHORE_NET_WORKER_H
 #define FARSHORE_NET_WORKER_H
@@ -24,13 +24,11 @@ struct worker_job {
 enum fs_status worker_start(struct worker **out, struct bridge *bridge,
                             const struct worker_job *job, struct err *err);
 
-/* Wait for the job's end and give its memory back. After done was called it does not wait. */
+/* Wait for the job to end, and free it. After done was called, this does not block. */
 void worker_join(struct worker *worker);
 
-/*
- * The same, for at most wait_ms. ST_TIMEOUT: it is left behind; its context and the bridge are still
- * in use until the process ends. NULL is ST_OK.
- */
+/* The same, for at most wait_ms; accepts NULL. ST_TIMEOUT: the thread is abandoned, and its context
+ * and the bridge stay in use until the process exits. */
 enum fs_status worker_leave(struct worker *worker, int wait_ms);
 
 #endif

@@ -246,7 +246,7 @@ void decode_reply(const char *text, size_t length, const struct decode_context *
 
 /*
  * True if an operator published this for a dead server, so that a fence is accepted
- * (core/plan/plan_steps.c). It is no sign of life. A real server always includes its JetStream
+ * (core/plan/plan_fence.c). It is no sign of life. A real server always includes its JetStream
  * statistics.
  */
 static bool is_announced(struct json_span push)

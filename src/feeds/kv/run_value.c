@@ -27,7 +27,7 @@ static void put_run_event(void *context, const struct event *event)
         copy.u.run.text = print_ctx->end->text;
         copy.u.run.age_ns = 0;
     }
-    print_ctx->parts.put_run_event(print_ctx->parts.context, &copy);
+    print_ctx->parts.put(print_ctx->parts.context, &copy);
 }
 
 void run_value_print(const struct model *model, const char *host, const struct evt_run *end,

@@ -1,10 +1,10 @@
 /*
- * write_decode.c - what came back for a write probe.
+ * write_decode.c - decode the reply to a write probe.
  *
- * Why:   the answer names the stream that takes writes, or says why none does.
- * How:   a stream acknowledges in JSON; "wrong last sequence" is what was asked for. A subject that
- *        nobody owns comes back as a status of the server itself.
- * Rules: an acknowledgement without an error means that a message was stored.
+ * "Wrong last sequence" is the expected reply, and names the stream that accepts writes. A subject
+ * without a stream yields a status message. An ack without an error means that the probe was
+ * stored.
+ *
  * See:   nats-server server/errors.json 10071 and 10164; tests/fuzz/corpus/feeds_write
  */
 #include "write_decode.h"
@@ -17,7 +17,7 @@
 #include "farshore/net/nats_conn.h"
 
 #define WRONG_LAST_SEQUENCE 10071
-#define WRONG_LAST_SEQUENCE_BUSY 10164 /* the same while another message is on its way (2.12) */
+#define WRONG_LAST_SEQUENCE_BUSY 10164 /* the same, with another message in flight (2.12) */
 
 struct decoded_answer {
     struct write_answer answer;

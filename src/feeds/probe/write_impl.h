@@ -18,7 +18,7 @@
 
 #define WRITE_RTTS 8
 #define WRITE_NAME_BYTES 256
-#define WRITE_STOPPED 64 /* subjects that are never probed again; then nothing is */
+#define WRITE_STOPPED 64 /* subjects never probed again; when full, all probing stops */
 
 /* The tag of a request: a probe, or a request about an account. */
 struct write_request {
@@ -40,11 +40,11 @@ struct write_state {
     int64_t denied_until_ns;
     unsigned sent;    /* probes so far, counted up to 2 */
     bool is_proven;   /* a stream answered it: the login is of its account */
-    bool is_reported; /* that it is not proven */
+    bool is_reported; /* the lack of proof was reported */
 };
 
 enum write_account {
-    WRITE_ACCOUNT_PENDING, /* not connected yet, or USER.INFO is on its way */
+    WRITE_ACCOUNT_PENDING, /* not connected yet, or USER.INFO is in flight */
     WRITE_ACCOUNT_KNOWN,
     WRITE_ACCOUNT_UNKNOWN, /* USER.INFO is denied or unanswered */
 };
@@ -61,10 +61,10 @@ struct write_conn {
     int64_t up_ns, retried_ns;
     uint64_t first_id; /* earlier probes were sent before account_key was established */
     bool is_up;
-    bool is_deaf;     /* it may not listen to its inbox */
-    bool was_refused; /* its login, the last time */
-    bool has_unsent;  /* since the last probe that left; it was said */
-    uint64_t note;    /* hash of the last one said: none is said twice in a row */
+    bool is_deaf;     /* it may not subscribe to its inbox */
+    bool was_refused; /* its last login was refused */
+    bool has_unsent;  /* an unsent probe was reported, and none was sent since */
+    uint64_t note;    /* hash of the last note, to suppress a repeat */
     int64_t rtts[WRITE_RTTS];
     unsigned rtt_count;
     struct write_state states[WRITE_PROBE_SUBJECTS];
@@ -76,7 +76,7 @@ struct write_probe {
     int64_t interval_ns;
     struct nats_client *client;
     ev_timer ticker, account_timer;
-    unsigned step, steps; /* a tick asks the slots of one step */
+    unsigned step, steps; /* each tick probes the slots of one step */
     bool is_stopped;
     void (*want_view)(void *context);
     void *context;
@@ -135,13 +135,11 @@ void write_on_error(void *context, struct nats_link *link, const struct nats_err
 /* Report a result with the connection's region and account; rtt_ns -1 none, texts NULL none. */
 void write_emit(const struct write_conn *conn, int slot, struct evt_write found);
 
-/*
- * Is the connection's login known to be of the subject's account? Else the finding says nothing,
- * and that is noted once.
- */
+/* Is the login known to be in the subject's account? If not, the finding is unreliable, which is
+ * noted once. */
 bool write_is_proven(struct write_conn *conn, int slot, const char *finding);
 
-/* Say it, unless it was the last that this connection said. */
+/* Emit a note, unless it repeats this connection's last one. */
 void write_note(struct write_conn *conn, enum severity severity, const char *text);
 
 #endif

@@ -1,10 +1,10 @@
 /*
  * write_probe.c - open and close write probes, their connections and subjects.
  *
- * Why:   who takes writes is asked of the streams themselves, past every monitoring.
- * How:   a slot a subject, a connection a region and login; write_request.c sends, write_reply.c hears.
- * Rules: loop thread only. A slot that gets another subject forgets what it knew on every
- *        connection.
+ * Each subject has a slot, and each region and login a connection. write_request.c sends the
+ * probes, and write_reply.c evaluates the replies. Reusing a slot resets its state on every
+ * connection.
+ *
  * See:   include/farshore/feeds/write_probe.h
  */
 #include "farshore/feeds/write_probe.h"
@@ -21,7 +21,7 @@
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
 #define INBOX_MSGS 1024
 #define INBOX_BYTES (1 << 20)
-#define STEP_SLOTS 16 /* asked at once: a connection queues 32 */
+#define STEP_SLOTS 16 /* probed at once; a connection queues 32 */
 #define HISTORY 4096  /* requests remembered: replies may be minutes late */
 
 /* ---- subjects ---- */
@@ -103,7 +103,7 @@ void write_probe_set(struct write_probe *probe, const struct write_probe_subject
     }
 }
 
-/* ---- open ---- */
+/* ---- open and close ---- */
 
 static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 {
@@ -194,8 +194,6 @@ enum fs_status write_probe_connect_view(struct write_probe *probe,
 {
     return open_conn(probe, region, 0, 0, err);
 }
-
-/* ---- close ---- */
 
 void write_probe_stop(struct write_probe *probe)
 {

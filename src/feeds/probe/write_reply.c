@@ -1,9 +1,9 @@
 /*
- * write_reply.c - from an answer to an event that says who takes writes.
+ * write_reply.c - turn the replies to write probes into events.
  *
- * Why:   answers and complaints come on nats.c's threads, in any order and minutes late.
- * How:   a reply is decoded there, and judged on the loop.
- * Rules: a reply that a later probe's reply overtook is ignored, since it would say what was so before.
+ * How:   replies and errors arrive on nats.c's threads, in any order and up to minutes late. A
+ *        reply is decoded there, and evaluated on the loop.
+ * Rules: a reply that a later probe's reply has overtaken is outdated, and ignored.
  * See:   src/feeds/probe/write_decode.c
  */
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #define SOURCE_BYTES (WRITE_NAME_BYTES + 48)
 #define LINE_BYTES 512
 
-/* ---- things to say ---- */
+/* ---- events and notes ---- */
 
 void write_emit(const struct write_conn *conn, int slot, struct evt_write found)
 {
@@ -83,7 +83,7 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
 
 /* ---- the link ---- */
 
-/* A connection that is lost is its region's affair, which others tell; a refused login is not. */
+/* The NATS feed reports a lost connection, so only a refused login is reported here. */
 void write_on_state(void *context, struct nats_link *link, const struct nats_link_status *status)
 {
     struct write_conn *conn = link->context;
@@ -163,7 +163,7 @@ void write_on_error(void *context, struct nats_link *link, const struct nats_err
 
 /* ---- replies ---- */
 
-/* It must never happen; what makes it happen once would do so each second. */
+/* A probe must never be stored. If one was, the same would happen every second. */
 static void stop_subject(struct write_conn *conn, int slot, const char *stream)
 {
     struct write_probe *probe = conn->probe;

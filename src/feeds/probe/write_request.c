@@ -1,11 +1,11 @@
 /*
- * write_request.c - sends write probes and ends the wait for their answers.
+ * write_request.c - send write probes, and time them out.
  *
- * Why:   a stream that takes no writes is mostly silent; so each probe has a window that closes.
- * How:   a tick an interval asks each subject through each connection; many subjects are spread
- *        over the interval, as a connection's queue is short.
- * Rules: nothing is sent while a probe of the same subject and connection is open. A window that
- *        ends late by our own fault says nothing, nor one of a probe that never left.
+ * Why:   a stream that accepts no writes is usually silent, so each probe has a window.
+ * How:   each subject is probed once an interval through each connection. Many subjects are spread
+ *        over the interval, because a connection's queue is short.
+ * Rules: a subject has at most one open probe on a connection. A timeout does not count if this
+ *        process stalled, or if the probe was never sent.
  * See:   include/farshore/feeds/write_probe.h
  */
 #include <string.h>
@@ -18,12 +18,10 @@
 
 #define WINDOW_LEAST_NS (750 * NS_PER_MS)
 #define WINDOW_MOST_NS (2 * NS_PER_S)
-#define STOOD_STILL_NS NS_PER_S /* a timer so late: this process did not run */
+#define STALL_NS NS_PER_S /* a timer this late means that this process stalled */
 
-/*
- * No stream ever has it as its last sequence: at one message a nanosecond it takes 31 years. A
- * smaller number is one that a stream may pass, and then the probe is stored.
- */
+/* No stream ever reaches this sequence: at one message a nanosecond it takes 31 years. If a
+ * stream's last sequence did match, the probe would be stored. */
 #define LAST_SEQUENCE "999999999999999999"
 
 uint64_t write_hash(const char *account_key, const char *subject)
@@ -54,7 +52,7 @@ static int64_t window_of(const struct write_conn *conn)
     return 2 * worst_ns < WINDOW_LEAST_NS ? WINDOW_LEAST_NS : 2 * worst_ns;
 }
 
-/* A probe did not leave: no sample. Reported once while the connection seems to be up. */
+/* An unsent probe gives no sample. Reported once while the connection seems to be up. */
 static void note_unsent(struct write_conn *conn)
 {
     if (conn->is_up && !conn->has_unsent) {
@@ -79,7 +77,7 @@ static void send_probe(struct write_conn *conn, int slot)
         conn->states[slot].open_id = probe->last_id = id;
         conn->states[slot].sent += conn->states[slot].sent < 2 ? 1 : 0;
     } else {
-        note_unsent(conn); /* silence would say nothing */
+        note_unsent(conn);
     }
 }
 
@@ -134,7 +132,7 @@ void write_close_window(void *context, const struct nats_request *request)
         return; /* it was denied, or its subject is not probed any more */
     }
     conn->states[tag.slot].open_id = 0;
-    if (clock_mono_ns() - (request->sent_ns + request->timeout_ns) > STOOD_STILL_NS) {
+    if (clock_mono_ns() - (request->sent_ns + request->timeout_ns) > STALL_NS) {
         return;
     }
     if (request->state != NATS_REQUEST_SENT) {

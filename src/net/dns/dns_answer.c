@@ -1,8 +1,8 @@
 /*
- * dns_answer.c - from a message to what it says of one name: the end of its CNAMEs, the set there, how long it holds.
+ * dns_answer.c - extract one name's answer from a message: its CNAME chain, values and TTL.
  *
- * How:   a message has few records, in no promised order: the chain is followed by looking through all of them for
- *        each link, and no more links than there are records.
+ * A message has few records, in no guaranteed order, so each link of the chain scans all of them.
+ *
  * See:   include/farshore/net/dns_wire.h; tests/unit/net/dns/test_dns_wire.c
  */
 #include <string.h>
@@ -12,8 +12,8 @@
 #define CLASS_IN 1
 #define CHAIN_MOST 16
 
-/* The CNAME of out->name, if the answer has one: out goes one link on. */
-static bool follow(struct wire_answer *out)
+/* Advance out->name to the target of its CNAME, if the answer has one. */
+static bool follow_cname(struct wire_answer *out)
 {
     struct wire_reader in = out->header;
     struct wire_record record;
@@ -30,8 +30,8 @@ static bool follow(struct wire_answer *out)
     return false;
 }
 
-/* Into its place among those that stand there from begin on, unless it is one of them. */
-static bool insert(struct strbuf *values, size_t begin, const char *value)
+/* Insert a value into the sorted set that starts at `begin`. False for a duplicate. */
+static bool insert_value(struct strbuf *values, size_t begin, const char *value)
 {
     size_t length = strlen(value);
     size_t at = begin;
@@ -85,7 +85,7 @@ static void take_set(struct wire_answer *out, uint16_t type, struct strbuf *valu
         }
         if (record.section == WIRE_ANSWER && record.type == type &&
             strcmp(record.name, out->name) == 0 && wire_value(in, &record, value)) {
-            out->value_count += insert(values, begin, value) ? 1 : 0;
+            out->value_count += insert_value(values, begin, value) ? 1 : 0;
             out->ttl_s = record.ttl_s < out->ttl_s ? record.ttl_s : out->ttl_s;
         }
     }
@@ -103,7 +103,7 @@ bool wire_answer_read(const void *bytes, size_t length, const char *name, uint16
         return false;
     }
     memcpy(out->name, name, strlen(name) + 1);
-    for (int i = 0; type != WIRE_CNAME && i < CHAIN_MOST && follow(out); i++) {
+    for (int i = 0; type != WIRE_CNAME && i < CHAIN_MOST && follow_cname(out); i++) {
     }
     take_set(out, type, values);
     return !out->header.is_damaged && !values->has_failed;

@@ -1,9 +1,10 @@
 /*
  * dns_wire.c - walk a DNS message.
  *
- * Rules: pure; every offset is held against the length, and a compressed name may only point back, so that no
- *        message makes it read beyond its end, or for ever.
- * See:   include/farshore/net/dns_wire.h; tests/unit/net/dns/test_dns_wire.c, tests/fuzz/fuzz_net_dns_wire.c
+ * Rules: every offset is checked against the length, and a compressed name may only point back, so
+ *        no message can cause an overread or an endless loop.
+ * See:   include/farshore/net/dns_wire.h; tests/unit/net/dns/test_dns_wire.c,
+ *        tests/fuzz/fuzz_net_dns_wire.c
  */
 #include "farshore/net/dns_wire.h"
 
@@ -17,7 +18,7 @@
 #define POINTER 0xc0
 #define RECORD_BYTES 10 /* type, class, TTL, length */
 #define QUESTION_BYTES 4
-#define SOA_BYTES 20 /* behind its two names */
+#define SOA_BYTES 20 /* after its two names */
 
 static uint16_t u16(const uint8_t *at)
 {
@@ -77,7 +78,7 @@ static size_t put_label(char *out, const uint8_t *label, size_t length)
 bool wire_name(const struct wire_reader *in, size_t *at, char out[WIRE_NAME_BYTES])
 {
     size_t here = *at;
-    size_t before = here; /* a pointer leads to before this */
+    size_t before = here; /* a pointer's target must be below this */
     size_t taken = 0;     /* bytes of the name on the wire */
     size_t used = 0;
     bool has_jumped = false;
@@ -116,7 +117,7 @@ bool wire_name(const struct wire_reader *in, size_t *at, char out[WIRE_NAME_BYTE
 
 /* ---- records ---- */
 
-static bool damage(struct wire_reader *in)
+static bool mark_damaged(struct wire_reader *in)
 {
     in->is_damaged = true;
     return false;
@@ -138,7 +139,7 @@ bool wire_next(struct wire_reader *in, struct wire_record *out)
     bool is_question = in->section == WIRE_QUESTION;
     size_t fixed = is_question ? QUESTION_BYTES : RECORD_BYTES;
     if (!wire_name(in, &at, out->name) || in->length - at < fixed) {
-        return damage(in);
+        return mark_damaged(in);
     }
     const uint8_t *head = in->bytes + at;
     out->type = u16(head);
@@ -149,7 +150,7 @@ bool wire_next(struct wire_reader *in, struct wire_record *out)
     out->data_bytes = is_question ? 0 : u16(head + 8);
     out->end = out->data + out->data_bytes;
     if (out->end > in->length) {
-        return damage(in);
+        return mark_damaged(in);
     }
     in->at = out->end;
     return true;
@@ -184,7 +185,7 @@ bool wire_soa(const struct wire_reader *in, const struct wire_record *record, ui
     return true;
 }
 
-/* ---- words ---- */
+/* ---- names of types and codes ---- */
 
 static const struct {
     uint16_t type;

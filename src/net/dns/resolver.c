@@ -1,12 +1,11 @@
 /*
- * resolver.c - c-ares on libev: one channel a server.
+ * resolver.c - c-ares on libev, with one channel for each server.
  *
- * Why:   a channel with several servers goes on to the next one when the first refuses, and hides who said what.
- * How:   c-ares says which sockets to watch (sock_state_cb) and how long to wait (ares_timeout(), asked anew after
- *        each call into it). What came is handed on as bytes.
- * Rules: NOCHECKRESP, else SERVFAIL and REFUSED are eaten. No socket stays open between questions: whoever wants to
- *        answer in another's place has to guess a new port each time. Newer versions cache answers by themselves,
- *        which would fake how a change spreads: off.
+ * Why:   a channel with several servers tries the next after a refusal, and hides which answered.
+ * How:   c-ares names the sockets to watch (sock_state_cb) and the timeout (ares_timeout()).
+ * Rules: without NOCHECKRESP, c-ares swallows SERVFAIL and REFUSED. No socket stays open between
+ *        queries, so a spoofer has to guess a new port each time. The query cache of newer versions
+ *        is off, because it would hide how a change propagates.
  * See:   include/farshore/net/resolver.h; tests/unit/net/dns/test_resolver.c
  */
 #include "farshore/net/resolver.h"
@@ -28,7 +27,7 @@
 #include "farshore/base/number.h"
 
 #define TRIES 2
-#define EDNS_BYTES 1232 /* what no path cuts into pieces */
+#define EDNS_BYTES 1232 /* avoids IP fragmentation */
 #define CLASS_IN 1
 #define DNS_PORT 53
 
@@ -47,14 +46,14 @@ struct resolver {
     bool is_open, is_in_done;
 };
 
-struct question {
+struct query {
     struct resolver *resolver;
     resolver_done *done;
     void *context;
     int64_t mono_begin_ns;
 };
 
-/* ---- what c-ares wants of the loop ---- */
+/* ---- c-ares on the loop ---- */
 
 /* After each call into c-ares. */
 static void set_timer(struct resolver *resolver)
@@ -115,7 +114,7 @@ static void watch_socket(void *context, ares_socket_t fd, int is_readable, int i
     if (watch == NULL) {
         watch = calloc(1, sizeof(*watch));
         if (watch == NULL) {
-            return; /* its question ends by its time */
+            return; /* its query times out */
         }
         watch->resolver = resolver;
         watch->io.data = watch;
@@ -126,7 +125,7 @@ static void watch_socket(void *context, ares_socket_t fd, int is_readable, int i
     ev_io_start(resolver->loop, &watch->io);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 static enum resolver_outcome outcome_of(int status)
 {
@@ -137,41 +136,41 @@ static enum resolver_outcome outcome_of(int status)
 
 static void on_answer(void *context, int status, int timeouts, unsigned char *bytes, int length)
 {
-    struct question *question = context;
-    struct resolver *resolver = question->resolver;
+    struct query *query = context;
+    struct resolver *resolver = query->resolver;
     bool has_bytes = bytes != NULL && length > 0;
     struct resolver_answer answer = {
         .outcome = has_bytes ? RESOLVER_ANSWERED : outcome_of(status),
         .bytes = bytes,
         .length = has_bytes ? (size_t)length : 0,
-        .rtt_ns = clock_mono_ns() - question->mono_begin_ns,
+        .rtt_ns = clock_mono_ns() - query->mono_begin_ns,
     };
     (void)timeouts;
     if (status != ARES_EDESTRUCTION) {
         bool was_in_done = resolver->is_in_done;
         resolver->is_in_done = true;
-        question->done(question->context, &answer);
+        query->done(query->context, &answer);
         resolver->is_in_done = was_in_done;
     }
-    free(question);
+    free(query);
 }
 
 void resolver_ask(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
                   void *context)
 {
-    struct question *question = calloc(1, sizeof(*question));
-    if (question == NULL) {
+    struct query *query = calloc(1, sizeof(*query));
+    if (query == NULL) {
         done(context, &(struct resolver_answer){.outcome = RESOLVER_FAILED});
         return;
     }
-    *question = (struct question){resolver, done, context, clock_mono_ns()};
-    ares_query(resolver->channel, name, CLASS_IN, type, on_answer, question);
+    *query = (struct query){resolver, done, context, clock_mono_ns()};
+    ares_query(resolver->channel, name, CLASS_IN, type, on_answer, query);
     set_timer(resolver);
 }
 
 /* ---- addresses ---- */
 
-/* "192.0.2.53:5300" in its parts; false: no address. */
+/* Parse an address such as "192.0.2.53:5300"; false if it is malformed. */
 static bool read_address(const char *text, struct sockaddr_storage *out, socklen_t *length)
 {
     char host[INET6_ADDRSTRLEN] = "";
@@ -217,7 +216,7 @@ bool resolver_has_route(const char *address)
     return has_route;
 }
 
-/* ---- a resolver's life ---- */
+/* ---- open and close ---- */
 
 static bool set_server(struct resolver *resolver, const char *address)
 {

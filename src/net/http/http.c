@@ -1,12 +1,10 @@
 /*
- * http.c - libcurl's multi interface on libev: sockets and one timer, no thread of ours.
+ * http.c - libcurl's multi interface on libev, so that requests never block the loop.
  *
- * Why:   probes, and later the APIs of DNS providers, must not hold up the loop that draws.
- * How:   libcurl says which sockets to watch and when to call it (SOCKETFUNCTION, TIMERFUNCTION);
- *        each event goes into curl_multi_socket_action(); then what ended is taken out and its
- *        `done` called, outside of libcurl.
- * Rules: libcurl's threads get our signal mask, and signals belong to the loop thread: every
- *        call into the multi is made with them blocked.
+ * How:   libcurl names the sockets and the timeout (SOCKETFUNCTION, TIMERFUNCTION). Each event goes
+ *        to curl_multi_socket_action(); then the finished calls' `done` runs, outside of libcurl.
+ * Rules: libcurl's threads inherit our signal mask, and signals belong to the loop thread, so every
+ *        call into the multi handle blocks them.
  * See:   http_transfer.c, http_outcome.c; tests/unit/net/http/test_http.c, test_http_tls.c
  */
 #include "farshore/net/http.h"
@@ -57,43 +55,41 @@ struct http_call {
     struct http_call_answer get_answer;
 };
 
-/* ---- into libcurl, with signals blocked --------------------------------------------------------
- */
+/* ---- calls into libcurl, with signals blocked ---- */
 
-static void leave(const sigset_t *before)
+static void restore_signals(const sigset_t *before)
 {
     pthread_sigmask(SIG_SETMASK, before, NULL);
 }
 
 static void take_ended(struct http_client *client);
 
-static void act(struct http_client *client, curl_socket_t fd, int what)
+static void run_socket_action(struct http_client *client, curl_socket_t fd, int what)
 {
     sigset_t before;
     int running = 0;
     thread_block_signals(&before);
     (void)curl_multi_socket_action(client->multi, fd, what, &running);
-    leave(&before);
+    restore_signals(&before);
     take_ended(client);
 }
 
-/* ---- what libcurl wants of the loop ------------------------------------------------------------
- */
+/* ---- libcurl on the loop ---- */
 
 static void on_socket(struct ev_loop *loop, ev_io *io, int events)
 {
     const struct watch *watch = io->data;
     (void)loop;
-    act(watch->client, io->fd,
-        ((events & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
-            ((events & EV_WRITE) != 0 ? CURL_CSELECT_OUT : 0));
+    run_socket_action(watch->client, io->fd,
+                      ((events & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
+                          ((events & EV_WRITE) != 0 ? CURL_CSELECT_OUT : 0));
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
     (void)loop;
     (void)events;
-    act(timer->data, CURL_SOCKET_TIMEOUT, 0);
+    run_socket_action(timer->data, CURL_SOCKET_TIMEOUT, 0);
 }
 
 static int set_timer(CURLM *multi, long timeout_ms, void *context)
@@ -151,8 +147,7 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *context, voi
     return 0;
 }
 
-/* ---- what comes in -----------------------------------------------------------------------------
- */
+/* ---- responses ---- */
 
 static size_t take_header(char *bytes, size_t size, size_t count, void *context)
 {
@@ -162,7 +157,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
     return call->header_bytes > HTTP_HEADERS_READ_BYTES ? 0 : size * count;
 }
 
-static bool make_room(struct http_call *call, size_t wanted)
+static bool reserve_body(struct http_call *call, size_t wanted)
 {
     size_t capacity = call->body_capacity > 0 ? call->body_capacity : BODY_FIRST_BYTES;
     while (capacity < wanted) {
@@ -180,24 +175,23 @@ static bool make_room(struct http_call *call, size_t wanted)
 static size_t take_body(char *bytes, size_t size, size_t count, void *context)
 {
     struct http_call *call = context;
-    size_t come = size * count;
+    size_t received = size * count;
     size_t kept = HTTP_BODY_KEPT_BYTES - call->body_bytes;
-    kept = kept < come ? kept : come;
+    kept = kept < received ? kept : received;
     if (kept > 0) {
-        if (!make_room(call, call->body_bytes + kept)) {
+        if (!reserve_body(call, call->body_bytes + kept)) {
             return 0;
         }
         memcpy(call->body + call->body_bytes, bytes, kept);
         call->body_bytes += kept;
     }
-    call->body_dropped_bytes += come - kept;
+    call->body_dropped_bytes += received - kept;
     bool is_cut = call->body_bytes + call->body_dropped_bytes > HTTP_BODY_READ_BYTES;
     call->transfer.is_body_cut = is_cut;
-    return is_cut ? 0 : come;
+    return is_cut ? 0 : received;
 }
 
-/* ---- a call's life -----------------------------------------------------------------------------
- */
+/* ---- calls ---- */
 
 static void free_call(struct http_call *call)
 {
@@ -208,14 +202,14 @@ static void free_call(struct http_call *call)
     free(call);
 }
 
-/* Out of the multi and of the list, so that nothing calls it any more. */
+/* Remove a call from the multi handle and the list, so that no callback follows. */
 static void detach(struct http_call *call)
 {
     struct http_client *client = call->client;
     sigset_t before;
     thread_block_signals(&before);
     (void)curl_multi_remove_handle(client->multi, call->transfer.easy);
-    leave(&before);
+    restore_signals(&before);
     *(call->before != NULL ? &call->before->next : &client->calls) = call->next;
     if (call->next != NULL) {
         call->next->before = call->before;
@@ -281,7 +275,7 @@ static bool attach(struct http_call *call)
     sigset_t before;
     thread_block_signals(&before);
     CURLMcode code = curl_multi_add_handle(client->multi, call->transfer.easy);
-    leave(&before);
+    restore_signals(&before);
     if (code != CURLM_OK) {
         return false;
     }
@@ -362,8 +356,7 @@ size_t http_calls(const struct http_client *client)
     return client->call_count;
 }
 
-/* ---- the client --------------------------------------------------------------------------------
- */
+/* ---- the client ---- */
 
 static bool set_up_multi(struct http_client *client)
 {
@@ -410,7 +403,7 @@ void http_close(struct http_client *client)
     sigset_t before;
     thread_block_signals(&before);
     (void)curl_multi_cleanup(client->multi);
-    leave(&before);
+    restore_signals(&before);
     ev_timer_stop(client->loop, &client->timer);
     while (client->watches != NULL) {
         drop_watch(client, client->watches);

@@ -1,10 +1,9 @@
 /*
- * http_call.c - one HTTP(S) request that its thread waits for.
+ * http_call.c - one blocking HTTP(S) request.
  *
- * How:   a multi handle of its own, so that a wish to stop is seen within LOOK_MS, whatever the peer
- *        does.
- * Rules: libcurl repeats a request by itself on a kept connection that turns out dead, and when
- *        "Expect: 100-continue" is refused: each call has a fresh connection, and expects nothing.
+ * How:   it has its own multi handle, so that a stop is noticed within POLL_MS.
+ * Rules: libcurl repeats a request when a reused connection is dead, or "Expect: 100-continue" is
+ *        refused. So each call has a fresh connection and no Expect header.
  * See:   http_exchange.c; tests/unit/net/http/test_http_call.c
  */
 #include "farshore/net/http_call.h"
@@ -14,9 +13,9 @@
 #include "farshore/base/thread.h"
 #include "http_exchange.h"
 
-#define LOOK_MS 50
+#define POLL_MS 50
 
-static void work(struct http_exchange *exchange, CURLM *multi)
+static void run_exchange(struct http_exchange *exchange, CURLM *multi)
 {
     CURLcode code = CURLE_OUT_OF_MEMORY;
     int running = 1;
@@ -25,7 +24,7 @@ static void work(struct http_exchange *exchange, CURLM *multi)
     while (state == CURLM_OK && running > 0 && exchange->fault == NULL) {
         state = curl_multi_perform(multi, &running);
         if (state == CURLM_OK && running > 0) {
-            state = curl_multi_poll(multi, NULL, 0, LOOK_MS, NULL);
+            state = curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
         }
         if (running > 0 && http_exchange_is_stopped(exchange)) {
             exchange->fault = "stopped";
@@ -39,8 +38,8 @@ static void work(struct http_exchange *exchange, CURLM *multi)
     (void)curl_multi_remove_handle(multi, exchange->transfer->easy);
 }
 
-static enum fs_status call(const struct http_call_request *request, struct http_call_answer *answer,
-                           struct err *err)
+static enum fs_status perform_call(const struct http_call_request *request,
+                                   struct http_call_answer *answer, struct err *err)
 {
     struct http_transfer transfer = {0};
     struct http_exchange exchange = {
@@ -48,7 +47,7 @@ static enum fs_status call(const struct http_call_request *request, struct http_
     enum fs_status status = http_exchange_begin(&exchange, request, err);
     CURLM *multi = status == ST_OK ? curl_multi_init() : NULL;
     if (multi != NULL) {
-        work(&exchange, multi);
+        run_exchange(&exchange, multi);
         (void)curl_multi_cleanup(multi);
     } else if (status == ST_OK) {
         status = err_set(err, ST_NO_MEMORY, "http: no memory");
@@ -70,7 +69,7 @@ enum fs_status http_call(const struct http_call_request *request, struct http_ca
     }
     sigset_t before; /* libcurl's threads get our mask, and signals belong to the loop */
     thread_block_signals(&before);
-    enum fs_status status = call(request, answer, err);
+    enum fs_status status = perform_call(request, answer, err);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     curl_global_cleanup();
     return status;

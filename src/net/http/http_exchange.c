@@ -1,9 +1,9 @@
 /*
  * http_exchange.c - a request with headers and a body, and its whole response, on one transfer.
  *
- * How:   libcurl calls on_ready() when the connection stands, TLS too, right before the first byte of
- *        the request: until then nothing can have reached the peer.
- * Rules: our copies of the headers are wiped; libcurl's are its own matter.
+ * How:   libcurl calls on_ready() after the connect and TLS handshake, right before the request's
+ *        first byte. Until then nothing can have reached the peer.
+ * Rules: our copies of the headers are wiped, but libcurl's are not.
  * See:   http_call.c waits for an exchange, and http.c runs one on the loop.
  */
 #include "http_exchange.h"
@@ -30,7 +30,7 @@ static int on_ready(void *context, char *to, char *from, int to_port, int from_p
     return CURL_PREREQFUNC_OK;
 }
 
-/* ---- what comes in ---- */
+/* ---- the response ---- */
 
 static size_t refuse(struct http_exchange *exchange, const char *fault)
 {
@@ -50,7 +50,7 @@ static char lower(char c)
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
 
-/* Each line comes whole. A status line begins anew: what stood before was provisional. */
+/* Called for each whole line. A status line discards the headers of an interim response. */
 static size_t take_header(char *bytes, size_t size, size_t count, void *context)
 {
     struct http_exchange *exchange = context;
@@ -94,7 +94,7 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *context)
     return body->has_failed ? refuse(exchange, "no memory for the response") : length;
 }
 
-/* ---- what goes out ---- */
+/* ---- the request ---- */
 
 static bool add_header(struct http_exchange *exchange, const char *line)
 {
@@ -108,7 +108,7 @@ static enum fs_status put_headers(struct http_exchange *exchange,
 {
     struct strbuf line;
     strbuf_init(&line, alloc_wiped());
-    /* A name without a value takes out what libcurl would put in by itself. */
+    /* A name without a value suppresses libcurl's default header. */
     bool is_fine = add_header(exchange, "Expect:") && add_header(exchange, "Content-Type:");
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < request->header_count && status == ST_OK; i++) {
@@ -136,7 +136,7 @@ void http_exchange_free(struct http_exchange *exchange)
     exchange->headers = NULL;
 }
 
-/* A PUT or POST that says nothing says so: "Content-Length: 0". */
+/* A PUT or POST without a body sends "Content-Length: 0". */
 static bool set_request(struct http_exchange *exchange, const struct http_call_request *request)
 {
     CURL *easy = exchange->transfer->easy;

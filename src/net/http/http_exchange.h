@@ -18,9 +18,9 @@ struct http_exchange {
     size_t most_bytes;
     struct curl_slist *headers;
     struct http_proxy proxy;
-    const char *fault; /* of ours; NULL none */
+    const char *fault; /* a local error; NULL if none */
     char fault_text[HTTP_REASON_BYTES];
-    bool is_head_whole; /* libcurl takes a connection that ends amid the headers for an answer */
+    bool is_head_whole; /* libcurl accepts a response that ends amid its headers */
 };
 
 /* Set the transfer up. Only the request's body must outlive this call. Free both in any case. */

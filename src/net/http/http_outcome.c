@@ -1,11 +1,10 @@
 /*
- * http_outcome.c - sorts libcurl's hundred codes into the few that an operator acts upon.
+ * http_outcome.c - sort libcurl's many codes into the few that an operator acts on.
  *
- * Why:   "connection refused" says that a service is gone, "no answer" may be the way there, a
- *        certificate that has expired is somebody's calendar: they must not look alike.
- * How:   by code, then by errno, then by OpenSSL's words, which libcurl passes on as text only.
- * Rules: pure. A handshake that the peer breaks off is a reset, not a matter of certificates. What
- *        is not known is HTTP_FAILED, which says nothing of the peer.
+ * Why:   a refused connection, a timeout and an expired certificate need different remedies.
+ * How:   by code, then by errno, then by OpenSSL's message, which libcurl passes on only as text.
+ * Rules: a handshake that the peer aborts is a reset, not a certificate problem. Anything unknown
+ *        is HTTP_FAILED, which is no evidence about the peer.
  * See:   tests/unit/net/http/test_http_outcome.c
  */
 #include "http_outcome.h"
@@ -18,12 +17,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-static void say(char *reason, const char *text)
+static void set_reason(char *reason, const char *text)
 {
     (void)text_clean(reason, HTTP_REASON_BYTES, text, strlen(text));
 }
 
-/* Our own words for what the peer's system said; NULL: it is our own fault or not foreseen. */
+/* Classify a failed connect. HTTP_FAILED is a local or unexpected error. */
 static enum http_outcome of_errno(int number, char *reason)
 {
     enum http_outcome outcome = HTTP_FAILED;
@@ -32,10 +31,10 @@ static enum http_outcome of_errno(int number, char *reason)
     } else if (number == ECONNRESET || number == EPIPE || number == ECONNABORTED) {
         outcome = HTTP_RESET;
     } else if (number == ETIMEDOUT || number == EHOSTUNREACH || number == EHOSTDOWN) {
-        outcome = HTTP_TIMEOUT; /* nothing came back from there */
+        outcome = HTTP_TIMEOUT; /* the peer did not respond */
     }
     const char *words = strerrordesc_np(number);
-    say(reason, number != 0 && words != NULL ? words : "no connection");
+    set_reason(reason, number != 0 && words != NULL ? words : "no connection");
     if (reason[0] >= 'A' && reason[0] <= 'Z') {
         reason[0] = (char)(reason[0] - 'A' + 'a');
     }
@@ -56,9 +55,9 @@ static enum http_outcome of_timeout(const struct http_ending *ending, char *reas
 }
 
 /*
- * OpenSSL's words: "SSL certificate problem: certificate has expired", "OpenSSL SSL_connect:
- * Connection reset by peer in connection to …", "error:0A00010B:SSL routines::wrong version
- * number".
+ * Parses OpenSSL's messages: "SSL certificate problem: certificate has expired", "OpenSSL
+ * SSL_connect: Connection reset by peer in connection to …", "error:0A00010B:SSL routines::wrong
+ * version number".
  */
 static enum http_outcome of_tls(const char *text, char *reason)
 {
@@ -66,7 +65,7 @@ static enum http_outcome of_tls(const char *text, char *reason)
                                          "SSL_ERROR_ZERO_RETURN", "Broken pipe"};
     for (size_t i = 0; i < ARRAY_COUNT(broken); i++) {
         if (strstr(text, broken[i]) != NULL) {
-            say(reason, "connection ended during the TLS handshake");
+            set_reason(reason, "connection ended during the TLS handshake");
             return HTTP_RESET;
         }
     }
@@ -79,35 +78,35 @@ static enum http_outcome of_tls(const char *text, char *reason)
             break;
         }
     }
-    say(reason, words[0] != '\0' ? words : "TLS handshake failed");
+    set_reason(reason, words[0] != '\0' ? words : "TLS handshake failed");
     return HTTP_TLS;
 }
 
 static enum http_outcome of_other(const struct http_ending *ending, char *reason)
 {
-    say(reason, ending->text[0] != '\0' ? ending->text : curl_easy_strerror(ending->code));
+    set_reason(reason, ending->text[0] != '\0' ? ending->text : curl_easy_strerror(ending->code));
     return HTTP_FAILED;
 }
 
 static enum http_outcome of_broken(const struct http_ending *ending, char *reason)
 {
     bool is_reset = strstr(ending->text, "reset") != NULL;
-    say(reason,
-        is_reset ? "connection reset by peer" : "connection closed before a complete response");
+    set_reason(reason, is_reset ? "connection reset by peer"
+                                : "connection closed before a complete response");
     return HTTP_RESET;
 }
 
 enum http_outcome http_outcome_of(const struct http_ending *ending, char *reason)
 {
     reason[0] = '\0';
-    /* An enum of the library's: only these codes are told apart. */
+    /* The cast allows handling only some of libcurl's codes. */
     switch ((int)ending->code) {
     case CURLE_OK:
         return ending->is_connect_only ? HTTP_CONNECTED : HTTP_ANSWERED;
     case CURLE_WRITE_ERROR:
         return ending->is_body_cut ? HTTP_ANSWERED : of_other(ending, reason);
     case CURLE_COULDNT_RESOLVE_HOST:
-        say(reason, "host name does not resolve");
+        set_reason(reason, "host name does not resolve");
         return HTTP_UNRESOLVED;
     case CURLE_COULDNT_CONNECT:
         return of_errno(ending->error_number, reason);
@@ -126,7 +125,7 @@ enum http_outcome http_outcome_of(const struct http_ending *ending, char *reason
     case CURLE_SSL_INVALIDCERTSTATUS:
         return of_tls(ending->text, reason);
     case CURLE_UNSUPPORTED_PROTOCOL:
-        say(reason, "the response is not HTTP");
+        set_reason(reason, "the response is not HTTP");
         return HTTP_FAILED;
     default:
         return of_other(ending, reason);

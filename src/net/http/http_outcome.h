@@ -1,5 +1,5 @@
 /*
- * http_outcome.h - what libcurl says of a transfer's end, in our words.
+ * http_outcome.h - classify libcurl's result of a transfer.
  */
 #ifndef FARSHORE_NET_HTTP_OUTCOME_H
 #define FARSHORE_NET_HTTP_OUTCOME_H
@@ -11,7 +11,7 @@
 /* What is known of a transfer that ended. */
 struct http_ending {
     CURLcode code;
-    const char *text; /* libcurl's own words; "" none */
+    const char *text; /* libcurl's error text; may be "" */
     int error_number; /* errno of the last connect; 0 none */
     bool is_connect_only;
     bool is_resolved;  /* the name had an address */
@@ -20,11 +20,7 @@ struct http_ending {
     int64_t timeout_ns;
 };
 
-/*
- * Judge an ending.
- *
- * reason   HTTP_REASON_BYTES; clean, "" for HTTP_ANSWERED and HTTP_CONNECTED.
- */
+/* `reason` has HTTP_REASON_BYTES. It is clean, and "" for HTTP_ANSWERED and HTTP_CONNECTED. */
 enum http_outcome http_outcome_of(const struct http_ending *ending, char *reason);
 
 #endif

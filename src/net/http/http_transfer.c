@@ -1,15 +1,14 @@
 /*
  * http_transfer.c - limits, trust and address of a transfer, and how it ended.
  *
- * Rules: a pin goes by CURLOPT_CONNECT_TO: CURLOPT_RESOLVE writes into the multi's own name
- *        cache, where a second call for the same name would find the pinned address.
- *        CURLOPT_QUICK_EXIT is needed: without it a call that ends while its name is being
- *        resolved waits for the resolver's thread as long as a dead resolver likes.
- *        Trust comes from a file alone, where there is one: only then libcurl keeps the parsed
- *        CAs in the multi, else it parses them for each connection (20 ms on the loop). Debian's
- *        libcurl has a folder set too, which would also be trusted beside a file of ours.
- *        Our sockets are close-on-exec, libcurl's own are not: commands that print secrets are
- *        our children.
+ * - A pin uses CURLOPT_CONNECT_TO, because CURLOPT_RESOLVE writes to the multi handle's DNS cache,
+ *   where other calls for that name would find it.
+ * - Without CURLOPT_QUICK_EXIT, a call that ends during a lookup waits for the resolver's thread.
+ * - CAs come from a file alone, if there is one. Only then does libcurl cache them; else it parses
+ *   them for each connection (20 ms on the loop). Debian's libcurl also sets a directory, which
+ *   would be trusted in addition to our file.
+ * - Sockets are close-on-exec, unlike libcurl's default, because secret commands are our children.
+ *
  * See:   http_outcome.c; tests/unit/net/http/test_http.c, test_http_call.c
  */
 #include "http_transfer.h"
@@ -62,7 +61,7 @@ static bool set_reuse(CURL *easy)
            set_long(easy, CURLOPT_TCP_KEEPINTVL, 5);
 }
 
-/* "::ADDRESS:" stands for every host and port of the call, and keeps the port. */
+/* "::ADDRESS:" matches every host and port, and keeps the port. */
 static bool set_pin(struct http_transfer *transfer, const char *pin)
 {
     char line[272];

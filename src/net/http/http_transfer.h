@@ -1,5 +1,5 @@
 /*
- * http_transfer.h - what each of our transfers has in common, whoever waits for it: loop or thread.
+ * http_transfer.h - what blocking transfers and those on the loop have in common.
  */
 #ifndef FARSHORE_NET_HTTP_TRANSFER_H
 #define FARSHORE_NET_HTTP_TRANSFER_H
@@ -16,7 +16,7 @@ struct http_transfer {
     char text[CURL_ERROR_SIZE];
 };
 
-/* Whom to ask, and for how long; texts are copied. */
+/* Where to connect, and the timeout. The strings are copied. */
 struct http_target {
     const char *url, *pin, *ca_file; /* as in http.h */
     int64_t timeout_ns;
@@ -24,11 +24,11 @@ struct http_target {
     bool reuses_connection;
 };
 
-/* ST_OK; ST_INVALID, ST_NO_MEMORY or ST_UNSUPPORTED. http_transfer_free() is due either way. */
+/* Returns ST_OK, ST_INVALID, ST_NO_MEMORY or ST_UNSUPPORTED. Always call http_transfer_free(). */
 enum fs_status http_transfer_set(struct http_transfer *transfer, const struct http_target *target,
                                  struct err *err);
 
-/* What came of it: outcome, status, elapsed_ns and, in HTTP_REASON_BYTES of its own, reason. */
+/* Classify the ended transfer. `reason` has HTTP_REASON_BYTES. */
 enum http_outcome http_transfer_judge(const struct http_transfer *transfer, CURLcode code,
                                       int *status, int64_t *elapsed_ns, char *reason);
 

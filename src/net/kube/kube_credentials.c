@@ -307,7 +307,7 @@ static void set_variable(const char **variables, const char *line)
 }
 
 /* Our environment, overridden by the kubeconfig's variables; free() it. */
-static const char **make_environment(const struct kubeconfig_exec *exec, const char *info)
+static const char **build_environment(const struct kubeconfig_exec *exec, const char *info)
 {
     size_t count = 0;
     while (environ[count] != NULL) {
@@ -365,7 +365,7 @@ enum fs_status kube_credentials_exec(struct kube_credentials *out, const struct 
     (void)text_drop_partial(name);
     strbuf_init(&info, alloc_wiped());
     put_exec_info(&info, config, ca);
-    const char **variables = info.has_failed ? NULL : make_environment(&config->exec, info.text);
+    const char **variables = info.has_failed ? NULL : build_environment(&config->exec, info.text);
     if (variables == NULL) {
         strbuf_destroy(&info);
         return err_set(err, ST_NO_MEMORY, "out of memory");

@@ -90,7 +90,7 @@ static const char *text_or_null(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
-static struct http_call_request make_request(struct kube_exchange *exchange, int64_t timeout_ns)
+static struct http_call_request build_request(struct kube_exchange *exchange, int64_t timeout_ns)
 {
     static const char *const methods[] = {
         [KUBE_GET] = "GET", [KUBE_POST] = "POST", [KUBE_PATCH] = "PATCH"};
@@ -135,7 +135,7 @@ enum kube_next kube_exchange_prepare(struct kube_exchange *exchange, struct http
     enum fs_status status = kube_auth_get(exchange->client->auth, clock_boot_ns(),
                                           &exchange->credentials, &exchange->generation, &err);
     if (status == ST_OK && left_ns > 0) {
-        *out = make_request(exchange, left_ns);
+        *out = build_request(exchange, left_ns);
         return KUBE_NEXT_SEND;
     }
     if (status == ST_AGAIN && left_ns > 0) {
@@ -200,7 +200,7 @@ static void hide_token(struct kube_response *response, const struct strbuf *auth
 
 static enum kube_failure failure_of(const struct http_call_answer *answer, bool has_proxy)
 {
-    bool is_proxy_failure = has_proxy && answer->is_unsent; /* it says nothing about the server */
+    bool is_proxy_failure = has_proxy && answer->is_unsent; /* no evidence about the server */
     switch (answer->outcome) {
     case HTTP_REFUSED:
         return is_proxy_failure ? KUBE_FAILURE_OTHER : KUBE_FAILURE_REFUSED;

@@ -230,7 +230,7 @@ static void report_missing(struct reader *reader, const char *kind, const char *
 }
 
 /* The body of a context, cluster or user. Later messages and relative paths refer to this entry. */
-static struct json_span enter(struct reader *reader, const char *kind, const char *name)
+static struct json_span enter_entry(struct reader *reader, const char *kind, const char *name)
 {
     char list_key[16];
     char shown[KUBECONFIG_NAME_BYTES];
@@ -394,17 +394,17 @@ static void read_context(struct reader *reader, const char *name)
 {
     struct kubeconfig *out = reader->out;
     (void)text_clean(out->context, sizeof(out->context), name, strlen(name));
-    struct json_span map = enter(reader, "context", name);
+    struct json_span map = enter_entry(reader, "context", name);
     const char *cluster = get_text(reader, map, "cluster");
     const char *user = get_text(reader, map, "user");
     if (cluster == NULL) {
         fail(reader, ST_INVALID, "cluster is missing");
         return;
     }
-    read_cluster(reader, enter(reader, "cluster", cluster));
+    read_cluster(reader, enter_entry(reader, "cluster", cluster));
     /* Like kubectl, never send credentials over plain HTTP, as to `kubectl proxy`. */
     if (user != NULL && out->server != NULL && strncasecmp(out->server, "http://", 7) != 0) {
-        read_user(reader, enter(reader, "user", user));
+        read_user(reader, enter_entry(reader, "user", user));
     }
 }
 

@@ -105,7 +105,7 @@ static const char *raw_field(struct reader *reader, const char *key)
 }
 
 /* A copy of the buffer's text for the context to own. Destroys the buffer. */
-static char *take(struct reader *reader, struct strbuf *text)
+static char *take_text(struct reader *reader, struct strbuf *text)
 {
     char *copy = text->has_failed ? NULL : strdup(text->text);
     strbuf_destroy(text);
@@ -115,8 +115,8 @@ static char *take(struct reader *reader, struct strbuf *text)
     return copy;
 }
 
-/* What a member stands for; NULL when it is absent or empty. */
-static char *field(struct reader *reader, const char *key, enum context_kind kind)
+/* A member's resolved value; NULL when it is absent or empty. */
+static char *read_field(struct reader *reader, const char *key, enum context_kind kind)
 {
     struct strbuf text;
     struct err cause = {0};
@@ -128,10 +128,10 @@ static char *field(struct reader *reader, const char *key, enum context_kind kin
     if (context_value_put(&text, value, kind, &cause) != ST_OK) {
         err_set(&reader->err, cause.status, "field \"%s\": %s", key, cause.text);
     }
-    return take(reader, &text);
+    return take_text(reader, &text);
 }
 
-static void refuse(struct reader *reader, const char *key, const char *remedy)
+static void reject_field(struct reader *reader, const char *key, const char *remedy)
 {
     if (raw_field(reader, key) != NULL) {
         err_set(&reader->err, ST_UNSUPPORTED, "field \"%s\" is not supported; %s", key, remedy);
@@ -156,7 +156,7 @@ static void add_url(struct reader *reader, struct nats_context *out, const char 
 
 static void read_urls(struct reader *reader, struct nats_context *out)
 {
-    char *list = field(reader, "url", CONTEXT_URLS);
+    char *list = read_field(reader, "url", CONTEXT_URLS);
     if (list != NULL) {
         size_t list_bytes = strlen(list);
         char *rest = NULL;
@@ -175,17 +175,17 @@ static void read_urls(struct reader *reader, struct nats_context *out)
 static void read_servers(struct reader *reader, struct nats_context *out)
 {
     const cJSON *tls_first = cJSON_GetObjectItem(reader->root, "tls_first");
-    refuse(reader, "nsc", "set \"url\" and \"creds\" instead");
-    refuse(reader, "socks_proxy", "nats.c connects directly");
-    refuse(reader, "windows_cert_store", "set \"cert\" and \"key\" instead");
+    reject_field(reader, "nsc", "set \"url\" and \"creds\" instead");
+    reject_field(reader, "socks_proxy", "nats.c connects directly");
+    reject_field(reader, "windows_cert_store", "set \"cert\" and \"key\" instead");
     if (tls_first != NULL && !cJSON_IsNull(tls_first) && !cJSON_IsBool(tls_first)) {
         err_set(&reader->err, ST_INVALID, "field \"tls_first\" must be true or false");
     }
     out->login.tls_first = cJSON_IsTrue(tls_first);
-    out->login.cert_file = field(reader, "cert", CONTEXT_PATH);
-    out->login.key_file = field(reader, "key", CONTEXT_PATH);
-    out->login.ca_file = field(reader, "ca", CONTEXT_PATH);
-    out->inbox_prefix = field(reader, "inbox_prefix", CONTEXT_TEXT);
+    out->login.cert_file = read_field(reader, "cert", CONTEXT_PATH);
+    out->login.key_file = read_field(reader, "key", CONTEXT_PATH);
+    out->login.ca_file = read_field(reader, "ca", CONTEXT_PATH);
+    out->inbox_prefix = read_field(reader, "inbox_prefix", CONTEXT_TEXT);
     read_urls(reader, out);
 }
 
@@ -195,14 +195,14 @@ static void read_key_field(struct reader *reader, const char *key, const char **
 {
     const char *value = raw_field(reader, key);
     if (value != NULL && context_value_is_reference(value)) {
-        *text = field(reader, key, CONTEXT_SECRET);
+        *text = read_field(reader, key, CONTEXT_SECRET);
         if (text_equal(*text, value)) {
             err_set(&reader->err, ST_UNSUPPORTED,
                     "field \"%s\": only a path, file://, env:// and data:;base64 are supported",
                     key);
         }
     } else {
-        *path = field(reader, key, CONTEXT_PATH);
+        *path = read_field(reader, key, CONTEXT_PATH);
     }
 }
 
@@ -212,7 +212,7 @@ static void put_jwt_part(struct reader *reader, const char *key, struct strbuf *
     const char *value = raw_field(reader, key);
     bool is_path = value != NULL && strchr(value, '/') != NULL && strstr(value, "://") == NULL &&
                    !context_value_is_reference(value) && !nats_creds_has_jwt(value);
-    char *text = field(reader, key, is_path ? CONTEXT_PATH : CONTEXT_SECRET);
+    char *text = read_field(reader, key, is_path ? CONTEXT_PATH : CONTEXT_SECRET);
     struct strbuf file;
     struct err cause = {0};
     strbuf_init(&file, alloc_wiped());
@@ -230,7 +230,7 @@ static char *url_part(struct reader *reader, const char *text, size_t length)
     struct strbuf part;
     strbuf_init(&part, alloc_wiped());
     nats_url_decode(&part, text, length);
-    return take(reader, &part);
+    return take_text(reader, &part);
 }
 
 static void drop_url_login(char *url)
@@ -274,9 +274,9 @@ static void read_login(struct reader *reader, struct nats_context *out)
 {
     struct nats_login *login = &out->login;
     if (!take_url_login(reader, out)) {
-        login->user = field(reader, "user", CONTEXT_TEXT);
-        login->password = field(reader, "password", CONTEXT_SECRET);
-        login->token = field(reader, "token", CONTEXT_SECRET);
+        login->user = read_field(reader, "user", CONTEXT_TEXT);
+        login->password = read_field(reader, "password", CONTEXT_SECRET);
+        login->token = read_field(reader, "token", CONTEXT_SECRET);
     }
     if (raw_field(reader, "creds") != NULL) {
         read_key_field(reader, "creds", &login->creds_file, &login->creds);
@@ -287,7 +287,7 @@ static void read_login(struct reader *reader, struct nats_context *out)
         strbuf_init(&creds, alloc_wiped());
         put_jwt_part(reader, "user_jwt", &creds);
         put_jwt_part(reader, "user_seed", &creds);
-        login->creds = take(reader, &creds);
+        login->creds = take_text(reader, &creds);
     }
 }
 
@@ -308,7 +308,7 @@ static enum fs_status read_context(struct nats_context *out, const char *which, 
     memset(out, 0, sizeof(*out));
     strbuf_init(&text, alloc_wiped());
     put_context_path(&text, which);
-    out->path = take(&reader, &text);
+    out->path = take_text(&reader, &text);
     strbuf_init(&text, alloc_wiped());
     if (out->path == NULL || nats_secret_read(&text, out->path, &reader.err) != ST_OK) {
         err_set(err, reader.err.status, "context %s", reader.err.text);

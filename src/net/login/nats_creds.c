@@ -95,9 +95,9 @@ static const char *claims_problem(struct creds *creds, int64_t now_s)
     return problem;
 }
 
-/* creds->seed stays empty when the login has neither creds nor an nkey. Always forget() it. */
-static enum fs_status load(struct creds *creds, const struct nats_login *login, int64_t now_s,
-                           struct err *err)
+/* creds->seed stays empty when the login has neither creds nor an nkey. Always wipe_creds() it. */
+static enum fs_status load_creds(struct creds *creds, const struct nats_login *login, int64_t now_s,
+                                 struct err *err)
 {
     bool has_jwt = login->creds != NULL || login->creds_file != NULL;
     const char *kind = has_jwt ? "creds" : "nkey";
@@ -131,7 +131,7 @@ static enum fs_status load(struct creds *creds, const struct nats_login *login, 
                          path != NULL ? nats_secret_name(path) : "", problem);
 }
 
-static void forget(struct creds *creds)
+static void wipe_creds(struct creds *creds)
 {
     strbuf_destroy(&creds->file);
     explicit_bzero(creds, sizeof(*creds));
@@ -141,11 +141,11 @@ enum fs_status nats_login_check_keys(const struct nats_login *login, int64_t now
                                      struct err *err)
 {
     struct creds creds;
-    enum fs_status status = load(&creds, login, now_s, err);
+    enum fs_status status = load_creds(&creds, login, now_s, err);
     if (user_key != NULL) {
         text_copy(user_key, NATS_USER_KEY_BYTES, creds.user);
     }
-    forget(&creds);
+    wipe_creds(&creds);
     return status;
 }
 
@@ -166,8 +166,8 @@ static bool write_creds(const struct creds *creds, int fd)
     return is_written;
 }
 
-static enum fs_status hand_over(natsOptions *options, const struct creds *creds, int *keys_fd,
-                                struct err *err)
+static enum fs_status set_memory_file(natsOptions *options, const struct creds *creds, int *keys_fd,
+                                      struct err *err)
 {
     char path[64];
     *keys_fd = memfd_create("login", MFD_CLOEXEC);
@@ -186,10 +186,10 @@ enum fs_status nats_creds_set(natsOptions *options, const struct nats_login *log
                               struct err *err)
 {
     struct creds creds;
-    enum fs_status status = load(&creds, login, 0, err);
+    enum fs_status status = load_creds(&creds, login, 0, err);
     if (status == ST_OK && creds.seed[0] != '\0') {
-        status = hand_over(options, &creds, keys_fd, err);
+        status = set_memory_file(options, &creds, keys_fd, err);
     }
-    forget(&creds);
+    wipe_creds(&creds);
     return status;
 }
