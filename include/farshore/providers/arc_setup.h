@@ -1,11 +1,11 @@
 /*
- * arc_setup.h - what a provider of type arc needs beside its login: the cluster of Route 53 ARC, its routing controls, and the
- * values that each control stands for.
+ * arc_setup.h - the settings of a provider of type arc: the Route 53 ARC cluster, its routing
+ * controls, and the DNS values that each control selects.
  *
- * The cluster knows only On and Off. The records are in Route 53's control plane, which this provider never uses, so their
- * values come from the configuration.
+ * The cluster knows only On and Off. The records are in Route 53's control plane, which this
+ * provider never uses, so their values come from the configuration.
  *
- * Source  docs/CONFIG.md "Route 53 ARC"
+ * See:   docs/CONFIG.md "Route 53 ARC"
  */
 #ifndef FARSHORE_PROVIDERS_ARC_SETUP_H
 #define FARSHORE_PROVIDERS_ARC_SETUP_H

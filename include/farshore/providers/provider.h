@@ -1,13 +1,14 @@
 /*
- * provider.h - who serves DNS records: read them as they are, change them by compare-and-swap.
+ * provider.h - DNS providers: read records, and change them by compare-and-swap.
  *
- * One file a provider, one row of the table in src/providers/provider.c. A driver knows nothing of regions,
- * plans or locks: it gets sets of records as they were read and as they are to be, and says what came of it.
+ * Each provider has a driver in the table in src/providers/provider.c. A driver knows no regions,
+ * plans or locks: it gets record sets as they were read and as they should be, and reports the
+ * outcome.
  *
- * Never      an empty set; a blind write where the provider can compare; a request sent twice.
- * Unknown    a request without a whole answer may have been made: PROVIDER_UNKNOWN, and provider_read() settles it.
- * Thread     any but the loop's: calls wait, also for the one before them at the same provider.
- * Source     docs/CONFIG.md "DNS"
+ * Rules: never write an empty set, write blindly where the provider can compare, or send a request
+ *        twice. A request without a complete response is PROVIDER_UNKNOWN; use provider_read().
+ * Thread: any but the loop's. Calls block, and those to one provider run one at a time.
+ * See:   docs/CONFIG.md "DNS"
  */
 #ifndef FARSHORE_PROVIDERS_PROVIDER_H
 #define FARSHORE_PROVIDERS_PROVIDER_H
@@ -21,46 +22,47 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/providers/record_set.h"
 
-/* How a change is held against what was read. */
+/* How a change is compared with what was read. */
 enum provider_cas {
-    CAS_READ,   /* read, compare, write: somebody may come in between */
+    CAS_READ,   /* read, compare, write: another writer may intervene */
     CAS_ATOMIC, /* the provider compares by itself */
 };
 
-/* How one learns that all of the provider's servers have it. */
+/* How to learn that all of the provider's servers have a change. */
 enum provider_settling {
-    SETTLE_CHANGE,  /* the provider tells of the change (Route 53: INSYNC) */
+    SETTLE_CHANGE,  /* the provider reports it (Route 53: INSYNC) */
     SETTLE_SERIAL,  /* the zone's serial has risen everywhere */
     SETTLE_OBSERVE, /* only the answers show it */
 };
 
-/* What a provider can do, said before it is needed. */
+/* A provider's capabilities and guarantees. */
 struct provider_honesty {
     const char *type; /* as the configuration has it: "powerdns" */
     enum provider_cas cas;
     enum provider_settling settling;
-    bool is_atomic;      /* several records of a zone change in one moment, or none of them */
-    int64_t pause_ns;    /* at least, between two requests */
-    int64_t least_ttl_s; /* that it takes; 0 any */
+    bool is_atomic;      /* several records of a zone change together, or not at all */
+    int64_t pause_ns;    /* minimum between two requests */
+    int64_t least_ttl_s; /* lowest TTL that it accepts; 0 any */
 };
 
 enum provider_outcome {
-    PROVIDER_OK,      /* it has it */
-    PROVIDER_STALE,   /* what it had was not `before`: nothing was changed */
+    PROVIDER_OK,      /* applied */
+    PROVIDER_STALE,   /* the record differs from `before`: nothing was changed */
     PROVIDER_REFUSED, /* nothing was changed, `text` says why */
-    PROVIDER_UNKNOWN, /* perhaps */
+    PROVIDER_UNKNOWN, /* may or may not have been applied */
 };
 
 struct provider_reply {
     enum provider_outcome outcome;
     bool is_unsent;    /* REFUSED, and nothing of it can have reached the provider */
-    int64_t retry_ns;  /* REFUSED because of its limits: ask again after so long; else 0 */
+    int64_t retry_ns;  /* REFUSED by a rate limit: when to retry; else 0 */
     char change[128];  /* the provider's id of the change, for provider_settle(); "" none */
     char request[128]; /* its id of the request, for its own log; "" none */
     char text[ERR_TEXT_BYTES];
 };
 
-/* A secret is fetched for each request, but once for a change; who asked wipes out. fetch NULL: there is none. */
+/* A secret is fetched for each request, or once for a change; the caller wipes `out`. fetch is NULL
+ * if there is none. */
 struct provider_secret {
     enum fs_status (*fetch)(void *context, struct strbuf *out, struct err *err);
     void *context;
@@ -79,8 +81,8 @@ struct arc_setup;
 struct provider_options {
     const char *name, *type, *url, *zone, *key_name; /* as the configuration has them; copied */
     const char *key_algorithm;   /* of a bare TSIG secret; NULL the default. Not copied */
-    const char *const *peers;    /* URLs of servers that are told of a change beside url; copied */
-    const char *const *switches; /* ids of health checks that lead by being inverted; copied */
+    const char *const *peers;    /* URLs of further servers that get each change; copied */
+    const char *const *switches; /* ids of health checks that route by inversion; copied */
     size_t peer_count, switch_count;
     const char *const *command; /* exec: the program and its arguments; copied */
     size_t command_count;
@@ -96,7 +98,7 @@ struct provider_options {
 
 struct provider;
 
-/* Touches neither network nor secret. ST_INVALID names what is missing or wrong. */
+/* Uses no network and fetches no secret. ST_INVALID names what is missing or wrong. */
 enum fs_status provider_open(struct provider **out, const struct provider_options *options,
                              struct err *err);
 void provider_close(struct provider *provider);
@@ -106,23 +108,24 @@ const struct provider_honesty *provider_honesty(const struct provider *provider)
 struct provider_sets {
     struct record_set *sets;
     size_t count;
-    struct strbuf texts; /* where their texts lie */
+    struct strbuf texts; /* holds their strings */
 };
 
 /*
- * Read records, in one moment where the provider can.
+ * Read records, atomically where the provider can.
  *
- * wanted   name and type of each; there is a set for each of them, in this order, without values where there is none.
- * Returns  ST_OK; ST_TIMEOUT when it was not told (err says by whom), ST_REFUSED for a login that it does not take,
- *          ST_NOT_FOUND without such a zone, ST_UNSUPPORTED for a kind of record that is never changed here.
- * Limits   a throttled read is repeated with back-off for up to a minute, never sooner than the provider asks. If the
- *          provider asks for a longer wait, it returns ST_TIMEOUT at once, and so does every read until that wait is over.
+ * wanted   names and types. Each gets a set, in this order; a missing record has no values.
+ * Returns  ST_OK; ST_TIMEOUT without a usable response; ST_REFUSED for a rejected login;
+ *          ST_NOT_FOUND for a missing zone; ST_UNSUPPORTED for a kind of record that farshore never
+ *          changes.
+ * Limits   a throttled read is retried with back-off for up to a minute, never sooner than the
+ *          provider asks. If it asks for longer, every read returns ST_TIMEOUT at once until then.
  */
 enum fs_status provider_read(struct provider *provider, const struct record_set *wanted,
                              size_t count, struct provider_sets *out, struct err *err);
 void provider_sets_free(struct provider_sets *sets);
 
-/* The same, until then (clock_mono_ns()) at most: beyond it no request is sent, nor waited for. */
+/* The same, but nothing is sent or awaited after mono_end_ns (clock_mono_ns()). */
 enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_ns,
                                    const struct record_set *wanted, size_t count,
                                    struct provider_sets *out, struct err *err);
@@ -130,44 +133,41 @@ enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_n
 /* When the back-off after the last throttled read ends or ended (clock_mono_ns()); 0: none was throttled. Never waits. */
 int64_t provider_throttled_until(const struct provider *provider);
 
-/*
- * The whole zone as the provider tells it, for a person who has to bring it back by hand.
- *
- * Returns  ST_OK, within 30 s; else err says why there is none, and out is of no use. No change waits for that.
- */
+/* Export the whole zone, for restoring it by hand. Returns ST_OK within 30 s; after an error, `out`
+ * is unusable. No change depends on it. */
 enum fs_status provider_snapshot(struct provider *provider, struct strbuf *out, struct err *err);
 
-/*
- * Append the requests that provider_swap() would send, secrets left out: "PATCH https://…/zones/example.org.", a new line, the
- * body. Pure; texts that only the moment tells stand in it as {name}.
- */
+/* Append the requests that provider_swap() would send, without secrets: a line such as "PATCH
+ * https://…/zones/example.org.", then the body. Pure; values known only later appear as {name}. */
 enum fs_status provider_print(const struct provider *provider, const struct record_change *changes,
                               size_t count, const char *note, struct strbuf *out, struct err *err);
 
 /*
- * Change records from `before` to `after`, all of them in one request where is_atomic.
+ * Change records from `before` to `after`, in one request if is_atomic.
  *
- * note     epoch, operator and run, for the provider's comment field where it has one.
- * Returns  ST_OK: reply tells, also of a login that is not taken or a server that is not there. ST_INVALID for an empty
- *          set or a TTL that the provider does not take, ST_NO_MEMORY: nothing was sent.
+ * note     epoch, operator and run, for the provider's comment field if it has one.
+ * Returns  ST_OK with the outcome in reply, even for a rejected login or an unreachable server.
+ *          Nothing was sent after ST_NO_MEMORY, or ST_INVALID (an empty set, or an unsupported
+ *          TTL).
  */
 enum fs_status provider_swap(struct provider *provider, const struct record_change *changes,
                              size_t count, const char *note, struct provider_reply *reply,
                              struct err *err);
 
 /*
- * Hear the provider's own health checks before changes are made: out receives a doubt for each of them. Slow: some seconds
- * where there are checks. What could not be heard is said, and is no reason against a change.
+ * Query the provider's own health checks before a change; `out` gets one warning for each change.
+ * This may take seconds. A check that cannot be read is mentioned, but does not count as unhealthy.
  */
 void provider_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                     struct record_doubt *out);
 
-/* Only the doubts that need no request, because they follow from what was read. False: the provider has none. */
+/* Only the warnings that follow from what was read, without a request. False if the driver has
+ * none. */
 bool provider_offline_doubt(struct provider *provider, const struct record_change *changes,
                             size_t count, struct record_doubt *out);
 
 enum provider_access {
-    ACCESS_NOT_CHECKED, /* the provider has no harmless way to tell, or did not answer */
+    ACCESS_NOT_CHECKED, /* there is no harmless test, or no response */
     ACCESS_GRANTED,
     ACCESS_DENIED,
 };
@@ -183,10 +183,11 @@ enum provider_access provider_check_access(struct provider *provider,
                                            char text[ERR_TEXT_BYTES]);
 
 /*
- * Do all servers of the provider have the change by now?
+ * Do all of the provider's servers have the change yet?
  *
- * Returns  ST_OK yes; ST_AGAIN not yet (ask again after honesty's pause); ST_TIMEOUT not told; ST_UNSUPPORTED: only
- *          the answers show it. ST_REFUSED: it has the change, and err says why traffic does not follow yet.
+ * Returns  ST_OK if so; ST_AGAIN if not yet (retry after pause_ns); ST_TIMEOUT without a response;
+ *          ST_UNSUPPORTED if only DNS answers can show it; ST_REFUSED if the change is applied but
+ *          traffic does not follow yet, with the reason in err.
  */
 enum fs_status provider_settle(struct provider *provider, const char *change, struct err *err);
 

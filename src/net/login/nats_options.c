@@ -1,12 +1,11 @@
 /*
  * nats_options.c - what every NATS connection of farshore has in common.
  *
- * Why:   nats.c's defaults are for applications: two minutes until a frozen server is noticed, 8 MB
- *        of publishes kept and sent after a reconnect, gossip that leads to other servers.
- * How:   pings every 2 s, two may be missing: a dead link is seen within 6 s. No discovered
- *        servers: a region's connection stays with the URLs of its region. There is no reconnect
- *        buffer, so a publish is refused while disconnected: nothing is ever sent late.
- * Rules: no text made here holds a secret.
+ * Why:   nats.c's defaults suit applications: two minutes to notice a frozen server, 8 MB of
+ *        publishes buffered during a reconnect, and connections to discovered servers.
+ * How:   a ping every 2 s, of which two may be missed, finds a dead link within 6 s. A connection
+ *        uses only its region's URLs. Without a reconnect buffer, nothing is ever sent late.
+ * Rules: no message from here holds a secret.
  * See:   include/farshore/net/nats_conn.h
  */
 #include "nats_options.h"
@@ -185,14 +184,14 @@ static natsStatus set_timing(natsOptions *options)
     return status;
 }
 
-static natsStatus set_habits(natsOptions *options, const char *name)
+static natsStatus set_behavior(natsOptions *options, const char *name)
 {
     natsStatus status = natsOptions_SetName(options, name);
     if (status == NATS_OK) {
         status = natsOptions_SetIgnoreDiscoveredServers(options, true);
     }
     if (status == NATS_OK) {
-        /* Nothing waits for a new connection: with 1 a first message would. */
+        /* Buffer nothing during a reconnect; even a size of 1 would admit one message. */
         status = natsOptions_SetReconnectBufSize(options, 0);
     }
     if (status == NATS_OK) {
@@ -230,7 +229,7 @@ enum fs_status nats_options_make(natsOptions **out, const char *name, const char
         status = set_timing(options);
     }
     if (status == NATS_OK) {
-        status = set_habits(options, name);
+        status = set_behavior(options, name);
     }
     if (status != NATS_OK) {
         done = err_set(err, ST_INVALID, "connection options: %s", natsStatus_GetText(status));

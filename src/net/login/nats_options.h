@@ -12,7 +12,7 @@
 #include "farshore/base/err.h"
 #include "farshore/net/nats_conn.h"
 
-/* Deep copy; false without memory (then clear it all the same). */
+/* Deep copy. False without memory; `to` must still be cleared. */
 bool nats_login_copy(struct nats_login *to, const struct nats_login *from);
 
 /* Overwrite and free every text. */

@@ -1,8 +1,7 @@
 /*
- * nats_reason.c - strips where in the library an error arose, and names its number.
+ * nats_reason.c - strip the source location from a nats.c error, and spell out its errno.
  *
- * Why:   an operator needs "Connection reset by peer", not a line of a C file.
- * Rules: the server's own words are never changed, unless they quote a secret.
+ * Rules: the server's own text is never changed, unless it quotes a secret.
  * See:   tests/unit/net/login/test_nats_reason.c
  */
 #include "nats_reason.h"
@@ -17,8 +16,8 @@
 #define ERRNO_MOST 4095
 #define QUOTED_CHARS 6 /* a shorter match is more likely an ordinary word */
 
-/* Behind "(file.c:123): ", when the text begins so. */
-static const char *skip_place(const char *text)
+/* Skip a leading "(file.c:123): ". */
+static const char *skip_location(const char *text)
 {
     const char *end = text[0] == '(' ? strstr(text, "): ") : NULL;
     const char *dot = end != NULL ? strstr(text, ".c:") : NULL;
@@ -44,7 +43,7 @@ static int number_of(const char *text, size_t *kept)
 
 void nats_reason_copy(char *out, size_t size, const char *text)
 {
-    const char *reason = text == NULL ? "" : skip_place(text);
+    const char *reason = text == NULL ? "" : skip_location(text);
     size_t kept = 0;
     int number = number_of(reason, &kept);
     const char *words = number > 0 ? strerrordesc_np(number) : NULL;

@@ -1,5 +1,5 @@
 /*
- * nats_reason.h - the library's words for a lost connection, as people would say them.
+ * nats_reason.h - make nats.c's error texts readable, and free of secrets.
  */
 #ifndef FARSHORE_NET_NATS_REASON_H
 #define FARSHORE_NET_NATS_REASON_H
@@ -8,11 +8,8 @@
 
 #include "farshore/net/nats_login.h"
 
-/*
- * "(comsock.c:452): recv error: 104" becomes "recv error: Connection reset by peer"; what has no
- * such parts stays as it is. text NULL or empty gives "connection lost". Always terminated, cut to
- * size; any thread.
- */
+/* "(comsock.c:452): recv error: 104" becomes "recv error: Connection reset by peer". NULL or ""
+ * becomes "connection lost". The result is truncated to size, and terminated. Thread: any. */
 void nats_reason_copy(char *out, size_t size, const char *text);
 
 /*

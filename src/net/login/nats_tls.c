@@ -84,7 +84,7 @@ static enum fs_status invalid(struct err *err, const char *what, const char *pat
     return err_set(err, ST_INVALID, "TLS %s file %s: %s", what, nats_secret_name(path), why);
 }
 
-/* Why OpenSSL could not load a file, if the way it was saved explains that; otherwise `expected`. */
+/* Report how the file was saved wrongly, if that can be detected; otherwise report `expected`. */
 static enum fs_status not_pem(struct err *err, const char *what, const char *path,
                               const char *expected)
 {

@@ -2,7 +2,7 @@
  * nats_url.h - the login inside a NATS URL. Private to net.
  *
  * As in nats.c, everything between the scheme and the last @ is the login: "user:password" or a
- * token. As in the nats CLI, %XX in it stands for a byte.
+ * token. As in the nats CLI, %XX in it encodes a byte.
  */
 #ifndef FARSHORE_SRC_NET_NATS_URL_H
 #define FARSHORE_SRC_NET_NATS_URL_H

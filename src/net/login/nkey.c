@@ -1,11 +1,10 @@
 /*
- * nkey.c - from a NATS seed to its public key.
+ * nkey.c - derive the public key from a NATS seed.
  *
- * Why:   nats.c takes the public key beside the seed's file; contexts and configs name the file
- *        only.
- * How:   base32 of two prefix bytes, 32 bytes of seed, CRC-16; Ed25519 by OpenSSL; base32 of one
- *        prefix byte, the public key, CRC-16.
- * Rules: the decoded seed is overwritten before returning.
+ * Why:   nats.c needs the public key as well as the seed file, but configs name only the file.
+ * How:   a seed is base32 of two prefix bytes, 32 bytes and a CRC-16. The key is base32 of one
+ *        prefix byte, the Ed25519 public key and a CRC-16.
+ * Rules: the decoded seed is wiped before returning.
  * See:   the nkeys specification (github.com/nats-io/nkeys); tests/unit/net/login/test_nkey.c
  */
 #include "nkey.h"

@@ -1,15 +1,11 @@
 /*
- * bridge.c - carry events from foreign threads to the loop thread.
+ * bridge.c - carry events from other threads to the loop thread.
  *
- * Why:   nats.c calls subscribers on its own threads; everything else here is single-threaded.
- * How:   a batch is one block: events from its front, texts behind them. Batches wait in a list
- *        under one mutex; ev_async wakes the loop, which drains with a time budget. A writer that
- *        needs a second batch takes the turn, so that one reply's events stay together.
- * Rules: only bridge_put/call/writer_* may be called off the loop thread. A full ring holds a
- *        writer for a bounded time, then drops samples and counts. Calls, and events that nothing
- *        repeats (a connection's state, a goodbye), go on to twice the limits. Locks: turn before
- *        mutex, never back.
- * See:   docs/ARCHITECTURE.md "Threads"; tests/unit/net/loop/test_bridge.c
+ * How:   a batch is one block: events first, then their strings. Batches wait in a list under one
+ *        mutex; ev_async wakes the loop, which drains it within a time budget. A writer holds
+ *        `turn` from its first post to its end, so that one reply's events stay together.
+ * Rules: only bridge_put/call/writer_* may be called off the loop thread. Lock turn before mutex.
+ * See:   bridge.h for the limits; docs/ARCHITECTURE.md "Threads"; tests/unit/net/loop/test_bridge.c
  */
 #include "farshore/net/bridge.h"
 
@@ -31,14 +27,14 @@
 #define FIRST_TEXT_BYTES ((size_t)6 << 10)
 #define NEXT_EVENTS 64
 #define NEXT_TEXT_BYTES ((size_t)12 << 10)
-#define EVENTS_PER_LOOK 16 /* events between two looks at the clock */
+#define EVENTS_PER_CHECK 16 /* between two reads of the clock */
 
 struct bridge_batch {
     struct bridge_batch *next;
     size_t bytes; /* of the whole block */
     size_t count;
     size_t capacity;
-    bool is_state; /* holds what nobody says again */
+    bool is_state; /* holds an event that is never repeated */
     char *text;
     size_t text_used;
     size_t text_bytes;
@@ -63,9 +59,9 @@ struct bridge {
     int64_t dropped;
     bool is_stopped;
 
-    struct bridge_batch *current; /* loop thread: being handed on */
+    struct bridge_batch *current; /* loop thread: being delivered */
     size_t position;
-    int64_t dropped_told;
+    int64_t dropped_reported;
     struct bridge_figures figures;
 };
 
@@ -96,27 +92,27 @@ static void finish_batch(struct bridge *bridge)
     free(batch);
 }
 
-static void tell_drops(struct bridge *bridge, int64_t dropped)
+static void report_drops(struct bridge *bridge, int64_t dropped)
 {
-    if (dropped == bridge->dropped_told) {
+    if (dropped == bridge->dropped_reported) {
         return;
     }
     struct event event = {
         .type = EVT_DROP,
-        .u.drop = {.where = "thread bridge", .count = dropped - bridge->dropped_told}};
-    bridge->dropped_told = dropped;
+        .u.drop = {.where = "thread bridge", .count = dropped - bridge->dropped_reported}};
+    bridge->dropped_reported = dropped;
     bridge->options.sink.put(bridge->options.sink.context, &event);
 }
 
-/* Hand on the current batch; false when the budget ended first. */
-static bool hand_on(struct bridge *bridge, int64_t deadline_ns)
+/* Deliver the current batch; false when the time budget is used up. */
+static bool deliver_batch(struct bridge *bridge, int64_t deadline_ns)
 {
     struct bridge_batch *batch = bridge->current;
     while (bridge->position < batch->count) {
         bridge->options.sink.put(bridge->options.sink.context, &batch->events[bridge->position]);
         bridge->position++;
         bridge->figures.events++;
-        if (bridge->position % EVENTS_PER_LOOK == 0 && clock_mono_ns() >= deadline_ns) {
+        if (bridge->position % EVENTS_PER_CHECK == 0 && clock_mono_ns() >= deadline_ns) {
             return false;
         }
     }
@@ -134,7 +130,7 @@ static void on_wake(struct ev_loop *loop, struct ev_async *async, int revents)
     struct bridge *bridge = async->data;
     int64_t began_ns = clock_mono_ns();
     int64_t deadline_ns = began_ns + bridge->options.budget_ns;
-    int64_t dropped = bridge->dropped_told;
+    int64_t dropped = bridge->dropped_reported;
     for (;;) {
         if (bridge->current == NULL) {
             bridge->current = take_batch(bridge, &dropped);
@@ -143,12 +139,12 @@ static void on_wake(struct ev_loop *loop, struct ev_async *async, int revents)
         if (bridge->current == NULL) {
             break;
         }
-        if (!hand_on(bridge, deadline_ns)) {
+        if (!deliver_batch(bridge, deadline_ns)) {
             ev_async_send(loop, async);
             break;
         }
     }
-    tell_drops(bridge, dropped);
+    report_drops(bridge, dropped);
     int64_t took_ns = clock_mono_ns() - began_ns;
     if (took_ns > bridge->figures.longest_ns) {
         bridge->figures.longest_ns = took_ns;
@@ -241,7 +237,7 @@ void bridge_read_figures(struct bridge *bridge, struct bridge_figures *out)
     pthread_mutex_unlock(&bridge->mutex);
 }
 
-/* ---- foreign threads ---- */
+/* ---- other threads ---- */
 
 /* Under the mutex. */
 static bool is_full(const struct bridge *bridge, size_t bytes, size_t times)
@@ -284,7 +280,7 @@ static void append(struct bridge *bridge, struct bridge_batch *batch)
     }
 }
 
-/* Leave of a batch its call alone: whoever waits for that waits for ever. */
+/* Reduce a batch to its call, which must not be dropped: something may be waiting for it. */
 static struct bridge_batch *without_events(struct bridge_batch *batch)
 {
     struct bridge_batch *smaller = realloc(batch, sizeof(*batch));

@@ -1,5 +1,5 @@
 /*
- * url.c - what of a URL others may see.
+ * url.c - check URLs, and remove their secrets for display.
  */
 #include "farshore/net/url.h"
 

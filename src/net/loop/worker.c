@@ -1,9 +1,8 @@
 /*
- * worker.c - a blocking job on a thread of its own, its completion on the loop.
+ * worker.c - run a blocking job on its own thread, and its completion on the loop.
  *
- * Why:   getaddrinfo(3), TLS handshakes and slow disks block; the loop never may.
- * How:   one thread a job, which posts its completion through the bridge and ends.
- * Rules: the job's context belongs to the thread until done is called.
+ * The thread posts the completion through the bridge, and owns the job's context until then.
+ *
  * See:   tests/unit/net/loop/test_bridge.c
  */
 #include "farshore/net/worker.h"
@@ -16,7 +15,7 @@
 #include "farshore/base/thread.h"
 
 struct worker {
-    struct bridge_writer writer; /* with the completion's memory, or nobody would hear of it */
+    struct bridge_writer writer; /* reserves memory, so that the completion is not lost */
     struct worker_job job;
     pthread_t thread;
 };

@@ -1,13 +1,13 @@
 /*
- * nats_client.c - links, the table of requests, and the way from a reply to its caller.
+ * nats_client.c - links, the table of requests, and the routing of replies to their callers.
  *
- * Why:   nats.c calls back on its own threads, in any order and minutes late.
- * How:   a request is entered in the table before it is published, because its reply may come at once.
- *        Open requests are in one list; the handler's completed ones stay in a second, bounded list, for
- *        late replies. A reply finds its request in a hash table over both. One timer serves all
- *        timeouts on the loop.
- * Rules: hooks get copies, and run without the mutex, so they may send. Connections close before the
- *        bridge, and the bridge before the table.
+ * Why:   nats.c calls back on its own threads, in any order and up to minutes late.
+ * How:   a request enters the table before it is published, because its reply may come at once.
+ *        Open requests are in one list; the handler's completed ones stay in a second, bounded
+ *        list, for late replies. A hash table indexes both. One timer on the loop serves all
+ *        timeouts.
+ * Rules: hooks get copies, and run without the mutex, so they may send. Connections close before
+ *        the bridge, and the bridge before the table.
  * See:   nats_queue.c; tests/unit/net/nats/test_nats_client.c
  */
 #include "farshore/net/nats_client.h"
@@ -290,7 +290,7 @@ static void call_on_error(void *context, const struct bridge_message *message)
     }
 }
 
-/* ---- the connection's callbacks, on foreign threads ---- */
+/* ---- the connection's callbacks, on other threads ---- */
 
 /* Make the call on the loop, or here when there is no loop. */
 static void dispatch(struct nats_link *link,
@@ -514,7 +514,7 @@ static void on_trouble(void *context, enum nats_fault kind, const char *text, in
 /* ---- links ---- */
 
 /* PREFIX.RANDOM, with 128 random bits: a login needs the permission to subscribe to PREFIX.> */
-static enum fs_status make_inbox(struct nats_link *link, const char *prefix, struct err *err)
+static enum fs_status create_inbox(struct nats_link *link, const char *prefix, struct err *err)
 {
     const char *token = link->client->options.inbox_token;
     uint64_t random[2];
@@ -579,7 +579,7 @@ enum fs_status nats_client_connect(struct nats_client *client, struct nats_link 
     struct err cause = {0};
     link->client = client;
     link->context = context;
-    enum fs_status status = make_inbox(link, endpoint->inbox_prefix, &cause);
+    enum fs_status status = create_inbox(link, endpoint->inbox_prefix, &cause);
     status = status == ST_OK ? open_connection(link, endpoint, &cause) : status;
     if (status != ST_OK) {
         return endpoint->name != NULL

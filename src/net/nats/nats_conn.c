@@ -1,14 +1,14 @@
 /*
  * nats_conn.c - one NATS connection, owned by a task of the sender thread.
  *
- * Why:   nats.c's first connect blocks, and while it dials again it holds the lock that every call
- *        on the connection takes. The loop can therefore make none.
- * How:   the task connects, subscribes, publishes from a queue, and tears down. It is scheduled when there
- *        is work, and runs on one thread at a time, which is called the owner thread here.
+ * Why:   nats.c's first connect blocks, and while it redials it holds the lock that every call on
+ *        the connection takes. So the loop must not call it.
+ * How:   the task connects, subscribes, publishes from a queue, and tears down. It is scheduled
+ *        when there is work, and runs on one thread at a time, called the owner thread here.
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
- * Rules: every call of the handler lies between conn_call_begin() and conn_call_end(), for which
- *        nats_conn_close() waits. Locks: report_mutex before mutex. Only the last owner frees:
- *        nats_conn_close(), or the thread that it left behind. Secrets are overwritten first.
+ * Rules: conn_call_begin() and conn_call_end() enclose every call of the handler, and
+ *        nats_conn_close() waits for those. Lock report_mutex before mutex. The last owner frees:
+ *        nats_conn_close(), or the thread that it abandoned. Secrets are wiped first.
  * See:   src/net/login/nats_options.c; docs/ARCHITECTURE.md "Threads"
  */
 #include "farshore/net/nats_conn.h"
@@ -58,13 +58,11 @@ struct conn_subscription {
     int max_msgs;
     int max_bytes;
     natsSubscription *handle;
-    int64_t drops_told; /* of the present handle; under the mutex */
+    int64_t drops_reported; /* of the present handle; under the mutex */
 };
 
-/*
- * For nats.c's callbacks: which handles of a connection. One that hangs is left behind together
- * with this, and what it calls later is not taken for news of the next one.
- */
+/* The closure of nats.c's callbacks. A hung handle is abandoned together with its attempt, so that
+ * its late callbacks are not mistaken for those of the next handle. */
 struct conn_attempt {
     struct nats_conn *conn;
     unsigned number;
@@ -77,7 +75,7 @@ struct nats_conn {
     size_t url_count;
     struct nats_login login;         /* owner thread, once it runs */
     int keys_fd;                     /* owner thread: the creds that nats.c reads; -1 none */
-    struct nats_login_source source; /* of the next one */
+    struct nats_login_source source; /* supplies the next login */
     unsigned refusals;               /* owner thread: logins refused in a row */
     bool is_login_old;               /* owner thread: fetch it before the next attempt */
     struct conn_subscription *subscriptions;
@@ -97,16 +95,16 @@ struct nats_conn {
     bool was_up;
 
     pthread_mutex_t mutex; /* guards the rest */
-    pthread_cond_t wake;   /* the owner: closed, stopping */
+    pthread_cond_t wake;   /* wakes the owner on close or stop */
     pthread_cond_t done;
     struct publish_queue queue;
     struct spent_messages spent;
     bool is_scheduled; /* the task is queued, runs, or has finished for good */
     bool is_closed;    /* nats.c gave the connection up, or we closed it */
-    unsigned calls;    /* of the handler that run now */
+    unsigned calls;    /* handler calls in progress */
     bool is_done;
     bool is_orphan;
-    bool has_left; /* a handle was left behind, so that this must never be freed */
+    bool has_abandoned; /* a handle was abandoned, so this must never be freed */
 };
 
 /* Under the mutex: there is work. True when the caller must submit the task. */
@@ -150,7 +148,7 @@ static void conn_call_end(struct nats_conn *conn)
 /* ---- reports ---- */
 
 /* Under report_mutex. */
-static void report(struct nats_conn *conn, const struct nats_conn_report *reported)
+static void report_state(struct nats_conn *conn, const struct nats_conn_report *reported)
 {
     atomic_store(&conn->is_up, reported->state == CONN_UP);
     if (conn_call_begin(conn)) {
@@ -175,7 +173,8 @@ static void report_up(struct nats_conn *conn, natsConnection *handle)
     uint64_t client_id = 0;
     (void)natsConnection_GetClientID(handle, &client_id);
     conn->was_up = true;
-    report(conn, &(struct nats_conn_report){.state = CONN_UP,
+    report_state(conn,
+                 &(struct nats_conn_report){.state = CONN_UP,
                                             .url = shown,
                                             .server_id = clean_id,
                                             .client_id = client_id,
@@ -188,21 +187,22 @@ static void report_down(struct nats_conn *conn, const char *reason, bool is_refu
     char text[REASON_BYTES];
     nats_reason_copy(text, sizeof(text), reason);
     text_clean(clean, sizeof(clean), text, strlen(text));
-    report(conn, &(struct nats_conn_report){.state = conn->was_up ? CONN_LOST : CONN_CONNECTING,
+    report_state(conn,
+                 &(struct nats_conn_report){.state = conn->was_up ? CONN_LOST : CONN_CONNECTING,
                                             .reason = clean,
                                             .is_refused = is_refused});
 }
 
 /* ---- nats.c's callbacks, on its threads ---- */
 
-/* The connection, when this is about its present handle; NULL for one that was left behind. */
+/* The connection, if the callback is for its present handle; NULL for an abandoned one. */
 static struct nats_conn *conn_of(void *closure)
 {
     const struct conn_attempt *attempt = closure;
     return attempt->number == atomic_load(&attempt->conn->attempt_number) ? attempt->conn : NULL;
 }
 
-/* The library's only thread for such calls: a question to the handle would wait while that dials again. */
+/* nats.c has one thread for these callbacks, so never query the handle: that blocks on a redial. */
 static void on_disconnected(natsConnection *handle, void *closure)
 {
     (void)handle;
@@ -252,8 +252,8 @@ static int64_t conn_take_drops(struct nats_conn *conn, natsSubscription *subscri
         struct conn_subscription *own = &conn->subscriptions[i];
         if (strcmp(own->subject, subject) == 0) {
             pthread_mutex_lock(&conn->mutex);
-            int64_t fresh = count > own->drops_told ? count - own->drops_told : 0;
-            own->drops_told = count;
+            int64_t fresh = count > own->drops_reported ? count - own->drops_reported : 0;
+            own->drops_reported = count;
             pthread_mutex_unlock(&conn->mutex);
             return fresh;
         }
@@ -291,7 +291,7 @@ static void on_error(natsConnection *handle, natsSubscription *subscription, nat
     }
 }
 
-/* 0 without one, or beyond most. */
+/* A numeric header's value; 0 if it is absent or above `most`. */
 static int64_t header_number(natsMsg *msg, const char *name, int64_t most)
 {
     const char *text = NULL;
@@ -358,7 +358,7 @@ static int64_t conn_refused(struct nats_conn *conn)
     return wait_ns < LOGIN_RETRY_MOST_NS ? wait_ns : LOGIN_RETRY_MOST_NS;
 }
 
-/* The old login stays when the source has none. */
+/* If the source fails, the old login stays. */
 static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
 {
     struct nats_login borrowed = {0};
@@ -382,7 +382,8 @@ static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
 }
 
 /* The options of the next attempt, with the login that the source holds now. */
-static enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, struct err *err)
+static enum fs_status conn_create_options(struct nats_conn *conn, natsOptions **out,
+                                          struct err *err)
 {
     if (conn->keys_fd >= 0) {
         close(conn->keys_fd);
@@ -409,7 +410,7 @@ static natsStatus conn_dial(struct nats_conn *conn, natsOptions *options)
     return status;
 }
 
-/* A status does not say which step timed out or was cut off; only the error stack does. */
+/* Only the error stack shows which step timed out or was cut off. */
 static bool was_waiting_for_info(void)
 {
     char stack[2048] = "";
@@ -442,7 +443,7 @@ static void destroy_publish(struct publish *message)
     free(message);
 }
 
-/* Report whether a request was sent: silence after one that never left says nothing about the servers. */
+/* Report whether a request was sent, because silence after an unsent one proves nothing. */
 static void finish_publish(struct nats_conn *conn, struct publish *message, bool is_sent)
 {
     void (*hook)(void *context, const char *reply) =
@@ -469,14 +470,15 @@ static void conn_drop_queue(struct nats_conn *conn)
     pthread_mutex_unlock(&conn->mutex);
 }
 
-/* A broken connection is reported by itself. */
+/* Failures of the connection itself are skipped here: the state callback reports them. */
 static void report_send_failure(struct nats_conn *conn, natsStatus status)
 {
     char text[REASON_BYTES];
-    bool is_way = status == NATS_CONNECTION_CLOSED || status == NATS_CONNECTION_DISCONNECTED ||
-                  status == NATS_INSUFFICIENT_BUFFER || status == NATS_IO_ERROR ||
-                  status == NATS_TIMEOUT || status == NATS_STALE_CONNECTION;
-    if (status == NATS_OK || is_way || !conn_call_begin(conn)) {
+    bool is_link_failure = status == NATS_CONNECTION_CLOSED ||
+                           status == NATS_CONNECTION_DISCONNECTED ||
+                           status == NATS_INSUFFICIENT_BUFFER || status == NATS_IO_ERROR ||
+                           status == NATS_TIMEOUT || status == NATS_STALE_CONNECTION;
+    if (status == NATS_OK || is_link_failure || !conn_call_begin(conn)) {
         return;
     }
     (void)snprintf(text, sizeof(text), "a message could not be sent: %s",
@@ -487,7 +489,7 @@ static void report_send_failure(struct nats_conn *conn, natsStatus status)
 
 /* ---- the owner thread ---- */
 
-/* The present attempt, created anew after one was left behind; NULL without memory. */
+/* The present attempt, or a new one if the last was abandoned; NULL without memory. */
 static struct conn_attempt *conn_attempt_begin(struct nats_conn *conn)
 {
     if (conn->attempt == NULL) {
@@ -529,7 +531,7 @@ static natsStatus subscribe(struct nats_conn *conn)
         }
         pthread_mutex_lock(&conn->mutex);
         conn->attempt->open_subscriptions++;
-        own->drops_told = 0;
+        own->drops_reported = 0;
         pthread_mutex_unlock(&conn->mutex);
         status = natsSubscription_SetOnCompleteCB(own->handle, on_complete, conn->attempt);
         if (status == NATS_OK) {
@@ -558,7 +560,7 @@ static void tear_down(struct nats_conn *conn)
         timed_out = pthread_cond_timedwait(&conn->wake, &conn->mutex, &until);
     }
     spent_messages_destroy(&conn->spent);
-    conn->has_left = conn->has_left || timed_out != 0;
+    conn->has_abandoned = conn->has_abandoned || timed_out != 0;
     pthread_mutex_unlock(&conn->mutex);
     for (size_t i = 0; timed_out == 0 && i < conn->subscription_count; i++) {
         natsSubscription_Destroy(conn->subscriptions[i].handle);
@@ -567,7 +569,7 @@ static void tear_down(struct nats_conn *conn)
     if (timed_out == 0) {
         natsConnection_Destroy(conn->handle);
     } else {
-        atomic_fetch_add(&conn->attempt_number, 1); /* what it still calls is old news */
+        atomic_fetch_add(&conn->attempt_number, 1); /* ignore its later callbacks */
         conn->attempt = NULL;
     }
     conn->handle = NULL;
@@ -577,7 +579,7 @@ static void tear_down(struct nats_conn *conn)
 static int64_t connect_once(struct nats_conn *conn, struct err *err)
 {
     natsOptions *options = NULL;
-    if (conn_make_options(conn, &options, err) != ST_OK) {
+    if (conn_create_options(conn, &options, err) != ST_OK) {
         return conn_refused(conn); /* a file that is missing or wrong */
     }
     pthread_mutex_lock(&conn->mutex);
@@ -626,7 +628,7 @@ static void send_message(struct nats_conn *conn, struct publish *message)
 }
 
 /* Publish what is queued. True when the task is idle, and may no longer touch conn; false when closed or stopping. */
-static bool serve(struct nats_conn *conn)
+static bool drain_queue(struct nats_conn *conn)
 {
     for (;;) {
         pthread_mutex_lock(&conn->mutex);
@@ -641,7 +643,7 @@ static bool serve(struct nats_conn *conn)
     }
 }
 
-/* It also takes a connection that is only half initialised. */
+/* Also accepts a partly initialised connection. */
 static void conn_free(struct nats_conn *conn)
 {
     for (size_t i = 0; i < conn->url_count; i++) {
@@ -671,7 +673,7 @@ static void conn_free(struct nats_conn *conn)
     free(conn);
 }
 
-static void finish(struct nats_conn *conn)
+static void finish_task(struct nats_conn *conn)
 {
     nats_ReleaseThreadMemory();
     OPENSSL_thread_stop();
@@ -681,7 +683,7 @@ static void finish(struct nats_conn *conn)
     conn->is_done = true;
     pthread_cond_broadcast(&conn->done);
     pthread_mutex_unlock(&conn->mutex);
-    if (is_orphan && !conn->has_left) {
+    if (is_orphan && !conn->has_abandoned) {
         conn_free(conn);
     }
 }
@@ -708,15 +710,15 @@ static bool connect_until_up(struct nats_conn *conn)
     return false;
 }
 
-/* It has no handle only the first time that it runs. */
+/* The connection has no handle only when this runs for the first time. */
 static void run_task(void *context)
 {
     struct nats_conn *conn = context;
-    while (conn->handle == NULL || !serve(conn)) {
+    while (conn->handle == NULL || !drain_queue(conn)) {
         sender_will_block();
         if (conn->handle == NULL) {
             pthread_mutex_lock(&conn->report_mutex);
-            report(conn, &(struct nats_conn_report){.state = CONN_CONNECTING});
+            report_state(conn, &(struct nats_conn_report){.state = CONN_CONNECTING});
             pthread_mutex_unlock(&conn->report_mutex);
         } else {
             tear_down(conn);
@@ -724,7 +726,7 @@ static void run_task(void *context)
             wait_before_retry(conn, RETRY_NS);
         }
         if (!connect_until_up(conn)) {
-            finish(conn);
+            finish_task(conn);
             return;
         }
     }
@@ -850,13 +852,13 @@ enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms)
         pthread_cond_wait(&conn->done, &conn->mutex);
     }
     bool is_done = conn->is_done;
-    conn->is_orphan = !is_done; /* an orphan may free conn as soon as the mutex is open */
+    conn->is_orphan = !is_done; /* an orphan may free conn as soon as the mutex is released */
     pthread_mutex_unlock(&conn->mutex);
     if (!is_done) {
         return ST_TIMEOUT;
     }
     sender_await_end();
-    if (conn->has_left) {
+    if (conn->has_abandoned) {
         return ST_TIMEOUT; /* nats.c may still be inside a call of ours: this memory stays */
     }
     conn_free(conn);

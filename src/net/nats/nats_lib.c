@@ -1,11 +1,10 @@
 /*
- * nats_lib.c - open and close nats.c once a process.
+ * nats_lib.c - open and close nats.c, once in a process.
  *
- * Why:   its threads must never take a signal that belongs to the loop.
- * How:   blocked around nats_Open(), but for a thread's own faults; threads inherit the mask.
- *        Large freed blocks go back to the system at once: a fixed mmap threshold, else glibc
- *        learns the size of the largest reply and keeps that much.
- * Rules: no fork after nats_lib_open() but to exec at once.
+ * How:   signals, except faults, are blocked around nats_Open(), so that its threads never take one
+ *        that belongs to the loop. A fixed mmap threshold returns large blocks to the system at
+ *        once; otherwise glibc adapts to the largest reply, and retains that much.
+ * Rules: after nats_lib_open(), fork only to exec at once.
  * See:   include/farshore/net/nats_lib.h
  */
 #include "farshore/net/nats_lib.h"
@@ -18,10 +17,9 @@
 #include <openssl/crypto.h>
 
 #define LARGE_BYTES (128 * 1024)
-#define TRIM_BYTES                                                                                 \
-    (512 * 1024) /* what a poll allocates and frees is not returned and faulted in each time */
-#define ARENAS 2 /* of malloc: one for each thread would be mostly holes */
-#define DELIVERY_THREADS 3 /* dealt out in turn to the subscriptions of all connections */
+#define TRIM_BYTES (512 * 1024) /* retains a poll's memory, to avoid page faults */
+#define ARENAS 2                /* of malloc; one for each thread would fragment */
+#define DELIVERY_THREADS 3      /* assigned round-robin to all subscriptions */
 
 /*
  * The exit handler of nats.c frees OpenSSL's list of compression methods but leaves OpenSSL's

@@ -1,10 +1,10 @@
 /*
- * nats_publish.c - a message on its way through a connection's queue.
+ * nats_publish.c - a message in a connection's send queue.
  *
- * Why:   the loop hands a message over and goes on; the owner thread sends it a moment later.
- * How:   copied into one flat struct, headers one after the other; a long body, which is rare, into
- *        memory of its own. Sent as one library message.
- * Rules: what does not fit is refused whole: half a header would be another request.
+ * How:   the caller's message is copied into one flat struct, which the owner thread sends later. A
+ *        long body, which is rare, is allocated separately.
+ * Rules: a message that does not fit is refused, because a truncated header would change its
+ *        meaning.
  * See:   src/net/nats/nats_conn.c; tests/unit/net/nats/test_nats_publish.c
  */
 #include "nats_publish.h"
@@ -30,7 +30,7 @@ static bool put(char *room, size_t room_bytes, size_t *used, const char *text)
     return true;
 }
 
-/* Short bodies are most of them: they need no memory. */
+/* Most bodies are short, and need no allocation. */
 static bool put_body(struct publish *out, const char *body, size_t bytes)
 {
     out->body_bytes = bytes;
@@ -48,7 +48,7 @@ static bool put_body(struct publish *out, const char *body, size_t bytes)
     return out->large != NULL;
 }
 
-/* A stored message may be longer than any slot of the queue: the library keeps it. */
+/* A stored message may exceed the fixed buffers, so it is held as a natsMsg. */
 static bool put_whole(struct publish *out, const struct nats_outgoing *message)
 {
     natsMsg *msg = NULL;
@@ -179,7 +179,7 @@ natsStatus publish_send(natsConnection *handle, const struct publish *publish)
     return status;
 }
 
-/* ---- the way back ---- */
+/* ---- received messages ---- */
 
 void spent_messages_destroy(struct spent_messages *spent)
 {

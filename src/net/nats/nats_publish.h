@@ -31,7 +31,7 @@ struct publish {
     natsMsg *whole; /* instead of all but the reply, owned; NULL none */
 };
 
-/* False when the message does not fit; else free it, wherever it ends. */
+/* False if the message does not fit. Otherwise call publish_free(), whether it is sent or not. */
 bool publish_fill(struct publish *out, const struct nats_outgoing *message);
 void publish_free(struct publish *publish);
 

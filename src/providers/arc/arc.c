@@ -16,7 +16,7 @@
 
 #define PAUSE_NS (100 * NS_PER_MS)
 
-static enum fs_status check(const struct provider_options *options, struct err *err)
+static enum fs_status check_options(const struct provider_options *options, struct err *err)
 {
     if (options->url != NULL) {
         return err_set(err, ST_INVALID, "provider %s: arc takes `endpoints` instead of `url`",
@@ -78,8 +78,9 @@ static void report_stale(const struct arc_setup *setup, uint32_t states,
 }
 
 /* Compare and write, at one endpoint after another until one processes the update. */
-static enum fs_status update(struct provider *provider, uint32_t before, uint32_t after,
-                             const char *body, struct provider_reply *reply, struct err *err)
+static enum fs_status compare_and_update(struct provider *provider, uint32_t before, uint32_t after,
+                                         const char *body, struct provider_reply *reply,
+                                         struct err *err)
 {
     const struct arc_setup *setup = provider->options.arc;
     bool is_unavailable = true;
@@ -127,13 +128,13 @@ static enum fs_status swap(struct provider *provider, const struct record_change
     strbuf_init(&body, alloc_heap());
     arc_put_update(&body, setup, after);
     status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                             : update(provider, before, after, body.text, reply, err);
+                             : compare_and_update(provider, before, after, body.text, reply, err);
     strbuf_destroy(&body);
     return status;
 }
 
-static void doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out)
+static void warn_offline(struct provider *provider, const struct record_change *changes,
+                         size_t count, struct record_doubt *out)
 {
     for (size_t i = 0; i < count; i++) {
         struct strbuf states;
@@ -179,11 +180,11 @@ const struct provider_driver provider_arc = {
                 .is_atomic = true,
                 .pause_ns = PAUSE_NS},
     .has_aliases = true,
-    .check = check,
+    .check_options = check_options,
     .read = read_sets,
     .snapshot = snapshot,
     .print = print,
     .swap = swap,
-    .offline_doubt = doubt,
+    .offline_doubt = warn_offline,
     .check_access = check_access,
 };

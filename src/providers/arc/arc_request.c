@@ -22,19 +22,19 @@
 #define UNAVAILABLE_MOST 2
 #define RETRY_NS (2 * NS_PER_S) /* when a throttled response names no time */
 
-/* One request and what came of it. */
+/* One request's result. */
 struct exchange {
     struct arc_response response;
     struct provider_reply reply; /* its text names the endpoint */
     bool is_refused_login;
 };
 
-static const struct arc_endpoint *current(const struct provider *provider)
+static const struct arc_endpoint *current_endpoint(const struct provider *provider)
 {
     return &provider->options.arc->endpoints[provider->endpoint];
 }
 
-static void advance(struct provider *provider)
+static void next_endpoint(struct provider *provider)
 {
     provider->endpoint = (provider->endpoint + 1) % provider->options.arc->endpoint_count;
 }
@@ -44,8 +44,8 @@ static bool has_code(const struct exchange *exchange, const char *code)
     return strcmp(exchange->response.code, code) == 0;
 }
 
-static void judge(const struct provider *provider, const struct http_call_answer *http,
-                  struct exchange *out)
+static void evaluate_response(const struct provider *provider, const struct http_call_answer *http,
+                              struct exchange *out)
 {
     struct provider_reply *reply = &out->reply;
     char text[ERR_TEXT_BYTES];
@@ -74,7 +74,7 @@ static void judge(const struct provider *provider, const struct http_call_answer
     if (reply->outcome != PROVIDER_OK) {
         text_copy(text, sizeof(text), reply->text);
         (void)snprintf(reply->text, sizeof(reply->text), "%.32s: %.400s",
-                       current(provider)->aws_region, text);
+                       current_endpoint(provider)->aws_region, text);
     }
 }
 
@@ -84,9 +84,9 @@ static enum fs_status post(struct provider *provider, const char *body, int64_t 
 {
     struct http_call_answer http = {.status = 0};
     const struct aws_request request = {.service = "route53-recovery-cluster",
-                                        .region = current(provider)->aws_region,
+                                        .region = current_endpoint(provider)->aws_region,
                                         .method = "POST",
-                                        .url = current(provider)->url,
+                                        .url = current_endpoint(provider)->url,
                                         .content_type = "application/x-amz-json-1.0",
                                         .target = read_ns > 0 ? ARC_TARGET "GetRoutingControlState"
                                                               : ARC_TARGET ARC_UPDATE,
@@ -96,7 +96,7 @@ static enum fs_status post(struct provider *provider, const char *body, int64_t 
     *out = (struct exchange){.reply = {.outcome = PROVIDER_REFUSED, .is_unsent = true}};
     enum fs_status status = aws_send(provider, &request, &http, err);
     if (status == ST_OK) {
-        judge(provider, &http, out);
+        evaluate_response(provider, &http, out);
     }
     http_call_end(&http);
     return status;
@@ -119,18 +119,18 @@ static enum fs_status read_control(struct provider *provider, size_t index, int6
         (void)snprintf(out->reply.text, sizeof(out->reply.text),
                        "%.32s: the cluster does not have the routing control of %.64s; check its "
                        "`arn`",
-                       current(provider)->aws_region, control->region);
+                       current_endpoint(provider)->aws_region, control->region);
     } else if (out->reply.outcome == PROVIDER_OK && !is_valid) {
         out->reply.outcome = PROVIDER_UNKNOWN;
         (void)snprintf(out->reply.text, sizeof(out->reply.text),
                        "%.32s: the response has no state for the routing control of %.64s",
-                       current(provider)->aws_region, control->region);
+                       current_endpoint(provider)->aws_region, control->region);
     }
     *states |= out->reply.outcome == PROVIDER_OK && is_on ? UINT32_C(1) << index : 0;
     return status;
 }
 
-/* The time limit of a request, after so many endpoints have failed. */
+/* The time limit of a request, given how many endpoints have failed. */
 static int64_t share_ns(const struct provider *provider, size_t failed)
 {
     size_t untried = provider->options.arc->endpoint_count - failed;
@@ -151,7 +151,7 @@ enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct 
 {
     const struct arc_setup *setup = provider->options.arc;
     struct exchange exchange = {0};
-    struct exchange worst = {0}; /* a refusal says more than an outage */
+    struct exchange worst = {0}; /* a refusal is more informative than an outage */
     int64_t retry_ns = 0;
     size_t failed = 0;
     for (; failed < setup->endpoint_count && clock_mono_ns() < provider->mono_end_ns; failed++) {
@@ -170,7 +170,7 @@ enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct 
         }
         worst = status_of(&worst) == ST_TIMEOUT ? exchange : worst;
         retry_ns = exchange.reply.retry_ns > 0 ? exchange.reply.retry_ns : retry_ns;
-        advance(provider);
+        next_endpoint(provider);
     }
     provider->retry_ns = status_of(&worst) == ST_TIMEOUT ? retry_ns : 0;
     return err_set(err, status_of(&worst), "provider %s: %zu of %zu cluster endpoints failed; %s",
@@ -191,7 +191,7 @@ size_t arc_count_endpoints(struct provider *provider, struct err *err)
         } else if (answering == i) {
             (void)err_set(err, ST_TIMEOUT, "%s", status == ST_OK ? exchange.reply.text : why.text);
         }
-        advance(provider);
+        next_endpoint(provider);
     }
     provider->retry_ns = 0;
     return answering;
@@ -209,7 +209,7 @@ enum fs_status arc_update(struct provider *provider, const char *body, struct pr
                       (reply->is_unsent || reply->retry_ns > 0 ||
                        has_code(&exchange, "EndpointTemporarilyUnavailableException"));
     if (status == ST_OK && (*is_unavailable || reply->outcome == PROVIDER_UNKNOWN)) {
-        advance(provider);
+        next_endpoint(provider);
     }
     return status;
 }

@@ -1,13 +1,14 @@
 /*
- * cloudflare.c - Cloudflare's DNS: records by one batch, load balancers by the order of their pools.
+ * cloudflare.c - Cloudflare's DNS: records change by one batch, load balancers by their pool order.
  *
- * Why:   its API has no compare-and-swap. A change reads again, compares ids and `modified_on` with what the plan was made
- *        from, and writes at once: what somebody changes in between, some tens of milliseconds, is overwritten.
- * How:   all DNS records of a swap are one batch, which is one transaction there; then each load balancer is a request of
- *        its own. One that fails behind another that was made leaves the whole UNKNOWN, and reading settles it.
- * Rules: a name with a load balancer is never changed by its records: nobody would see it. Its change has settled only
- *        once the new first pool gets the traffic.
- * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/CONFIG.md "DNS"; tests/doubles/cloudflare.py
+ * Why:   the API has no compare-and-swap. A change rereads, compares ids and `modified_on` with the
+ *        plan's, and writes at once. An edit in those tens of milliseconds is overwritten.
+ * How:   all DNS records of a swap are one transactional batch; then each load balancer takes its
+ *        own request. A failure after an earlier success makes the outcome UNKNOWN, until a read.
+ * Rules: the records of a name with a load balancer are never changed, because that has no effect.
+ *        Its change has settled only once the new first pool gets the traffic.
+ * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/CONFIG.md "DNS";
+ *        tests/doubles/cloudflare.py
  */
 #include "cloudflare.h"
 
@@ -20,10 +21,10 @@
 
 #define PAUSE_NS (5 * NS_PER_MS) /* 200 requests a second from one address */
 #define LEAST_TTL_S 60
-#define NAMES_ASKED 3 /* one by one; for more of them the zone is read whole */
+#define SINGLE_READS_MOST 3 /* read one by one; for more, the whole zone is read */
 #define PAGE "per_page=1000"
 
-static enum fs_status check(const struct provider_options *options, struct err *err)
+static enum fs_status check_options(const struct provider_options *options, struct err *err)
 {
     const char *zone = options->zone;
     if (zone == NULL || zone[0] == '\0' || strlen(zone) > 253 ||
@@ -41,51 +42,51 @@ static enum fs_status check(const struct provider_options *options, struct err *
 /* ---- reading ---- */
 
 /* What is read once for several names. */
-struct reading {
+struct read_ctx {
     struct cloudflare_zone zone;
-    bool is_zone_read;     /* records has all of it */
+    bool is_zone_read;     /* `records` has the whole zone */
     bool needs_flattening; /* a CNAME is read, and not only compared */
     struct strbuf balancers, pools, records;
 };
 
 /* A token that may not list load balancers can still flip records; the plan says what it could not see. */
-static enum fs_status read_balancers(struct provider *provider, struct reading *reading,
+static enum fs_status read_balancers(struct provider *provider, struct read_ctx *read_ctx,
                                      struct provider_reply *reply, struct err *err)
 {
     char path[128];
-    struct err no = {0};
-    (void)snprintf(path, sizeof(path), "/zones/%s/load_balancers", reading->zone.id);
-    enum fs_status status = cloudflare_list(provider, path, &reading->balancers, reply, &no);
+    struct err cause = {0};
+    (void)snprintf(path, sizeof(path), "/zones/%s/load_balancers", read_ctx->zone.id);
+    enum fs_status status = cloudflare_list(provider, path, &read_ctx->balancers, reply, &cause);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
-        reading->zone.are_balancers_hidden = true;
+        read_ctx->zone.are_balancers_hidden = true;
         reply->text[0] = '\0';
-        strbuf_reset(&reading->balancers);
-        strbuf_put(&reading->balancers, "[]");
+        strbuf_reset(&read_ctx->balancers);
+        strbuf_put(&read_ctx->balancers, "[]");
         return ST_OK;
     }
-    return status == ST_OK ? ST_OK : err_set(err, status, "%s", no.text);
+    return status == ST_OK ? ST_OK : err_set(err, status, "%s", cause.text);
 }
 
-static enum fs_status read_pools(struct provider *provider, struct reading *reading,
+static enum fs_status read_pools(struct provider *provider, struct read_ctx *read_ctx,
                                  struct provider_reply *reply, struct err *err)
 {
     char path[128];
     enum fs_status status = ST_OK;
-    if (reading->pools.length > 0) {
+    if (read_ctx->pools.length > 0) {
         return ST_OK;
     }
-    if (reading->zone.account[0] == '\0') {
-        status = cloudflare_find_zone(provider, true, &reading->zone, reply, err);
+    if (read_ctx->zone.account[0] == '\0') {
+        status = cloudflare_find_zone(provider, true, &read_ctx->zone, reply, err);
     }
     if (status == ST_OK) {
         (void)snprintf(path, sizeof(path), "/accounts/%s/load_balancers/pools",
-                       reading->zone.account);
-        status = cloudflare_list(provider, path, &reading->pools, reply, err);
+                       read_ctx->zone.account);
+        status = cloudflare_list(provider, path, &read_ctx->pools, reply, err);
     }
     return status;
 }
 
-/* What may stand in a query as it is; a name has little else. */
+/* Percent-encode a name for a query string. */
 static void put_query(struct strbuf *out, const char *text, size_t length)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789.-_";
@@ -98,62 +99,62 @@ static void put_query(struct strbuf *out, const char *text, size_t length)
     }
 }
 
-static enum fs_status read_records(struct provider *provider, struct reading *reading,
+static enum fs_status read_records(struct provider *provider, struct read_ctx *read_ctx,
                                    const struct record_set *wanted, size_t count,
                                    struct provider_reply *reply, struct err *err)
 {
     struct strbuf path;
-    if (reading->is_zone_read) {
+    if (read_ctx->is_zone_read) {
         return ST_OK;
     }
-    reading->is_zone_read = count > NAMES_ASKED;
+    read_ctx->is_zone_read = count > SINGLE_READS_MOST;
     strbuf_init(&path, alloc_heap());
     strbuf_put_parts(
-        &path, (const char *const[]){"/zones/", reading->zone.id, "/dns_records?" PAGE, NULL});
-    if (!reading->is_zone_read) {
+        &path, (const char *const[]){"/zones/", read_ctx->zone.id, "/dns_records?" PAGE, NULL});
+    if (!read_ctx->is_zone_read) {
         strbuf_put(&path, "&name.exact="); /* of all types: any of them can make the name proxied */
         put_query(&path, wanted->name, strlen(wanted->name) - 1);
     }
-    enum fs_status status = cloudflare_list(provider, path.text, &reading->records, reply, err);
+    enum fs_status status = cloudflare_list(provider, path.text, &read_ctx->records, reply, err);
     strbuf_destroy(&path);
     return status;
 }
 
-static enum fs_status read_one(struct provider *provider, struct reading *reading,
+static enum fs_status read_one(struct provider *provider, struct read_ctx *read_ctx,
                                struct set_draft *draft, size_t set, const struct record_set *wanted,
                                struct provider_reply *reply, struct err *err)
 {
     const char *balancer = NULL;
     size_t bytes = 0;
     enum fs_status status = ST_OK;
-    if (cloudflare_find_balancer(&reading->balancers, wanted->name, &balancer, &bytes)) {
-        status = read_pools(provider, reading, reply, err);
-        return status != ST_OK
-                   ? status
-                   : cloudflare_describe_balancer(draft, set, wanted, &reading->zone,
-                                                  json_span(balancer, bytes), &reading->pools, err);
+    if (cloudflare_find_balancer(&read_ctx->balancers, wanted->name, &balancer, &bytes)) {
+        status = read_pools(provider, read_ctx, reply, err);
+        return status != ST_OK ? status
+                               : cloudflare_describe_balancer(draft, set, wanted, &read_ctx->zone,
+                                                              json_span(balancer, bytes),
+                                                              &read_ctx->pools, err);
     }
-    status = read_records(provider, reading, wanted, draft->count, reply, err);
+    status = read_records(provider, read_ctx, wanted, draft->count, reply, err);
     return status != ST_OK ? status
-                           : cloudflare_describe_records(draft, set, wanted, &reading->zone,
-                                                         json_span_buf(&reading->records), err);
+                           : cloudflare_describe_records(draft, set, wanted, &read_ctx->zone,
+                                                         json_span_buf(&read_ctx->records), err);
 }
 
 static enum fs_status read_all(struct provider *provider, const struct record_set *wanted,
-                               size_t count, struct reading *reading, struct provider_sets *out,
+                               size_t count, struct read_ctx *read_ctx, struct provider_sets *out,
                                struct provider_reply *reply, struct err *err)
 {
     struct set_draft draft;
-    enum fs_status status = cloudflare_find_zone(provider, false, &reading->zone, reply, err);
+    enum fs_status status = cloudflare_find_zone(provider, false, &read_ctx->zone, reply, err);
     if (status == ST_OK) {
-        status = read_balancers(provider, reading, reply, err);
+        status = read_balancers(provider, read_ctx, reply, err);
     }
-    if (status == ST_OK && reading->needs_flattening) {
-        status = cloudflare_read_flattening(provider, &reading->zone, err);
+    if (status == ST_OK && read_ctx->needs_flattening) {
+        status = cloudflare_read_flattening(provider, &read_ctx->zone, err);
     }
     draft_begin(&draft, wanted, count);
     for (size_t i = 0; i < count && status == ST_OK; i++) {
-        status = read_one(provider, reading, &draft, i, &wanted[i], reply, err);
+        status = read_one(provider, read_ctx, &draft, i, &wanted[i], reply, err);
     }
     if (status != ST_OK) {
         draft_drop(&draft);
@@ -162,23 +163,23 @@ static enum fs_status read_all(struct provider *provider, const struct record_se
     return draft_end(&draft, out, err);
 }
 
-static void reading_begin(struct reading *reading)
+static void read_ctx_begin(struct read_ctx *read_ctx)
 {
-    *reading = (struct reading){.zone = {.id = ""}};
-    strbuf_init(&reading->balancers, alloc_heap());
-    strbuf_init(&reading->pools, alloc_heap());
-    strbuf_init(&reading->records, alloc_heap());
+    *read_ctx = (struct read_ctx){.zone = {.id = ""}};
+    strbuf_init(&read_ctx->balancers, alloc_heap());
+    strbuf_init(&read_ctx->pools, alloc_heap());
+    strbuf_init(&read_ctx->records, alloc_heap());
 }
 
-static void reading_end(struct reading *reading)
+static void read_ctx_end(struct read_ctx *read_ctx)
 {
-    strbuf_destroy(&reading->balancers);
-    strbuf_destroy(&reading->pools);
-    strbuf_destroy(&reading->records);
+    strbuf_destroy(&read_ctx->balancers);
+    strbuf_destroy(&read_ctx->pools);
+    strbuf_destroy(&read_ctx->records);
 }
 
-/* Among what provider_read() may return, one request too many is "not told". */
-static enum fs_status as_told(enum fs_status status)
+/* provider_read() reports a throttled request as ST_TIMEOUT. */
+static enum fs_status read_status(enum fs_status status)
 {
     return status == ST_AGAIN ? ST_TIMEOUT : status;
 }
@@ -186,47 +187,48 @@ static enum fs_status as_told(enum fs_status status)
 static enum fs_status read_sets(struct provider *provider, const struct record_set *wanted,
                                 size_t count, struct provider_sets *out, struct err *err)
 {
-    struct reading reading;
+    struct read_ctx read_ctx;
     struct provider_reply reply = {.text = ""};
-    reading_begin(&reading);
+    read_ctx_begin(&read_ctx);
     for (size_t i = 0; i < count; i++) {
-        reading.needs_flattening = reading.needs_flattening || strcmp(wanted[i].type, "CNAME") == 0;
+        read_ctx.needs_flattening =
+            read_ctx.needs_flattening || strcmp(wanted[i].type, "CNAME") == 0;
     }
     cloudflare_await_quota(provider);
-    enum fs_status status = read_all(provider, wanted, count, &reading, out, &reply, err);
-    reading_end(&reading);
-    return as_told(status);
+    enum fs_status status = read_all(provider, wanted, count, &read_ctx, out, &reply, err);
+    read_ctx_end(&read_ctx);
+    return read_status(status);
 }
 
 static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
     char path[128];
-    struct reading reading;
+    struct read_ctx read_ctx;
     struct provider_reply reply = {.text = ""};
-    reading_begin(&reading);
-    enum fs_status status = cloudflare_find_zone(provider, false, &reading.zone, &reply, err);
+    read_ctx_begin(&read_ctx);
+    enum fs_status status = cloudflare_find_zone(provider, false, &read_ctx.zone, &reply, err);
     if (status == ST_OK) {
-        (void)snprintf(path, sizeof(path), "/zones/%s/dns_records?" PAGE, reading.zone.id);
-        status = cloudflare_list(provider, path, &reading.records, &reply, err);
+        (void)snprintf(path, sizeof(path), "/zones/%s/dns_records?" PAGE, read_ctx.zone.id);
+        status = cloudflare_list(provider, path, &read_ctx.records, &reply, err);
     }
     if (status == ST_OK) {
-        status = read_balancers(provider, &reading, &reply, err);
+        status = read_balancers(provider, &read_ctx, &reply, err);
     }
     if (status == ST_OK) {
         strbuf_put(out, "{\"dns_records\":");
-        provider_put_json(out, reading.records.text, reading.records.length);
+        provider_put_json(out, read_ctx.records.text, read_ctx.records.length);
         strbuf_put(out, ",\n\"load_balancers\":");
-        provider_put_json(out, reading.balancers.text, reading.balancers.length);
+        provider_put_json(out, read_ctx.balancers.text, read_ctx.balancers.length);
         strbuf_put(out, "}\n");
     }
-    reading_end(&reading);
-    return as_told(status);
+    read_ctx_end(&read_ctx);
+    return read_status(status);
 }
 
 /* ---- changing ---- */
 
 /* The requests of a swap: number 0 is the batch of records, the others are the load balancers. */
-struct writing {
+struct write_ctx {
     const struct record_change *changes;
     size_t count;
     const char *note;
@@ -234,95 +236,96 @@ struct writing {
     struct strbuf path, body;
 };
 
-/* False: this number needs no request. */
-static bool put_request(struct writing *writing, size_t number, enum fs_status *status,
+/* False if this number needs no request. */
+static bool put_request(struct write_ctx *write_ctx, size_t number, enum fs_status *status,
                         struct err *err)
 {
-    strbuf_reset(&writing->path);
-    strbuf_reset(&writing->body);
-    strbuf_put_parts(&writing->path, (const char *const[]){"/zones/", writing->zone, NULL});
+    strbuf_reset(&write_ctx->path);
+    strbuf_reset(&write_ctx->body);
+    strbuf_put_parts(&write_ctx->path, (const char *const[]){"/zones/", write_ctx->zone, NULL});
     if (number == 0) {
-        strbuf_put(&writing->path, "/dns_records/batch");
-        cloudflare_put_batch(&writing->body, writing->changes, writing->count, writing->note);
-    } else if (cloudflare_is_balancer(&writing->changes[number - 1].before)) {
-        *status = cloudflare_put_order(&writing->path, &writing->body,
-                                       &writing->changes[number - 1], err);
+        strbuf_put(&write_ctx->path, "/dns_records/batch");
+        cloudflare_put_batch(&write_ctx->body, write_ctx->changes, write_ctx->count,
+                             write_ctx->note);
+    } else if (cloudflare_is_balancer(&write_ctx->changes[number - 1].before)) {
+        *status = cloudflare_put_order(&write_ctx->path, &write_ctx->body,
+                                       &write_ctx->changes[number - 1], err);
     }
-    if (writing->path.has_failed || writing->body.has_failed) {
+    if (write_ctx->path.has_failed || write_ctx->body.has_failed) {
         *status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    return *status != ST_OK || writing->body.length > 0;
+    return *status != ST_OK || write_ctx->body.length > 0;
 }
 
-static void writing_begin(struct writing *writing, const struct record_change *changes,
-                          size_t count, const char *note, const char *zone)
+static void write_ctx_begin(struct write_ctx *write_ctx, const struct record_change *changes,
+                            size_t count, const char *note, const char *zone)
 {
-    *writing = (struct writing){.changes = changes, .count = count, .note = note, .zone = zone};
-    strbuf_init(&writing->path, alloc_heap());
-    strbuf_init(&writing->body, alloc_heap());
+    *write_ctx = (struct write_ctx){.changes = changes, .count = count, .note = note, .zone = zone};
+    strbuf_init(&write_ctx->path, alloc_heap());
+    strbuf_init(&write_ctx->body, alloc_heap());
 }
 
-static void writing_end(struct writing *writing)
+static void write_ctx_end(struct write_ctx *write_ctx)
 {
-    strbuf_destroy(&writing->path);
-    strbuf_destroy(&writing->body);
+    strbuf_destroy(&write_ctx->path);
+    strbuf_destroy(&write_ctx->body);
 }
 
 static enum fs_status print(const struct provider *provider, const struct record_change *changes,
                             size_t count, const char *note, struct strbuf *out, struct err *err)
 {
-    struct writing writing;
+    struct write_ctx write_ctx;
     const char *zone = provider->options.zone;
     enum fs_status status = ST_OK;
-    writing_begin(&writing, changes, count, note, cloudflare_has_zone_id(zone) ? zone : "{zone}");
+    write_ctx_begin(&write_ctx, changes, count, note,
+                    cloudflare_has_zone_id(zone) ? zone : "{zone}");
     for (size_t i = 0; i <= count && status == ST_OK; i++) {
-        if (put_request(&writing, i, &status, err) && status == ST_OK) {
+        if (put_request(&write_ctx, i, &status, err) && status == ST_OK) {
             strbuf_put(out, i == 0 ? "POST " : "PATCH ");
-            cloudflare_put_url(provider, writing.path.text, out);
-            strbuf_put_parts(out, (const char *const[]){"\n", writing.body.text, "\n", NULL});
+            cloudflare_put_url(provider, write_ctx.path.text, out);
+            strbuf_put_parts(out, (const char *const[]){"\n", write_ctx.body.text, "\n", NULL});
         }
     }
-    writing_end(&writing);
+    write_ctx_end(&write_ctx);
     return status;
 }
 
-static enum fs_status write_all(struct provider *provider, struct writing *writing,
+static enum fs_status write_all(struct provider *provider, struct write_ctx *write_ctx,
                                 struct provider_reply *reply, struct err *err)
 {
     bool is_begun = false;
     enum fs_status status = ST_OK;
-    for (size_t i = 0; i <= writing->count;
-         i++) { /* whatever cannot be asked is found before anything is sent */
-        if (put_request(writing, i, &status, err) && status != ST_OK) {
+    for (size_t i = 0; i <= write_ctx->count; i++) { /* validate all before sending any */
+        if (put_request(write_ctx, i, &status, err) && status != ST_OK) {
             return status;
         }
     }
-    for (size_t i = 0; i <= writing->count; i++) {
-        struct err no = {0};
-        if (!put_request(writing, i, &status, &no)) {
+    for (size_t i = 0; i <= write_ctx->count; i++) {
+        struct err cause = {0};
+        if (!put_request(write_ctx, i, &status, &cause)) {
             continue;
         }
         reply->text[0] = '\0';
         if (status == ST_OK) {
-            status = cloudflare_ask(provider, i == 0 ? "POST" : "PATCH", writing->path.text,
-                                    writing->body.text, NULL, NULL, reply, &no);
+            status = cloudflare_ask(provider, i == 0 ? "POST" : "PATCH", write_ctx->path.text,
+                                    write_ctx->body.text, NULL, NULL, reply, &cause);
         }
         if (status != ST_OK && is_begun) {
             reply->outcome = PROVIDER_UNKNOWN;
             reply->is_unsent = false;
             (void)snprintf(reply->text, sizeof(reply->text),
-                           "the change was applied only in part: %.400s", no.text);
+                           "the change was applied only in part: %.400s", cause.text);
             return ST_OK;
         }
         if (status != ST_OK) {
-            return reply->text[0] != '\0' ? ST_OK : err_set(err, status, "%s", no.text);
+            return reply->text[0] != '\0' ? ST_OK : err_set(err, status, "%s", cause.text);
         }
         is_begun = true;
     }
     return ST_OK;
 }
 
-/* The first that is not as it was read; NULL: none. */
+/* The first set that has changed since it was read; NULL if none. */
 static const struct record_set *find_stale(const struct record_change *changes,
                                            const struct provider_sets *now)
 {
@@ -345,11 +348,12 @@ static void refuse(struct provider_reply *reply, enum provider_outcome outcome)
     reply->is_unsent = true;
 }
 
-static enum fs_status compare_and_write(struct provider *provider, struct reading *reading,
-                                        const struct provider_sets *now, struct writing *writing,
-                                        struct provider_reply *reply, struct err *err)
+static enum fs_status compare_and_write(struct provider *provider, struct read_ctx *read_ctx,
+                                        const struct provider_sets *now,
+                                        struct write_ctx *write_ctx, struct provider_reply *reply,
+                                        struct err *err)
 {
-    const struct record_set *stale = find_stale(writing->changes, now);
+    const struct record_set *stale = find_stale(write_ctx->changes, now);
     if (stale != NULL) {
         refuse(reply, PROVIDER_STALE);
         (void)snprintf(reply->text, sizeof(reply->text),
@@ -357,10 +361,10 @@ static enum fs_status compare_and_write(struct provider *provider, struct readin
                        stale->value_count > 0 ? stale->values[0] : "the record no longer exists");
         return ST_OK;
     }
-    writing->zone = reading->zone.id;
-    enum fs_status status = write_all(provider, writing, reply, err);
+    write_ctx->zone = read_ctx->zone.id;
+    enum fs_status status = write_all(provider, write_ctx, reply, err);
     if (status == ST_OK && reply->outcome != PROVIDER_REFUSED) {
-        cloudflare_name_change(writing->changes, writing->count, reply->change,
+        cloudflare_name_change(write_ctx->changes, write_ctx->count, reply->change,
                                sizeof(reply->change));
     }
     return status;
@@ -370,67 +374,67 @@ static enum fs_status swap(struct provider *provider, const struct record_change
                            size_t count, const char *note, struct provider_reply *reply,
                            struct err *err)
 {
-    struct reading reading;
-    struct writing writing;
-    struct err no = {0};
+    struct read_ctx read_ctx;
+    struct write_ctx write_ctx;
+    struct err cause = {0};
     struct provider_sets now = {0};
     struct record_set *wanted = calloc(count, sizeof(*wanted));
     for (size_t i = 0; wanted != NULL && i < count; i++) {
         wanted[i] = changes[i].before;
     }
-    reading_begin(&reading);
-    writing_begin(&writing, changes, count, note, "");
+    read_ctx_begin(&read_ctx);
+    write_ctx_begin(&write_ctx, changes, count, note, "");
     enum fs_status status = wanted == NULL
-                                ? err_set(&no, ST_NO_MEMORY, "out of memory")
-                                : read_all(provider, wanted, count, &reading, &now, reply, &no);
+                                ? err_set(&cause, ST_NO_MEMORY, "out of memory")
+                                : read_all(provider, wanted, count, &read_ctx, &now, reply, &cause);
     if (status == ST_OK) {
-        status = compare_and_write(provider, &reading, &now, &writing, reply, err);
+        status = compare_and_write(provider, &read_ctx, &now, &write_ctx, reply, err);
         provider_sets_free(&now);
     } else if (reply->text[0] != '\0') {
         refuse(reply, PROVIDER_REFUSED);
         status = ST_OK;
     } else {
-        status = err_set(err, as_told(status), "%s", no.text);
+        status = err_set(err, read_status(status), "%s", cause.text);
     }
-    writing_end(&writing);
-    reading_end(&reading);
+    write_ctx_end(&write_ctx);
+    read_ctx_end(&read_ctx);
     free(wanted);
     return status;
 }
 
-/* ---- do users follow? ---- */
+/* ---- does traffic follow? ---- */
 
 static enum fs_status settle(struct provider *provider, const char *change, struct err *err)
 {
-    struct reading reading;
+    struct read_ctx read_ctx;
     struct provider_reply reply = {.text = ""};
     if (change[0] == '\0') {
         return err_set(err, ST_UNSUPPORTED,
                        "only the name servers' answers can confirm the change");
     }
-    reading_begin(&reading);
+    read_ctx_begin(&read_ctx);
     cloudflare_await_quota(provider);
-    enum fs_status status = cloudflare_find_zone(provider, true, &reading.zone, &reply, err);
+    enum fs_status status = cloudflare_find_zone(provider, true, &read_ctx.zone, &reply, err);
     if (status == ST_OK) {
-        status = read_balancers(provider, &reading, &reply, err);
+        status = read_balancers(provider, &read_ctx, &reply, err);
     }
-    if (status == ST_OK && reading.zone.are_balancers_hidden) {
+    if (status == ST_OK && read_ctx.zone.are_balancers_hidden) {
         status =
             err_set(err, ST_TIMEOUT, "provider %s: the token can no longer read load balancers",
                     provider->options.name);
     }
     if (status == ST_OK) {
-        status = read_pools(provider, &reading, &reply, err);
+        status = read_pools(provider, &read_ctx, &reply, err);
     }
     status = status == ST_OK
-                 ? cloudflare_judge_traffic(change, &reading.balancers, &reading.pools, err)
+                 ? cloudflare_judge_traffic(change, &read_ctx.balancers, &read_ctx.pools, err)
                  : ST_TIMEOUT;
-    reading_end(&reading);
+    read_ctx_end(&read_ctx);
     return status;
 }
 
-static void doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out)
+static void warn_offline(struct provider *provider, const struct record_change *changes,
+                         size_t count, struct record_doubt *out)
 {
     (void)provider;
     for (size_t i = 0; i < count; i++) {
@@ -449,12 +453,12 @@ const struct provider_driver provider_cloudflare = {
                 .is_atomic = true,
                 .pause_ns = PAUSE_NS,
                 .least_ttl_s = LEAST_TTL_S},
-    .check = check,
+    .check_options = check_options,
     .read = read_sets,
     .snapshot = snapshot,
     .print = print,
     .swap = swap,
     .settle = settle,
-    .offline_doubt = doubt,
+    .offline_doubt = warn_offline,
     .check_access = cloudflare_check_access,
 };

@@ -1,5 +1,5 @@
 /*
- * cloudflare.h - the parts of Cloudflare's driver: asking, DNS records, load balancers.
+ * cloudflare.h - the parts of Cloudflare's driver: requests, DNS records and load balancers.
  */
 #ifndef FARSHORE_PROVIDERS_CLOUDFLARE_H
 #define FARSHORE_PROVIDERS_CLOUDFLARE_H
@@ -10,7 +10,7 @@
 
 #define CLOUDFLARE_URL "https://api.cloudflare.com/client/v4"
 #define CLOUDFLARE_AUTO_TTL_S 300    /* what TTL 1 means */
-#define CLOUDFLARE_BALANCER_TTL_S 30 /* of one that has none of its own */
+#define CLOUDFLARE_BALANCER_TTL_S 30 /* for a load balancer without a TTL */
 
 /* ---- cloudflare_ask.c ---- */
 
@@ -29,13 +29,11 @@ struct cloudflare_info {
 };
 
 /*
- * Ask once.
+ * Send one request. Returns ST_OK with a result; else as provider_read().
  *
- * path    behind the API's address: "/zones?name=example.org"
- * out     receives `result` as it came, in place of what it held; NULL: nobody needs it
- * info    or NULL
- * reply   what the answer would say of a change. Its text is "" while nobody was asked.
- * Returns ST_OK with a result; else as provider_read().
+ * path   relative to the API's URL: "/zones?name=example.org"
+ * out    is replaced by the raw `result`. It and info may be NULL.
+ * reply  the outcome, if this is a change. Its text stays "" if no request was attempted.
  */
 enum fs_status cloudflare_ask(struct provider *provider, const char *method, const char *path,
                               const char *body, struct strbuf *out, struct cloudflare_info *info,
@@ -71,19 +69,19 @@ bool cloudflare_has_zone_id(const char *zone);
 
 /* ---- cloudflare_records.c: pure ---- */
 
-/* Of a list of records those that are of a set, into the draft. ST_TIMEOUT: something among them is no record. */
+/* Add a set's records from the array to the draft. ST_TIMEOUT if one of them is malformed. */
 enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                            const struct record_set *wanted,
                                            const struct cloudflare_zone *zone,
                                            struct json_span array, struct err *err);
 
-/* What the token could not see when the records were read. */
+/* Warn about what the token could not see when the records were read. */
 void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out);
 
 /* Is it still what was read before? */
 bool cloudflare_is_same_records(const struct record_set *before, const struct record_set *now);
 
-/* The batch that makes the changes of DNS records among these; "" there are none. */
+/* The batch request for those changes that are of DNS records; "" if there are none. */
 void cloudflare_put_batch(struct strbuf *out, const struct record_change *changes, size_t count,
                           const char *note);
 
@@ -93,7 +91,9 @@ void cloudflare_put_batch(struct strbuf *out, const struct record_change *change
 bool cloudflare_find_balancer(const struct strbuf *list, const char *name, const char **balancer,
                               size_t *bytes);
 
-/* The set of a name with a balancer: what its first pool has. ST_UNSUPPORTED: the order of its pools moves nobody. */
+/*
+ * A load balancer's set: its first pool's addresses. ST_UNSUPPORTED if pool order does not steer.
+ */
 enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
                                             const struct record_set *wanted,
                                             const struct cloudflare_zone *zone,
@@ -103,15 +103,15 @@ enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
 bool cloudflare_is_balancer(const struct record_set *set);
 bool cloudflare_is_same_balancer(const struct record_set *before, const struct record_set *now);
 
-/* The request that makes the pool with the wanted values the first: "/load_balancers/ID" and its body. ST_INVALID: no
- * pool of it has exactly these. */
+/* The request that puts the pool with the wanted values first: "/load_balancers/ID" and its body.
+ * ST_INVALID if no pool has exactly these values. */
 enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                                     const struct record_change *change, struct err *err);
 
 /* Why the load balancer, as it was read, would not send all users to the wanted pool. */
 void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out);
 
-/* The id of a change: the beginnings of the ids of its load balancers, as long as they fit. "" there are none. */
+/* The id of a change: prefixes of its load balancers' ids, cut to fit; "" if there are none. */
 void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,
                             size_t bytes);
 

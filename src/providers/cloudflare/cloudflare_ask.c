@@ -1,7 +1,7 @@
 /*
- * cloudflare_ask.c - requests to Cloudflare's API, and the zone that they are about.
+ * cloudflare_ask.c - requests to Cloudflare's API, and the lookup of the zone.
  *
- * Rules: ids that an answer tells go into paths only when they are made of letters and digits.
+ * Rules: an id from a response goes into a path only if it passes cloudflare_is_id().
  * See:   cloudflare_json.c
  */
 #include <stdio.h>
@@ -44,7 +44,7 @@ void cloudflare_put_url(const struct provider *provider, const char *path, struc
     strbuf_put(out, path);
 }
 
-/* `Ratelimit: "default";r=0;t=30`: when more requests are taken, where retry-after does not say it. */
+/* Without Retry-After, take the wait from a header such as `Ratelimit: "default";r=0;t=30`. */
 static void read_limit(const struct http_call_answer *answer, struct provider_reply *reply)
 {
     size_t length = 0;
@@ -66,10 +66,11 @@ static void read_limit(const struct http_call_answer *answer, struct provider_re
     }
 }
 
-/* What came, as a reading and as a change would take it. */
-static enum fs_status judge(const struct provider *provider, const struct http_call_answer *answer,
-                            struct cloudflare_envelope *envelope, struct provider_reply *reply,
-                            struct err *err)
+/* Evaluate a response both as a read (the status) and as a change (the reply). */
+static enum fs_status evaluate_response(const struct provider *provider,
+                                        const struct http_call_answer *answer,
+                                        struct cloudflare_envelope *envelope,
+                                        struct provider_reply *reply, struct err *err)
 {
     const struct strbuf *body = &answer->body;
     size_t length = 0;
@@ -116,7 +117,7 @@ enum fs_status cloudflare_ask(struct provider *provider, const char *method, con
                                            : provider_request(provider, &request, &answer, err);
     if (status == ST_OK) {
         charge_quota(provider);
-        status = judge(provider, &answer, &envelope, reply, err);
+        status = evaluate_response(provider, &answer, &envelope, reply, err);
         provider->retry_ns = reply->retry_ns;
     }
     if (status == ST_OK && out != NULL) {
@@ -174,7 +175,7 @@ static bool take_id(struct json_span object, char *out)
     return json_get_text(object, "id", out, CLOUDFLARE_ID_BYTES) && cloudflare_is_id(out);
 }
 
-/* The zone's object, alone or in the list that a name gives. One that has moved to another account is there, too. */
+/* Read the zone's object, or the active one in a list, which may include zones that have moved. */
 static bool take_zone(const struct strbuf *answer, struct cloudflare_zone *out)
 {
     struct json_span zone = json_span_buf(answer);

@@ -1,10 +1,10 @@
 /*
- * cloudflare_json.c - what Cloudflare's answers say.
+ * cloudflare_json.c - parse Cloudflare's responses.
  *
- * Why:   HTTP's status alone tells little: a refusal may come with 200, and the reason stands in `errors`, often only in
- *        the `error_chain` of one of them.
- * Rules: only what is surely a refusal is called one. A fault over there, or a page of some gateway, tells nothing of
- *        whether a change was made.
+ * Why:   the HTTP status is not enough: a refusal may come with 200, and its reason is in `errors`,
+ *        often only in an `error_chain`.
+ * Rules: only a definite refusal counts as one. A server error or a gateway's page leaves it
+ *        unknown whether a change was applied.
  * See:   tests/fuzz/fuzz_providers_cloudflare.c
  */
 #include "cloudflare_json.h"
@@ -18,12 +18,12 @@
 #include "farshore/core/json_limit.h"
 #include "providers/provider_http.h"
 
-/* What an operator can do something about, in our words. */
+/* Our own texts for the errors that an operator can act on. */
 static const struct {
     uint64_t code;
     const char *text;
-    const char *message; /* of a code with several meanings: the one that is meant; else NULL */
-} sentences[] = {
+    const char *message; /* must also match, if a code has several meanings; else NULL */
+} known_errors[] = {
     {971, "too many requests", NULL},
     {6111, "the token is not in the format of an API token", NULL},
     {7003, "the zone does not exist, or the token has no access to it", NULL},
@@ -50,10 +50,11 @@ static void find_reason(struct json_span answer, struct reason *out)
     struct json_span error = json_list_object(&chain) ? chain.item : errors.item;
     out->code = json_u64(error, "code");
     (void)json_get_text(error, "message", out->text, sizeof(out->text));
-    for (size_t i = 0; i < ARRAY_COUNT(sentences); i++) {
-        const char *message = sentences[i].message;
-        if (sentences[i].code == out->code && (message == NULL || text_equal(message, out->text))) {
-            text_copy(out->text, sizeof(out->text), sentences[i].text);
+    for (size_t i = 0; i < ARRAY_COUNT(known_errors); i++) {
+        const char *message = known_errors[i].message;
+        if (known_errors[i].code == out->code &&
+            (message == NULL || text_equal(message, out->text))) {
+            text_copy(out->text, sizeof(out->text), known_errors[i].text);
         }
     }
     if (strstr(out->text, "access token from location") != NULL) {
@@ -103,7 +104,7 @@ bool cloudflare_is_id(const char *text)
     return text[0] != '\0' && text[strspn(text, letters)] == '\0';
 }
 
-/* False: it lacks what every record has. */
+/* False if a required member is missing. */
 static bool read_record(struct json_span raw, struct cloudflare_record *out)
 {
     static const struct json_field fields[] = {
@@ -134,7 +135,7 @@ bool cloudflare_join(struct strbuf *out, const char *array, size_t bytes)
     return !list.in.has_failed;
 }
 
-/* Names over there have no last dot; ours are in lower case. */
+/* Cloudflare's names have no final dot; ours are in lower case. */
 static bool has_name(const struct cloudflare_record *record, const char *name)
 {
     size_t length = strlen(record->name);
@@ -176,7 +177,7 @@ size_t cloudflare_records(struct json_span array, const struct record_set *set,
     return list.in.has_failed ? SIZE_MAX : count;
 }
 
-/* On one line: a line's end is white space between values, and has no place within them. */
+/* Append JSON on one line. A line feed can only be whitespace between its values. */
 static void put_line(struct strbuf *out, const char *json, size_t length)
 {
     size_t begin = out->length;

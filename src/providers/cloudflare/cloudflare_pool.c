@@ -1,11 +1,14 @@
 /*
- * cloudflare_pool.c - load balancers of Cloudflare: users go to the first healthy pool, and a flip makes another the first.
+ * cloudflare_pool.c - Cloudflare load balancers: users go to the first healthy pool, and a flip
+ * reorders the pools.
  *
- * Why:   a load balancer takes precedence over the DNS records of its name. Switching a pool off would end its health
- *        checks, too, so that nobody would see it come back: pools are only put in another order.
- * How:   the values of such a set are the addresses of the first pool. The detail keeps those of all pools, the order and
- *        the fallback, so that a change and its way back need no further question. The status has their health.
- * Rules: the values follow the order alone, not health: a first pool that is down gets its users back when it recovers.
+ * Why:   a load balancer takes precedence over the DNS records of its name. Disabling a pool would
+ *        also stop its health checks, and hide its recovery.
+ * How:   a set's values are the first pool's addresses. Its detail has those of all pools, the
+ *        order and the fallback, so that a change and its undo need no further read. Its status has
+ *        the health.
+ * Rules: the values follow the order, not health: a first pool that is down regains its users when
+ *        it recovers.
  * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
 #include <stdio.h>
@@ -62,7 +65,7 @@ static bool has_value(struct json_span array, const char *value)
     return false;
 }
 
-/* Others of the account may have the same addresses, and another port, host or monitor. */
+/* The account's other pools may have the same addresses, but another port, host or monitor. */
 static bool is_own_pool(struct json_span balancer, const char *id)
 {
     return json_is_text(balancer, "fallback_pool", id) ||
@@ -97,7 +100,7 @@ static bool is_above_zero(struct json_span number)
 
 /* Why the load balancer passes users of this pool on to the next one; NULL: it does not. Without a monitor a pool counts
  * as healthy; with one, as down until there is a result. */
-static const char *trouble_of(struct json_span pool)
+static const char *skip_reason(struct json_span pool)
 {
     bool is_monitored = has_text(pool, "monitor") || has_text(pool, "monitor_group");
     if (is_monitored && !json_is_true(pool, "healthy")) {
@@ -107,7 +110,7 @@ static const char *trouble_of(struct json_span pool)
     return is_above_zero(json_get(pool, "load_shedding.default_percent")) ? "sheds load" : NULL;
 }
 
-/* Why the order of its pools does not say where users go; NULL: it does. */
+/* Why pool order does not decide where users go; NULL if it does. */
 static const char *steering_of(struct json_span balancer)
 {
     static const char *const maps[] = {"region_pools", "country_pools", "pop_pools"};
@@ -124,7 +127,7 @@ static const char *steering_of(struct json_span balancer)
     return has_enabled_rule(balancer) ? "it has custom rules" : NULL;
 }
 
-/* False: it is of the other family of addresses. What is neither is told as it stands: users go there, too. */
+/* False for an address of the other IP family. A host name is included, as users go there too. */
 static bool put_address(struct strbuf *out, const char *type, const char *address)
 {
     size_t length = strlen(address);
@@ -188,8 +191,8 @@ static void put_troubles(struct json_out *json, const struct strbuf *pools,
     json_open(json, "troubles", '{');
     for (struct json_list list = json_list(json_span_buf(pools), ""); json_list_object(&list);) {
         if (json_get_text(list.item, "id", id, sizeof(id)) && cloudflare_is_id(id) &&
-            is_own_pool(balancer, id) && trouble_of(list.item) != NULL) {
-            json_text(json, id, trouble_of(list.item));
+            is_own_pool(balancer, id) && skip_reason(list.item) != NULL) {
+            json_text(json, id, skip_reason(list.item));
         }
     }
     json_close(json, '}');
@@ -265,7 +268,7 @@ static struct json_span balancer_of(const struct record_set *set)
     return json_get(json_span_text(set->detail), "balancer");
 }
 
-/* By its detail: a run's journal keeps nothing else of what was read. */
+/* Decided by the detail, which is all that a run's journal stores of the read. */
 bool cloudflare_is_balancer(const struct record_set *set)
 {
     return balancer_of(set).length > 0;
@@ -284,7 +287,7 @@ bool cloudflare_is_same_balancer(const struct record_set *before, const struct r
     return is_same;
 }
 
-/* Are the texts of an array the values of a set, no matter how often they stand there? */
+/* Does an array have exactly a set's values, ignoring duplicates? */
 static bool is_exactly(struct json_span array, const struct record_set *set)
 {
     for (size_t i = 0; i < set->value_count; i++) {
@@ -342,7 +345,9 @@ static bool has_pools_of(struct json_span balancer, struct json_span other)
     return has_all;
 }
 
-/* An earlier order is restored only if it has the same pools, and still leads to the wanted values. */
+/*
+ * An earlier order is restored only if it has the same pools, and still yields the wanted values.
+ */
 static bool can_restore(const struct record_change *change)
 {
     struct json_span now = balancer_of(&change->before);
@@ -352,7 +357,7 @@ static bool can_restore(const struct record_change *change)
            is_exactly(first_pool(was, json_span_text(change->before.detail)), &change->after);
 }
 
-/* The pool first, and behind it the others as they stand. */
+/* Put the pool first, followed by the others in their present order. */
 static void put_first(struct strbuf *body, const struct record_set *before, const char *id)
 {
     struct json_span balancer = balancer_of(before);
@@ -400,7 +405,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
     return ST_OK;
 }
 
-/* ---- do users follow? ---- */
+/* ---- does traffic follow? ---- */
 
 void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out)
 {
@@ -423,7 +428,7 @@ void cloudflare_doubt_balancer(const struct record_change *change, struct record
             : "");
 }
 
-/* "ID,ID," with ids cut to equal lengths. One that is cut to nothing stands for all load balancers. */
+/* "ID,ID," with ids cut to equal lengths. An empty prefix matches all load balancers. */
 void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,
                             size_t bytes)
 {
@@ -471,8 +476,8 @@ static struct json_span enabled_pool(const struct strbuf *pools, struct json_spa
 }
 
 /* Users go to the first pool without trouble, or else to the fallback pool whatever its health. */
-static enum fs_status judge_balancer(struct json_span balancer, const struct strbuf *pools,
-                                     struct err *err)
+static enum fs_status check_balancer_traffic(struct json_span balancer, const struct strbuf *pools,
+                                             struct err *err)
 {
     struct json_span first = {NULL, 0};
     struct json_span serving = enabled_pool(pools, json_get(balancer, "fallback_pool"));
@@ -480,7 +485,7 @@ static enum fs_status judge_balancer(struct json_span balancer, const struct str
     for (struct json_list order = json_list(balancer, "default_pools"); json_list_string(&order);) {
         struct json_span pool = enabled_pool(pools, order.item);
         first = first.length > 0 ? first : pool;
-        if (pool.length > 0 && trouble_of(pool) == NULL) {
+        if (pool.length > 0 && skip_reason(pool) == NULL) {
             serving = pool;
             break;
         }
@@ -497,7 +502,7 @@ static enum fs_status judge_balancer(struct json_span balancer, const struct str
     (void)json_get_text(serving, "name", other, sizeof(other));
     return err_set(err, ST_REFUSED,
                    "%s: pool %s is now first but %s, so the load balancer sends users to pool %s",
-                   name, wanted, trouble_of(first), other);
+                   name, wanted, skip_reason(first), other);
 }
 
 enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf *balancers,
@@ -507,7 +512,7 @@ enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf 
     for (struct json_list list = json_list(json_span_buf(balancers), "");
          status == ST_OK && json_list_object(&list);) {
         if (!is_disabled(list.item) && is_of_change(change, list.item)) {
-            status = judge_balancer(list.item, pools, err);
+            status = check_balancer_traffic(list.item, pools, err);
         }
     }
     return status;
