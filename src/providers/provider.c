@@ -1,8 +1,8 @@
 /*
- * provider.c - the table of providers, and what is the same for all of them.
+ * provider.c - the table of drivers, and what they all have in common.
  *
- * How:   a driver is a file with one row here. What none may do is checked once, before a driver is called: it gets
- *        changes that are allowed, in one spelling.
+ * Changes are validated and normalized here, before a driver is called.
+ *
  * See:   provider_impl.h; docs/CONFIG.md "DNS"; tests/unit/providers/test_provider.c
  */
 #include "farshore/providers/provider.h"
@@ -20,7 +20,7 @@
 #include "provider_impl.h"
 #include "set_draft.h"
 
-#define LOOK_NS (50 * NS_PER_MS) /* at a wish to stop */
+#define STOP_POLL_NS (50 * NS_PER_MS) /* between checks of is_stopping */
 #define BACKOFF_FIRST_NS (250 * NS_PER_MS)
 #define BACKOFF_DOUBLINGS 4
 #define THROTTLED_READ_NS (60 * NS_PER_S)
@@ -28,13 +28,8 @@
 #define TTL_MOST_S INT32_MAX /* RFC 2181, 8 */
 
 static const struct provider_driver *const drivers[] = {
-    &provider_arc,        /* arc.c */
-    &provider_cloudflare, /* cloudflare.c */
-    &provider_exec,       /* exec.c */
-    &provider_powerdns,   /* powerdns.c */
-    &provider_rfc2136,    /* rfc2136.c */
-    &provider_route53,    /* route53.c */
-    NULL,                 /* ends the table */
+    &provider_arc,     &provider_cloudflare, &provider_exec, &provider_powerdns,
+    &provider_rfc2136, &provider_route53,    NULL, /* ends the table */
 };
 
 const struct provider_driver *provider_at(size_t index)
@@ -52,7 +47,7 @@ const struct provider_driver *provider_find(const char *type)
     return NULL;
 }
 
-/* ---- its life ---- */
+/* ---- open and close ---- */
 
 static bool copy_text(const char **text)
 {
@@ -198,7 +193,7 @@ enum fs_status provider_pause(struct provider *provider, struct err *err)
             provider->mono_next_ns = clock_mono_ns() + provider->driver->honesty.pause_ns;
             return ST_OK;
         }
-        struct timespec wait = {.tv_nsec = left_ns < LOOK_NS ? left_ns : LOOK_NS};
+        struct timespec wait = {.tv_nsec = left_ns < STOP_POLL_NS ? left_ns : STOP_POLL_NS};
         (void)nanosleep(&wait, NULL);
     }
 }
@@ -228,8 +223,8 @@ void provider_credentials_wipe(struct provider_credentials *credentials)
     credentials->expires_ns = 0;
 }
 
-/* Around each call of a driver that asks. */
-static void enter(struct provider *provider, int64_t mono_end_ns)
+/* begin_call() and end_call() enclose each driver call that sends requests. */
+static void begin_call(struct provider *provider, int64_t mono_end_ns)
 {
     pthread_mutex_lock(&provider->mutex);
     provider->mono_end_ns = mono_end_ns;
@@ -237,7 +232,7 @@ static void enter(struct provider *provider, int64_t mono_end_ns)
     provider->retry_ns = 0;
 }
 
-static void leave(struct provider *provider)
+static void end_call(struct provider *provider)
 {
     pthread_mutex_unlock(&provider->mutex);
 }
@@ -249,7 +244,9 @@ int64_t provider_throttled_until(const struct provider *provider)
     return atomic_load(&provider->throttled_until_ns);
 }
 
-/* Before leave(), after a call that failed: if it was throttled, start a back-off and return true. */
+/*
+ * Before end_call(), after a failure: if the call was throttled, start a back-off and return true.
+ */
 static bool start_backoff(struct provider *provider, unsigned attempt)
 {
     if (provider->retry_ns <= 0) {
@@ -285,7 +282,8 @@ static enum fs_status await_backoff(const struct provider *provider, int64_t end
             return err_set(err, ST_AGAIN, "provider %s: the request was cancelled",
                            provider->options.name);
         }
-        (void)nanosleep(&(struct timespec){.tv_nsec = left_ns < LOOK_NS ? left_ns : LOOK_NS}, NULL);
+        (void)nanosleep(
+            &(struct timespec){.tv_nsec = left_ns < STOP_POLL_NS ? left_ns : STOP_POLL_NS}, NULL);
     }
 }
 
@@ -315,10 +313,10 @@ static enum fs_status read_with_backoff(struct provider *provider, int64_t mono_
         if (status != ST_OK) {
             return status;
         }
-        enter(provider, mono_end_ns);
+        begin_call(provider, mono_end_ns);
         status = provider->driver->read(provider, wanted->sets, wanted->count, out, &why);
         bool is_throttled = status != ST_OK && start_backoff(provider, attempt);
-        leave(provider);
+        end_call(provider);
         if (!is_throttled) {
             return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
         }
@@ -355,15 +353,15 @@ enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_n
 
 enum fs_status provider_snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
-    enter(provider, clock_mono_ns() + PROVIDER_SNAPSHOT_NS);
+    begin_call(provider, clock_mono_ns() + PROVIDER_SNAPSHOT_NS);
     enum fs_status status = provider->driver->snapshot(provider, out, err);
-    leave(provider);
+    end_call(provider);
     return status;
 }
 
 /* ---- changing ---- */
 
-/* Changes in one spelling, with what keeps their texts. */
+/* Normalized changes, and the storage of their strings. */
 struct clean_changes {
     struct record_change *changes;
     struct provider_sets sets; /* before and after of each */
@@ -385,7 +383,7 @@ static enum fs_status check_values(const struct record_set *set, bool has_aliase
                              set->type);
 }
 
-/* The TTL that it has already was taken once, whatever it is. */
+/* An unchanged TTL is always valid, because the provider has accepted it before. */
 static enum fs_status check_change(const struct provider_driver *driver,
                                    const struct record_change *change, struct err *err)
 {
@@ -417,8 +415,8 @@ static enum fs_status check_change(const struct provider_driver *driver,
     return check_values(after, driver->has_aliases, err);
 }
 
-static void on_status(struct set_draft *draft, size_t index, const struct record_set *set,
-                      const char *detail)
+static void copy_set(struct set_draft *draft, size_t index, const struct record_set *set,
+                     const char *detail)
 {
     struct record_set about = *set;
     about.detail = detail;
@@ -434,7 +432,7 @@ static void free_changes(struct clean_changes *clean)
     provider_sets_free(&clean->sets);
 }
 
-/* Both of a change have the same name; a name twice would be two wills. */
+/* A change must keep its record's name, and no record may be changed twice. */
 static enum fs_status check_names(const struct clean_changes *clean, size_t count, struct err *err)
 {
     for (size_t i = 0; i < count; i++) {
@@ -454,7 +452,7 @@ static enum fs_status check_names(const struct clean_changes *clean, size_t coun
     return ST_OK;
 }
 
-/* Before and after of each change, in one spelling. names has room for them. */
+/* Normalize before and after of each change. `names` has space for 2 * count sets. */
 static enum fs_status clean_sets(const struct record_change *changes, size_t count,
                                  struct record_set *names, struct provider_sets *out,
                                  struct err *err)
@@ -468,9 +466,9 @@ static enum fs_status clean_sets(const struct record_change *changes, size_t cou
     for (size_t i = 0; i < count; i++) {
         const struct record_change *change = &changes[i];
         const char *detail = change->after.detail;
-        on_status(&draft, 2 * i, &change->before, change->before.detail);
-        on_status(&draft, 2 * i + 1, &change->after,
-                  detail != NULL ? detail : change->before.detail);
+        copy_set(&draft, 2 * i, &change->before, change->before.detail);
+        copy_set(&draft, 2 * i + 1, &change->after,
+                 detail != NULL ? detail : change->before.detail);
     }
     return draft_end(&draft, out, err);
 }
@@ -543,13 +541,13 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
         return status;
     }
     struct err why = {0};
-    enter(provider, INT64_MAX);
+    begin_call(provider, INT64_MAX);
     provider->keeps_key = provider->driver->honesty.cas == CAS_READ;
     strbuf_init(&provider->key, alloc_wiped());
     status = provider->driver->swap(provider, clean.changes, count, note, reply, &why);
     strbuf_destroy(&provider->key);
     provider->keeps_key = false;
-    leave(provider);
+    end_call(provider);
     free_changes(&clean);
     if (status == ST_INVALID || status == ST_NO_MEMORY) {
         return err_set(err, status, "%s", why.text);
@@ -571,9 +569,9 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
         out[i] = (struct record_doubt){.text = ""};
     }
     if (provider->driver->doubt != NULL) {
-        enter(provider, INT64_MAX);
+        begin_call(provider, INT64_MAX);
         provider->driver->doubt(provider, changes, count, out);
-        leave(provider);
+        end_call(provider);
     }
     if (provider->driver->offline_doubt != NULL) {
         provider->driver->offline_doubt(provider, changes, count, out);
@@ -614,10 +612,10 @@ enum provider_access provider_check_access(struct provider *provider,
             text_copy(text, ERR_TEXT_BYTES, err.text);
             break;
         }
-        enter(provider, INT64_MAX);
+        begin_call(provider, INT64_MAX);
         access = provider->driver->check_access(provider, clean.changes, count, text);
         is_throttled = access == ACCESS_NOT_CHECKED && start_backoff(provider, attempt);
-        leave(provider);
+        end_call(provider);
     }
     free_changes(&clean);
     clean_text(text, ERR_TEXT_BYTES);
@@ -630,8 +628,8 @@ enum fs_status provider_settle(struct provider *provider, const char *change, st
         return err_set(err, ST_UNSUPPORTED,
                        "only the name servers' answers can confirm the change");
     }
-    enter(provider, INT64_MAX);
+    begin_call(provider, INT64_MAX);
     enum fs_status status = provider->driver->settle(provider, change, err);
-    leave(provider);
+    end_call(provider);
     return status;
 }

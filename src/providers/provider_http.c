@@ -1,8 +1,8 @@
 /*
- * provider_http.c - one request to an HTTP API, and what its status says.
+ * provider_http.c - one request to an HTTP API, and the meaning of its status.
  *
- * Rules: the key is fetched for each request and wiped before the answer is looked at; between comparing and writing it is
- *        kept, as a slow command would leave time for others to write. It is in no error text.
+ * Rules: the key is fetched for each request, wiped before the response is parsed, and never in an
+ *        error. It is cached between compare and write, as a slow command would widen that race.
  * See:   provider_http.h; tests/unit/providers/test_provider_http.c
  */
 #include "provider_http.h"
@@ -17,12 +17,12 @@
 #define TIMEOUT_NS (10 * NS_PER_S)
 #define ANSWERS_MOST_BYTES ((size_t)64 << 20) /* a whole zone, in however many pages */
 #define HEADERS_MOST 16
-#define RETRY_NS (5 * NS_PER_S) /* when it does not say */
+#define RETRY_NS (5 * NS_PER_S) /* without a Retry-After header */
 #define RETRY_MOST_S 3600
 
-static enum fs_status call(struct provider *provider, const struct provider_request *request,
-                           const struct strbuf *key, struct http_call_answer *answer,
-                           struct err *err)
+static enum fs_status send_request(struct provider *provider,
+                                   const struct provider_request *request, const struct strbuf *key,
+                                   struct http_call_answer *answer, struct err *err)
 {
     struct http_header headers[HEADERS_MOST];
     size_t count = 0;
@@ -33,7 +33,7 @@ static enum fs_status call(struct provider *provider, const struct provider_requ
     if (request->key_header != NULL) {
         headers[count++] = (struct http_header){request->key_header, key->text};
     }
-    bool is_question = request->body == NULL; /* what became of a change is always heard */
+    bool is_read = request->body == NULL; /* a change's response gets the full limit */
     struct http_call_request out = {
         .method = request->method,
         .url = request->url,
@@ -45,7 +45,7 @@ static enum fs_status call(struct provider *provider, const struct provider_requ
         .body_bytes = request->body != NULL ? strlen(request->body) : 0,
         .timeout_ns =
             provider_left_ns(provider, request->timeout_ns > 0 ? request->timeout_ns : TIMEOUT_NS),
-        .most_bytes = ANSWERS_MOST_BYTES - (is_question ? provider->taken_bytes : 0),
+        .most_bytes = ANSWERS_MOST_BYTES - (is_read ? provider->taken_bytes : 0),
         .is_stopping = provider->options.is_stopping,
     };
     enum fs_status status = http_call(&out, answer, err);
@@ -54,7 +54,7 @@ static enum fs_status call(struct provider *provider, const struct provider_requ
                        "the response is larger than the limit of %zu MiB for all pages together",
                        ANSWERS_MOST_BYTES >> 20);
     }
-    provider->taken_bytes += status == ST_OK && is_question ? answer->body.length : 0;
+    provider->taken_bytes += status == ST_OK && is_read ? answer->body.length : 0;
     return status;
 }
 
@@ -90,7 +90,7 @@ enum fs_status provider_request(struct provider *provider, const struct provider
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (status == ST_OK) {
-        status = call(provider, request, &value, answer, err);
+        status = send_request(provider, request, &value, answer, err);
     }
     bool is_throttled =
         status == ST_OK && answer->outcome == HTTP_ANSWERED && answer->status == 429;
@@ -100,8 +100,9 @@ enum fs_status provider_request(struct provider *provider, const struct provider
     return status;
 }
 
-/* "HTTP 422: the provider's words", "connection refused" */
-static void say(const struct http_call_answer *answer, const char *why, char *out, size_t bytes)
+/* Such as "HTTP 422: the provider's text", or "connection refused". */
+static void describe_answer(const struct http_call_answer *answer, const char *why, char *out,
+                            size_t bytes)
 {
     char clean[ERR_TEXT_BYTES / 2];
     if (answer->outcome != HTTP_ANSWERED) {
@@ -128,11 +129,11 @@ enum fs_status provider_read_status(const struct provider *provider,
             status = ST_NOT_FOUND;
         }
     }
-    say(answer, why, text, sizeof(text));
+    describe_answer(answer, why, text, sizeof(text));
     return err_set(err, status, "provider %s: %s", provider->options.name, text);
 }
 
-/* Seconds; a date is taken for none. */
+/* Retry-After in seconds; a date counts as absent. */
 static int64_t retry_of(const struct http_call_answer *answer)
 {
     size_t length = 0;
@@ -150,7 +151,7 @@ void provider_judge(const struct http_call_answer *answer, const char *why,
     bool is_answered = answer->outcome == HTTP_ANSWERED;
     reply->is_unsent = answer->is_unsent;
     reply->retry_ns = 0;
-    say(answer, why, reply->text, sizeof(reply->text));
+    describe_answer(answer, why, reply->text, sizeof(reply->text));
     if (!is_answered) {
         reply->outcome = answer->is_unsent ? PROVIDER_REFUSED : PROVIDER_UNKNOWN;
     } else if (answer->status / 100 == 2) {
@@ -164,7 +165,7 @@ void provider_judge(const struct http_call_answer *answer, const char *why,
     }
 }
 
-/* Outside of its strings JSON is ASCII; within them \uXXXX stands for any character. */
+/* JSON is ASCII outside of its strings, and within them \uXXXX can encode any character. */
 void provider_put_json(struct strbuf *out, const char *json, size_t length)
 {
     for (size_t i = 0; i < length;) {

@@ -1,8 +1,9 @@
 /*
- * set_draft.c - from values in any order to sorted sets whose texts stay where they are.
+ * set_draft.c - from values in any order to sorted sets.
  *
- * How:   texts grow in one buffer, so everything is kept by offset until draft_end() makes pointers of
- *        them. Sets and their lists of values are one block.
+ * Strings grow in one buffer, so they are held by offset until draft_end() turns those into
+ * pointers. The sets and their lists of values are one block.
+ *
  * See:   tests/unit/providers/test_set_draft.c
  */
 #include "set_draft.h"
@@ -25,7 +26,7 @@ struct draft_value {
     size_t set, text;
 };
 
-static size_t keep(struct set_draft *draft, const char *text)
+static size_t store_text(struct set_draft *draft, const char *text)
 {
     size_t at = draft->texts.length;
     if (text == NULL) {
@@ -35,14 +36,14 @@ static size_t keep(struct set_draft *draft, const char *text)
     return at;
 }
 
-static size_t keep_clean(struct set_draft *draft, const char *text)
+static size_t store_clean(struct set_draft *draft, const char *text)
 {
     char clean[ERR_TEXT_BYTES];
     if (text == NULL) {
         return NO_TEXT;
     }
     (void)text_clean(clean, sizeof(clean), text, strlen(text));
-    return keep(draft, clean);
+    return store_text(draft, clean);
 }
 
 static void begin(struct set_draft *draft, size_t count)
@@ -59,7 +60,7 @@ static void add_set(struct set_draft *draft, const struct record_set *wanted)
         set->name = draft->texts.length;
         provider_put_name(&draft->texts, wanted->name);
         strbuf_put_bytes(&draft->texts, "", 1);
-        set->type = keep(draft, wanted->type);
+        set->type = store_text(draft, wanted->type);
         set->note = set->how = set->detail = set->status = set->switch_id = NO_TEXT;
     }
 }
@@ -121,16 +122,16 @@ void draft_put(struct set_draft *draft, size_t set, const char *value, size_t le
 void draft_describe(struct set_draft *draft, size_t set, const struct record_set *about)
 {
     if (set < draft->count) {
-        struct draft_set *reported = &draft->sets[set];
-        reported->ttl_s = about->ttl_s;
-        reported->is_proxied = about->is_proxied;
-        reported->is_private = about->is_private;
-        reported->is_flattened = about->is_flattened;
-        reported->switch_id = keep(draft, about->switch_id);
-        reported->note = keep_clean(draft, about->note);
-        reported->how = keep(draft, about->how);
-        reported->detail = keep(draft, about->detail);
-        reported->status = keep(draft, about->status);
+        struct draft_set *row = &draft->sets[set];
+        row->ttl_s = about->ttl_s;
+        row->is_proxied = about->is_proxied;
+        row->is_private = about->is_private;
+        row->is_flattened = about->is_flattened;
+        row->switch_id = store_text(draft, about->switch_id);
+        row->note = store_clean(draft, about->note);
+        row->how = store_text(draft, about->how);
+        row->detail = store_text(draft, about->detail);
+        row->status = store_text(draft, about->status);
     }
 }
 
@@ -194,7 +195,7 @@ enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, str
         list += count;
     }
     *out = (struct provider_sets){.sets = sets, .count = draft->count, .texts = draft->texts};
-    strbuf_init(&draft->texts, alloc_heap()); /* they are out's now */
+    strbuf_init(&draft->texts, alloc_heap()); /* `out` owns them now */
     draft_drop(draft);
     return ST_OK;
 }

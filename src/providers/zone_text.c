@@ -1,9 +1,9 @@
 /*
- * zone_text.c - records as text.
+ * zone_text.c - DNS records as text.
  *
- * How:   each type that may hold a compressed name (RFC 3597, 4), or that a zone usually has, is a row: what follows
- *        what in its data. Bytes of all others can be given back as they are.
- * Rules: data that is not what its type promises is told as bytes, too.
+ * A table has the layout of each type that is common or may hold a compressed name (RFC 3597, 4).
+ * Other types, and malformed data, are written in hex.
+ *
  * See:   tests/unit/providers/test_zone_text.c
  */
 #include "zone_text.h"
@@ -12,7 +12,9 @@
 
 #include "farshore/base/array.h"
 
-/* n name, 2 and 4 numbers of so many bytes, t texts until the end. */
+/*
+ * In a form, n is a name, 2 and 4 are numbers of that many bytes, and t is strings until the end.
+ */
 static const struct {
     uint16_t type;
     const char *word, *form;

@@ -82,8 +82,8 @@ static void read_answer(const struct dns_poller *poller, const struct resolver_a
              values);
 }
 
-static void on_status(struct dns_poller *poller, const struct resolver_answer *answer,
-                      const struct dns_word *word, const char *values)
+static void finish_query(struct dns_poller *poller, const struct resolver_answer *answer,
+                         const struct dns_word *word, const char *values)
 {
     struct dns_record *record = poller->record;
     poller->is_asked = false;
@@ -123,7 +123,7 @@ static void take_addresses(struct dns_poller *poller, const struct resolver_answ
         resolver_ask(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
                      poller);
     } else {
-        on_status(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
+        finish_query(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
 }
 
@@ -148,7 +148,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
         resolver_ask(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
     } else {
         dns_aliases_know(record, &values);
-        on_status(poller, answer, &word, values.text);
+        finish_query(poller, answer, &word, values.text);
     }
     strbuf_destroy(&values);
 }

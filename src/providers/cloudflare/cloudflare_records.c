@@ -1,12 +1,13 @@
 /*
- * cloudflare_records.c - DNS records of Cloudflare as sets, and the batch that changes them.
+ * cloudflare_records.c - Cloudflare's DNS records as sets, and the batch that changes them.
  *
- * Why:   over there each value is a record of its own, with an id, a TTL and a comment. A set of ours is all of one name
- *        and type; its detail keeps what each of them had.
- * How:   a record whose value stays keeps its id, the others take the values that are new; what is left over is deleted,
- *        what is missing is made. A value that an earlier reading knew gets back what it had then.
- * Rules: no value is ever in the zone twice, whichever of the batch's lists comes first. A proxied name stays
- *        proxied. A comment that farshore did not write is never replaced by its note.
+ * Why:   at Cloudflare each value is a record with its own id, TTL and comment. Our set has all
+ *        records of one name and type, and its detail stores their attributes.
+ * How:   a record whose value stays keeps its id, and the others take the new values. Surplus
+ *        records are deleted, and missing ones created. A value from an earlier read regains its
+ *        attributes.
+ * Rules: no value is ever in the zone twice, in whatever order the batch's lists are applied. A
+ *        proxied name stays proxied. farshore's note never replaces a user's comment.
  * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
 #include <stdlib.h>
@@ -17,13 +18,13 @@
 #include "farshore/base/text.h"
 
 #define RECORDS_MOST 100 /* of one name and type */
-#define NOTE_BYTES 101   /* a comment on each plan has 100 characters */
+#define NOTE_BYTES 101   /* every pricing plan allows 100 characters */
 
 static const char *const members[] = {"id",          "name",     "type",    "content",
                                       "modified_on", "ttl",      "proxied", "comment",
                                       "tags",        "settings", NULL};
 
-/* The records that the detail of a set keeps. */
+/* The records stored in a set's detail. */
 struct records {
     struct cloudflare_record rows[RECORDS_MOST];
     size_t count;
@@ -91,8 +92,8 @@ void cloudflare_doubt_records(const struct record_set *set, struct record_doubt 
     text_copy(out->text, sizeof(out->text), text);
 }
 
-static void on_status(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
-                      const struct records *found, bool is_proxied)
+static void describe_set(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
+                         const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
     struct strbuf detail, status;
@@ -142,7 +143,7 @@ enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
     found->count = cloudflare_records(array, wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
     if (is_fine) {
-        on_status(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
+        describe_set(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
     }
     free(found);
     return is_fine ? ST_OK
@@ -153,7 +154,7 @@ enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
 
 /* ---- from a set to records ---- */
 
-/* Those of a set without detail, or with that of something else, are none. */
+/* The result is empty if the set has no detail, or one of another kind. */
 static struct records *records_of(const struct record_set *set)
 {
     struct json_span array = json_get(json_span_text(set->detail), "records");
@@ -197,12 +198,12 @@ struct batch {
     const char *note;
 };
 
-/* One value of a set as it is to be. */
+/* One value of the new set. */
 struct slot {
     const char *value;
     const struct cloudflare_record *now;  /* the record that gets it; NULL: one is created */
-    const struct cloudflare_record *like; /* the model of a new one; NULL none */
-    const struct cloudflare_record *was;  /* what it had at an earlier reading; NULL unknown */
+    const struct cloudflare_record *like; /* the template for a new record; NULL if none */
+    const struct cloudflare_record *was;  /* its state in an earlier read; NULL if unknown */
     bool must_proxy;                      /* the name would else lose its last proxied record */
 };
 
@@ -263,7 +264,7 @@ static const struct cloudflare_record *find_value(const struct records *records,
     return NULL;
 }
 
-/* Names over there have no last dot. */
+/* Cloudflare's names have no final dot. */
 static void put_name(struct json_out *json, const char *key, const char *name)
 {
     char text[sizeof(((struct cloudflare_record *)NULL)->name)];
@@ -285,7 +286,7 @@ static bool has_owner_comment(const struct cloudflare_record *record)
     return text[0] != '\0' && !is_note;
 }
 
-/* "" removes a comment: null would leave there what is there. */
+/* "" removes a comment; null would leave it unchanged. */
 static void put_comment(struct json_out *json, const struct slot *slot, const char *note)
 {
     char text[NOTE_BYTES];

@@ -1,11 +1,11 @@
 /*
- * powerdns.c - PowerDNS Authoritative by its API.
+ * powerdns.c - PowerDNS Authoritative, through its HTTP API.
  *
- * How:   its API has no compare-and-swap and ignores If-Match. The zone is read, compared, and all changes go in one PATCH,
- *        which is one transaction. Then the zone's copies are told (notify), and servers on the same database forget
- *        what they have cached (flush): without that they answer the old for 20 to 30 s.
- * Rules: the whole zone is read, because a filter by name hides disabled records, which a REPLACE would remove.
- *        An answer to the PATCH that did not come is UNKNOWN, and nothing follows it.
+ * How:   the API has no compare-and-swap and ignores If-Match. So the zone is read and compared,
+ *        and all changes go in one transactional PATCH. Then secondaries are notified, and servers
+ *        on the same database flush their caches, which would serve old answers for 20 to 30 s.
+ * Rules: the whole zone is read, because a filter by name hides disabled records, which a REPLACE
+ *        would remove. A PATCH without a response is UNKNOWN, and nothing follows it.
  * See:   powerdns_zone.c; docs/CONFIG.md "PowerDNS"; tests/integration/dns/provider_powerdns.py
  */
 #include <stdio.h>
@@ -21,7 +21,7 @@
 #define API "/api/v1/servers/localhost"
 #define NO_COMMENTS "does not support editing comments"
 #define SECONDARY "this server is a secondary for the zone: use its primary"
-#define PEER_NS (3 * NS_PER_S) /* a peer may lie in the region that is lost */
+#define PEER_NS (3 * NS_PER_S) /* a peer may be in the failed region */
 
 static enum fs_status check(const struct provider_options *options, struct err *err)
 {
@@ -69,8 +69,9 @@ static void put_flush_url(struct strbuf *out, const char *server, const char *na
 }
 
 /* request: method, body and timeout_ns. url is emptied. */
-static enum fs_status ask(struct provider *provider, struct provider_request request,
-                          struct strbuf *url, struct http_call_answer *answer, struct err *err)
+static enum fs_status send_request(struct provider *provider, struct provider_request request,
+                                   struct strbuf *url, struct http_call_answer *answer,
+                                   struct err *err)
 {
     static const struct http_header json = {"Content-Type", "application/json"};
     request.url = url->text;
@@ -90,7 +91,7 @@ static const char *why(const struct http_call_answer *answer, char out[256])
     return out;
 }
 
-/* GET the zone of one server. tail "" for all of it; the answer stays the caller's. */
+/* GET the zone from one server; `tail` is a query string, or "". The caller frees the answer. */
 static enum fs_status get_zone(struct provider *provider, const char *server, const char *tail,
                                struct http_call_answer *answer, struct err *err)
 {
@@ -100,7 +101,7 @@ static enum fs_status get_zone(struct provider *provider, const char *server, co
     put_zone_url(&url, provider, server, tail);
     struct provider_request request = {.method = "GET",
                                        .timeout_ns = server == provider->options.url ? 0 : PEER_NS};
-    enum fs_status status = ask(provider, request, &url, answer, err);
+    enum fs_status status = send_request(provider, request, &url, answer, err);
     strbuf_destroy(&url);
     return status != ST_OK ? status
                            : provider_read_status(provider, answer, why(answer, text), err);
@@ -123,7 +124,7 @@ static enum fs_status read_zone(struct provider *provider, const char *server, c
 
 /* ---- reading ---- */
 
-/* draft was begun with what is wanted, and is gone afterwards. */
+/* Fills and frees the draft, which was begun with the wanted sets. */
 static enum fs_status read_sets(struct provider *provider, struct set_draft *draft,
                                 struct powerdns_zone *zone, struct provider_sets *out,
                                 struct err *err)
@@ -160,11 +161,11 @@ static enum fs_status powerdns_snapshot(struct provider *provider, struct strbuf
 
 /* ---- changing ---- */
 
-/* What a change keeps beside its values: as it is by now, unless something older is put back. */
+/* The detail to write with a change: the current one, unless an older one is being restored. */
 static const char *detail_of(const struct record_change *change, const struct record_set *now)
 {
-    bool is_back = !text_equal(change->after.detail, change->before.detail);
-    return is_back || now == NULL ? change->after.detail : now->detail;
+    bool is_restored = !text_equal(change->after.detail, change->before.detail);
+    return is_restored || now == NULL ? change->after.detail : now->detail;
 }
 
 /* note NULL: without comments. */
@@ -210,15 +211,16 @@ static bool is_same(const struct record_set *a, const struct record_set *b)
     return is_equal;
 }
 
-/* A PUT that makes the change known; what fails is told, as old answers live longer then. false: nobody answered. */
-static bool on_status(struct provider *provider, struct strbuf *url, const char *who,
-                      struct provider_reply *reply)
+/* Send a notify or flush. A failure goes into the reply, because old answers then live longer.
+ * Returns false if the server did not respond. */
+static bool send_notice(struct provider *provider, struct strbuf *url, const char *who,
+                        struct provider_reply *reply)
 {
     char text[256];
     struct err err = {0};
     struct http_call_answer answer = {0};
     struct provider_request request = {.method = "PUT", .timeout_ns = PEER_NS};
-    enum fs_status status = ask(provider, request, url, &answer, &err);
+    enum fs_status status = send_request(provider, request, url, &answer, &err);
     if (status == ST_OK) {
         status = provider_read_status(provider, &answer, why(&answer, text), &err);
     }
@@ -226,12 +228,12 @@ static bool on_status(struct provider *provider, struct strbuf *url, const char 
         snprintf(reply->text, sizeof(reply->text),
                  "changed, but %.100s could not be notified: %.300s", who, err.text);
     }
-    bool is_there = answer.outcome == HTTP_ANSWERED;
+    bool has_responded = answer.outcome == HTTP_ANSWERED;
     http_call_end(&answer);
-    return is_there;
+    return has_responded;
 }
 
-/* Copies by notify, servers on the same database by flush. */
+/* Notify the secondaries, and flush the servers that share the database. */
 static void announce(struct provider *provider, const struct record_change *changes, size_t count,
                      const struct powerdns_zone *zone, struct provider_reply *reply)
 {
@@ -240,19 +242,19 @@ static void announce(struct provider *provider, const struct record_change *chan
     strbuf_init(&url, alloc_heap());
     if (strcmp(zone->kind, "Native") != 0) {
         put_zone_url(&url, provider, options->url, "/notify");
-        (void)on_status(provider, &url, "its secondaries", reply);
+        (void)send_notice(provider, &url, "its secondaries", reply);
     }
     for (size_t i = 0; i < options->peer_count; i++) {
-        bool is_there = true;
-        for (size_t k = 0; k < count && is_there; k++) {
+        bool has_responded = true;
+        for (size_t k = 0; k < count && has_responded; k++) {
             put_flush_url(&url, options->peers[i], changes[k].after.name);
-            is_there = on_status(provider, &url, options->peers[i], reply);
+            has_responded = send_notice(provider, &url, options->peers[i], reply);
         }
     }
     strbuf_destroy(&url);
 }
 
-/* The serial that shows the change; none when it does not move, as with a wrong soa_edit_api. */
+/* Record the serial that identifies the change; none if it stays, as with a wrong soa_edit_api. */
 static void note_serial(struct provider *provider, uint32_t before, struct provider_reply *reply)
 {
     struct powerdns_zone zone;
@@ -279,7 +281,7 @@ static enum fs_status send_patch(struct provider *provider, const char *body,
     strbuf_init(&url, alloc_heap());
     put_zone_url(&url, provider, provider->options.url, "");
     struct provider_request request = {.method = "PATCH", .body = body};
-    enum fs_status status = ask(provider, request, &url, &answer, err);
+    enum fs_status status = send_request(provider, request, &url, &answer, err);
     if (status == ST_OK) {
         provider_judge(&answer, why(&answer, text), reply);
     }
@@ -310,7 +312,7 @@ static enum fs_status patch_sets(struct provider *provider, const struct record_
     return status;
 }
 
-/* Is it as it was read? reply says what is not. */
+/* Are the records as they were read? If not, reply has the reason. */
 static bool is_current(const struct record_change *changes, const struct provider_sets *now,
                        const struct powerdns_zone *zone, struct provider_reply *reply)
 {
@@ -352,7 +354,7 @@ static enum fs_status powerdns_swap(struct provider *provider, const struct reco
     return status;
 }
 
-/* url and peers; copies that are no peers are seen by their answers alone, as is a peer that nobody can ask. */
+/* Checks url and peers. Other secondaries, and unreachable peers, show only in DNS answers. */
 static enum fs_status powerdns_settle(struct provider *provider, const char *change,
                                       struct err *err)
 {
@@ -378,8 +380,9 @@ static enum fs_status powerdns_settle(struct provider *provider, const char *cha
 }
 
 /*
- * The first change deletes a name that does not exist, which a backend that cannot be edited refuses. The second has no
- * valid changetype, so that the server gives the PATCH up before it raises the serial.
+ * The first change deletes a name that does not exist, which a read-only backend refuses. The
+ * second has an invalid changetype, so that the server aborts the PATCH before it raises the
+ * serial.
  */
 static void put_idle_patch(struct strbuf *out, const char *zone)
 {
@@ -401,7 +404,7 @@ static enum provider_access powerdns_check_access(struct provider *provider,
     struct powerdns_zone zone = {0};
     struct err err = {0};
     struct strbuf body;
-    (void)changes, (void)count; /* a key is for all names */
+    (void)changes, (void)count; /* a key covers all names */
     enum fs_status status =
         read_zone(provider, provider->options.url, "?rrsets=false", &zone, NULL, &err);
     if (status == ST_OK && strcmp(zone.kind, "Slave") == 0) {

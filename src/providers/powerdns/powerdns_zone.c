@@ -1,9 +1,9 @@
 /*
- * powerdns_zone.c - the JSON of PowerDNS's API, read and written.
+ * powerdns_zone.c - read and write the JSON of PowerDNS's API.
  *
- * Rules: a set is replaced whole, so whatever is not told again is lost: records that are disabled, which no answer
- *        shows, and comments of others.
- * See:   powerdns_zone.h; tests/unit/providers/powerdns/test_powerdns_zone.c, tests/fuzz/fuzz_providers_powerdns.c
+ * Rules: a set is replaced as a whole, so disabled records and others' comments must be sent again.
+ * See:   powerdns_zone.h; tests/unit/providers/powerdns/test_powerdns_zone.c,
+ *        tests/fuzz/fuzz_providers_powerdns.c
  */
 #include "powerdns_zone.h"
 
@@ -43,7 +43,7 @@ static void take_records(const struct rrset *rrset, struct set_draft *draft, siz
     json_close(detail, ']');
 }
 
-/* Ours is the note; those of others go into detail. */
+/* Our comment becomes the note; other accounts' comments go into detail. */
 static void take_comments(const struct rrset *rrset, char *note, size_t note_bytes,
                           struct json_out *detail)
 {
@@ -128,7 +128,7 @@ static void put_record(struct json_out *json, const char *value, bool is_disable
 }
 
 /* PowerDNS refuses a value twice, also if one is disabled, and a second record in a CNAME set. */
-static bool is_in_the_way(const struct record_set *set, const char *disabled)
+static bool conflicts_with(const struct record_set *set, const char *disabled)
 {
     struct strbuf value;
     strbuf_init(&value, alloc_heap());
@@ -157,7 +157,7 @@ void powerdns_put_set(struct strbuf *out, const struct record_set *set, const ch
     for (struct json_list list = json_list(stored, "disabled"); json_list_string(&list);) {
         char value[VALUE_BYTES];
         (void)json_get_text(list.item, "", value, sizeof(value));
-        if (!is_in_the_way(set, value)) {
+        if (!conflicts_with(set, value)) {
             put_record(&json, value, true);
         }
     }

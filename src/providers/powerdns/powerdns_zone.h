@@ -1,5 +1,5 @@
 /*
- * powerdns_zone.h - what PowerDNS's API tells of a zone, and how a set is told to it.
+ * powerdns_zone.h - parse a zone from PowerDNS's API, and write record sets for it.
  */
 #ifndef FARSHORE_PROVIDERS_POWERDNS_ZONE_H
 #define FARSHORE_PROVIDERS_POWERDNS_ZONE_H
@@ -11,22 +11,20 @@
 
 struct powerdns_zone {
     char kind[16];     /* "Native", "Master", "Slave" … */
-    char soa_edit[32]; /* how its serial moves with a change; "" it does not */
+    char soa_edit[32]; /* how a change raises the serial; "" if it does not */
     uint32_t serial;
 };
 
 /*
- * Read a zone.
- *
- * draft    gets the sets that it asks for, where it is not NULL. Their detail keeps what a change must not lose:
- *          {"disabled":["192.0.2.9"],"comments":[those of others, as they came]}
- * Returns  false when the text is no whole zone.
+ * Read a zone; false if the text is not a complete one. `draft`, unless NULL, gets the sets that it
+ * asks for. Their detail stores what a change must not lose:
+ *   {"disabled":["192.0.2.9"],"comments":[other accounts' comments, unchanged]}
  */
 bool powerdns_zone_read(const char *json, size_t length, struct powerdns_zone *out,
                         struct set_draft *draft);
 
-/* Append one element of "rrsets" that replaces a set: its values, and what detail keeps. note "" leaves no comment of ours;
- * NULL leaves all comments as they are. */
+/* Append an element of "rrsets" that replaces a set by its values and the contents of detail. A
+ * note of "" removes our comment; NULL leaves all comments unchanged. */
 void powerdns_put_set(struct strbuf *out, const struct record_set *set, const char *detail,
                       const char *note);
 

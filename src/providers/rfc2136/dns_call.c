@@ -1,8 +1,9 @@
 /*
- * dns_call.c - sockets to a DNS server that no dead peer holds up.
+ * dns_call.c - sockets to a DNS server, with a deadline.
  *
- * How:   non-blocking, with poll() in steps of LOOK_MS, so that a wish to stop is seen. A message on a connection has
- *        its length in front.
+ * They are polled in steps of POLL_MS, so that a stop is noticed. A TCP message has a length
+ * prefix.
+ *
  * See:   dns_call.h; tests/unit/providers/rfc2136/test_dns_call.c
  */
 #include "dns_call.h"
@@ -17,7 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
-#define LOOK_MS 50
+#define POLL_MS 50
 #define MESSAGE_MOST_BYTES 65535
 #define SCHEME "dns://"
 
@@ -55,7 +56,7 @@ static enum fs_status await(const struct dns_line *line, short events, struct er
         if (left_ns <= 0) {
             return err_set(err, ST_TIMEOUT, "no response in time");
         }
-        int wait_ms = left_ns < LOOK_MS * NS_PER_MS ? (int)(left_ns / NS_PER_MS) + 1 : LOOK_MS;
+        int wait_ms = left_ns < POLL_MS * NS_PER_MS ? (int)(left_ns / NS_PER_MS) + 1 : POLL_MS;
         if (poll(&one, 1, wait_ms) > 0) {
             return ST_OK;
         }
@@ -154,20 +155,20 @@ enum fs_status dns_send(struct dns_line *line, const struct strbuf *message, str
     return status;
 }
 
-/* As many bytes as are wanted; a datagram comes whole. */
-static enum fs_status take(struct dns_line *line, char *out, size_t wanted, size_t *come,
-                           struct err *err)
+/* Receive exactly `wanted` bytes over TCP, or one datagram. */
+static enum fs_status receive_bytes(struct dns_line *line, char *out, size_t wanted,
+                                    size_t *received, struct err *err)
 {
     bool is_stream = line->way == DNS_BY_TCP;
-    *come = 0;
-    while (*come == 0 || (is_stream && *come < wanted)) {
+    *received = 0;
+    while (*received == 0 || (is_stream && *received < wanted)) {
         enum fs_status status = await(line, POLLIN, err);
         if (status != ST_OK) {
             return status;
         }
-        ssize_t bytes = recv(line->fd, out + *come, wanted - *come, 0);
+        ssize_t bytes = recv(line->fd, out + *received, wanted - *received, 0);
         if (bytes > 0) {
-            *come += (size_t)bytes;
+            *received += (size_t)bytes;
         } else if (bytes == 0 && is_stream) {
             return err_set(err, ST_TIMEOUT,
                            "the connection closed before the response was complete");
@@ -183,11 +184,11 @@ static enum fs_status take(struct dns_line *line, char *out, size_t wanted, size
 enum fs_status dns_receive(struct dns_line *line, struct strbuf *out, struct err *err)
 {
     size_t wanted = MESSAGE_MOST_BYTES;
-    size_t come = 0;
+    size_t received = 0;
     strbuf_reset(out);
     if (line->way == DNS_BY_TCP) {
         char size[2];
-        enum fs_status status = take(line, size, 2, &come, err);
+        enum fs_status status = receive_bytes(line, size, 2, &received, err);
         if (status != ST_OK) {
             return status;
         }
@@ -197,8 +198,8 @@ enum fs_status dns_receive(struct dns_line *line, struct strbuf *out, struct err
         return wanted == 0 ? err_set(err, ST_TIMEOUT, "the response is empty")
                            : err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    enum fs_status status = take(line, out->text, wanted, &come, err);
-    out->length = status == ST_OK ? come : 0;
+    enum fs_status status = receive_bytes(line, out->text, wanted, &received, err);
+    out->length = status == ST_OK ? received : 0;
     out->text[out->length] = '\0';
     return status;
 }

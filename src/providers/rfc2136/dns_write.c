@@ -1,5 +1,5 @@
 /*
- * dns_write.c - names, records and counts as the wire has them; nothing is compressed.
+ * dns_write.c - names, records and counts in wire format, without compression.
  *
  * See:   dns_write.h; tests/unit/providers/rfc2136/test_dns_write.c
  */
@@ -22,7 +22,7 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-/* One byte of a label; returns what it takes of the text, 0 for an escape that is none. */
+/* Decode one byte of a label. Returns the characters consumed; 0 for an invalid escape. */
 static size_t read_byte(const char *text, char *out)
 {
     if (text[0] != '\\') {

@@ -1,7 +1,5 @@
 /*
- * dns_write.h - a DNS message in the making, in a strbuf's bytes.
- *
- * Source  RFC 1035, 4.1; RFC 2136, 2
+ * dns_write.h - build a DNS message in a strbuf (RFC 1035, 4.1; RFC 2136, 2).
  */
 #ifndef FARSHORE_PROVIDERS_DNS_WRITE_H
 #define FARSHORE_PROVIDERS_DNS_WRITE_H
@@ -17,20 +15,20 @@ enum dns_opcode {
     DNS_UPDATE = 5
 };
 
-/* The header, without sections, then the question: for an update its zone. false: name is none. */
+/* Write the header and the question, which in an update is the zone. False for an invalid name. */
 bool dns_begin(struct strbuf *out, uint16_t id, enum dns_opcode opcode, const char *name,
                uint16_t type);
 
-/* One record; value NULL for one without data. false: name or value is none. */
+/* Append a record; value is NULL for one without data. False for an invalid name or value. */
 bool dns_put_record(struct strbuf *out, enum wire_section section, const char *name, uint16_t type,
                     uint16_t class, uint32_t ttl_s, const char *value);
 
 void dns_put_u16(struct strbuf *out, unsigned value);
 
-/* As the wire has it, in lower case; the text's \. and \DDD are understood. false: too long, or an empty label. */
+/* In wire format and lower case; accepts \. and \DDD. False if too long, or a label is empty. */
 bool dns_put_name(struct strbuf *out, const char *name);
 
-/* One more record in a section, for who writes it himself. */
+/* Adjust a section's record count, for callers that write or remove a record themselves. */
 void dns_count(struct strbuf *message, enum wire_section section, int more);
 
 #endif

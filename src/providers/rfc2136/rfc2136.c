@@ -1,12 +1,13 @@
 /*
- * rfc2136.c - any DNS server that takes updates signed by a TSIG key: BIND, PowerDNS, Knot …
+ * rfc2136.c - any DNS server that accepts TSIG-signed updates: BIND, PowerDNS, Knot …
  *
- * How:   an update says which values each set must have (its prerequisites); the server compares and writes in one
- *        step, all sets or none. Reading is asking the same server, without recursion, signed as well, so that an answer
- *        that settles a lost reply cannot be another's.
- * Rules: an update goes by a connection: whether it left is known then, and no datagram is lost. Where nobody takes
- *        connections, and it is short, it goes as one datagram. It is never sent twice; questions are.
- * See:   dns_write.c, tsig.c, dns_call.c; docs/CONFIG.md "RFC 2136"; tests/integration/dns/provider_rfc2136.py
+ * How:   an update has the old values as prerequisites, so the server compares and writes all sets
+ *        atomically. Reads query the same server, signed and without recursion, so that the answer
+ *        that resolves a lost reply cannot be forged.
+ * Rules: an update uses TCP, which shows whether it was sent. A short one falls back to UDP if TCP
+ *        cannot connect. Queries are retried, but an update never is.
+ * See:   dns_write.c, tsig.c, dns_call.c; docs/CONFIG.md "RFC 2136";
+ *        tests/integration/dns/provider_rfc2136.py
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,8 +25,8 @@
 
 #define CONNECT_NS (2 * NS_PER_S)
 #define ANSWER_NS (10 * NS_PER_S)
-#define ASK_NS (1500 * NS_PER_MS) /* a question, before it is asked again */
-#define ASK_TRIES 3
+#define QUERY_NS (1500 * NS_PER_MS) /* until a query is retried */
+#define QUERY_TRIES 3
 #define DATAGRAM_MOST_BYTES 512
 #define SNAPSHOT_MOST_BYTES ((size_t)64 << 20)
 
@@ -39,7 +40,7 @@ struct exchange {
     enum tsig_result signature;
     struct wire_reader header;
     bool is_sent;     /* something of it may have reached the server */
-    enum dns_way way; /* that the last question was answered by */
+    enum dns_way way; /* the transport of the last answered query */
 };
 
 static enum fs_status check(const struct provider_options *options, struct err *err)
@@ -76,7 +77,7 @@ static void end_exchange(struct exchange *exchange)
     tsig_end(&exchange->tsig);
 }
 
-/* Sign what is in message; the key is fetched, and wiped. */
+/* Sign the message; the key is fetched, and then wiped. */
 static enum fs_status sign(struct provider *provider, struct exchange *exchange, struct err *err)
 {
     struct strbuf key;
@@ -129,8 +130,8 @@ static enum fs_status receive(struct exchange *exchange, struct err *err)
     }
 }
 
-/* Why an answer is not to be believed, or no good: "NOTAUTH (BADKEY)". */
-static void say(const struct exchange *exchange, char out[64])
+/* The response code, with any TSIG problem: "NOTAUTH (BADKEY)". */
+static void describe_rcode(const struct exchange *exchange, char out[64])
 {
     static const char *const errors[] = {"BADSIG", "BADKEY", "BADTIME: the clocks differ"};
     char room[16];
@@ -143,8 +144,8 @@ static void say(const struct exchange *exchange, char out[64])
     snprintf(out, 64, more != NULL ? "%s (%s)" : "%s", word, more);
 }
 
-/* Does the server refuse the key? It cannot sign that, or says so by the error. */
-static bool is_stranger(const struct exchange *exchange)
+/* Does the server reject the key? It then sets a TSIG error, or sends an unsigned refusal. */
+static bool is_key_rejected(const struct exchange *exchange)
 {
     return exchange->tsig_error != 0 ||
            (exchange->signature == TSIG_NONE &&
@@ -153,9 +154,9 @@ static bool is_stranger(const struct exchange *exchange)
 
 /* ---- reading ---- */
 
-/* Ask until it answers: by datagram, and by a connection when the answer is cut or none comes. */
-static enum fs_status ask(struct provider *provider, struct exchange *exchange, const char *name,
-                          uint16_t type, struct err *err)
+/* Query over UDP, and over TCP after a truncated answer or for the last try. */
+static enum fs_status query_server(struct provider *provider, struct exchange *exchange,
+                                   const char *name, uint16_t type, struct err *err)
 {
     struct err why = {0};
     enum fs_status status = provider_pause(provider, err);
@@ -163,7 +164,7 @@ static enum fs_status ask(struct provider *provider, struct exchange *exchange, 
         return status;
     }
     enum dns_way way = exchange->way;
-    for (int i = 0; i < ASK_TRIES; i++) {
+    for (int i = 0; i < QUERY_TRIES; i++) {
         err_reset(&why);
         if (!dns_begin(&exchange->message, exchange->id, DNS_QUERY, name, type)) {
             return err_set(err, ST_INVALID, "%s is not a valid DNS name", name);
@@ -172,39 +173,39 @@ static enum fs_status ask(struct provider *provider, struct exchange *exchange, 
         if (status != ST_OK) {
             return status;
         }
-        status = send_message(provider, exchange, way, ASK_NS, &why);
+        status = send_message(provider, exchange, way, QUERY_NS, &why);
         status = status == ST_OK ? receive(exchange, &why) : status;
         if (status == ST_AGAIN || (status == ST_OK && !exchange->header.is_cut)) {
             break;
         }
-        way = status == ST_OK || i == ASK_TRIES - 2 ? DNS_BY_TCP : way;
+        way = status == ST_OK || i == QUERY_TRIES - 2 ? DNS_BY_TCP : way;
     }
     if (status != ST_OK) {
         return err_set(err, status == ST_AGAIN ? ST_AGAIN : ST_TIMEOUT, "provider %s: %s",
                        provider->options.name, why.text);
     }
-    exchange->way = way; /* where no datagram comes through the next one is not tried */
+    exchange->way = way; /* later queries skip UDP if it failed */
     return ST_OK;
 }
 
-/* Is it an answer of the zone's server? */
-static enum fs_status judge_answer(const struct provider *provider, const struct exchange *exchange,
+/* Is the answer signed and authoritative? */
+static enum fs_status check_answer(const struct provider *provider, const struct exchange *exchange,
                                    const char *name, struct err *err)
 {
     char words[64];
     unsigned rcode = exchange->header.rcode;
-    bool is_reported = rcode == WIRE_NOERROR || rcode == WIRE_NXDOMAIN;
+    bool is_result = rcode == WIRE_NOERROR || rcode == WIRE_NXDOMAIN;
     enum fs_status status = ST_TIMEOUT;
-    if (is_stranger(exchange)) {
+    if (is_key_rejected(exchange)) {
         status = ST_REFUSED;
     } else if (exchange->signature == TSIG_FINE) {
-        if (is_reported && exchange->header.is_authoritative) {
+        if (is_result && exchange->header.is_authoritative) {
             return ST_OK;
         }
         status =
-            is_reported || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
+            is_result || rcode == WIRE_REFUSED || rcode == WIRE_NOTAUTH ? ST_NOT_FOUND : status;
     }
-    say(exchange, words);
+    describe_rcode(exchange, words);
     return err_set(err, status, "provider %s: %s: %s%s", provider->options.name, name, words,
                    status == ST_NOT_FOUND ? ", the server is not authoritative for the zone" : "");
 }
@@ -233,13 +234,15 @@ static enum fs_status rfc2136_read(struct provider *provider, const struct recor
     struct exchange exchange;
     begin_exchange(&exchange);
     draft_begin(&draft, wanted, count);
-    enum fs_status status = ask(provider, &exchange, provider->options.zone, WIRE_SOA, err);
+    enum fs_status status =
+        query_server(provider, &exchange, provider->options.zone, WIRE_SOA, err);
     if (status == ST_OK) {
-        status = judge_answer(provider, &exchange, provider->options.zone, err);
+        status = check_answer(provider, &exchange, provider->options.zone, err);
     }
     for (size_t i = 0; i < count && status == ST_OK; i++) {
-        status = ask(provider, &exchange, wanted[i].name, wire_type_of(wanted[i].type), err);
-        status = status == ST_OK ? judge_answer(provider, &exchange, wanted[i].name, err) : status;
+        status =
+            query_server(provider, &exchange, wanted[i].name, wire_type_of(wanted[i].type), err);
+        status = status == ST_OK ? check_answer(provider, &exchange, wanted[i].name, err) : status;
         if (status == ST_OK) {
             take_set(&exchange, &wanted[i], &draft, i);
         }
@@ -268,7 +271,7 @@ static void put_zone(struct exchange *exchange, unsigned *soas, struct strbuf *o
     }
 }
 
-/* The next message of a transfer into out. Many servers refuse it to who may update. */
+/* Append the next message of a transfer. Many servers refuse transfers to a key that may update. */
 static enum fs_status take_part(const struct provider *provider, struct exchange *exchange,
                                 unsigned *soas, struct strbuf *out, struct err *err)
 {
@@ -278,12 +281,12 @@ static enum fs_status take_part(const struct provider *provider, struct exchange
     }
     if (exchange->header.rcode != WIRE_NOERROR) {
         char words[64];
-        say(exchange, words);
+        describe_rcode(exchange, words);
         return err_set(err, ST_REFUSED, "the server refuses this key a transfer of %s: %s",
                        provider->options.zone, words);
     }
     if (exchange->signature == TSIG_WRONG) {
-        return judge_answer(provider, exchange, "a transfer of the zone", err);
+        return check_answer(provider, exchange, "a transfer of the zone", err);
     }
     put_zone(exchange, soas, out);
     if (out->length > SNAPSHOT_MOST_BYTES) {
@@ -317,7 +320,7 @@ static enum fs_status rfc2136_snapshot(struct provider *provider, struct strbuf 
 
 /* ---- changing ---- */
 
-/* What must be so, by RFC 2136, 2.4: the values; or no such set, and nothing that would hide it. */
+/* The prerequisites (RFC 2136, 2.4): these values; or no such set, and nothing that conflicts. */
 static bool put_before(struct strbuf *out, const struct record_set *before)
 {
     uint16_t type = wire_type_of(before->type);
@@ -330,7 +333,7 @@ static bool put_before(struct strbuf *out, const struct record_set *before)
     if (before->value_count > 0) {
         return is_fine;
     }
-    if (type == WIRE_CNAME) { /* a name has a CNAME, or anything else */
+    if (type == WIRE_CNAME) { /* a CNAME excludes all other records */
         return dns_put_record(out, WIRE_ANSWER, before->name, WIRE_ANY, DNS_CLASS_NONE, 0, NULL);
     }
     return dns_put_record(out, WIRE_ANSWER, before->name, type, DNS_CLASS_NONE, 0, NULL) &&
@@ -366,7 +369,7 @@ static enum fs_status put_update(const struct provider *provider, struct exchang
 static enum provider_outcome outcome_of(const struct exchange *exchange)
 {
     unsigned rcode = exchange->header.rcode;
-    if (is_stranger(exchange)) {
+    if (is_key_rejected(exchange)) {
         return PROVIDER_REFUSED;
     }
     if (exchange->signature != TSIG_FINE || rcode == WIRE_SERVFAIL) {
@@ -377,7 +380,7 @@ static enum provider_outcome outcome_of(const struct exchange *exchange)
     return rcode == WIRE_NOERROR ? PROVIDER_OK : is_stale ? PROVIDER_STALE : PROVIDER_REFUSED;
 }
 
-/* By a connection; by one datagram where there is none to be had. */
+/* Send over TCP; over UDP if no connection can be made. */
 static enum fs_status send_update(struct provider *provider, struct exchange *exchange,
                                   struct err *err)
 {
@@ -391,7 +394,7 @@ static enum fs_status send_update(struct provider *provider, struct exchange *ex
     if (status == ST_OK) {
         status = receive(exchange, &why);
     }
-    exchange->is_sent = exchange->is_sent && status != ST_REFUSED; /* nobody took the datagram */
+    exchange->is_sent = exchange->is_sent && status != ST_REFUSED; /* the UDP port is closed */
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
 }
 
@@ -402,7 +405,7 @@ static enum fs_status rfc2136_swap(struct provider *provider, const struct recor
     struct exchange exchange;
     struct err why = {0};
     char words[64];
-    (void)note; /* there is no place for it */
+    (void)note; /* DNS has no field for it */
     begin_exchange(&exchange);
     enum fs_status status = put_update(provider, &exchange, changes, count, err);
     status = status == ST_OK ? provider_pause(provider, err) : status;
@@ -413,7 +416,7 @@ static enum fs_status rfc2136_swap(struct provider *provider, const struct recor
         snprintf(reply->request, sizeof(reply->request), "%u", exchange.id);
         if (is_answered) {
             reply->outcome = outcome_of(&exchange);
-            say(&exchange, words);
+            describe_rcode(&exchange, words);
             if (reply->outcome != PROVIDER_OK) {
                 (void)snprintf(reply->text, sizeof(reply->text),
                                "the server answered the update of %.200s%s with %s%s",
@@ -441,7 +444,7 @@ static const char *absent_value(const char *type)
 }
 
 /* Delete from each set a value that it does not have, on condition that it is as it was read. */
-static bool put_idle_update(const struct provider *provider, struct exchange *exchange,
+static bool put_noop_update(const struct provider *provider, struct exchange *exchange,
                             const struct record_change *changes, size_t count)
 {
     struct strbuf *out = &exchange->message;
@@ -473,7 +476,7 @@ static enum provider_access rfc2136_check_access(struct provider *provider,
     enum provider_access access = ACCESS_NOT_CHECKED;
     begin_exchange(&exchange);
     enum fs_status status =
-        put_idle_update(provider, &exchange, changes, count)
+        put_noop_update(provider, &exchange, changes, count)
             ? provider_pause(provider, &err)
             : err_set(&err, ST_INVALID, "no harmless update can be made for these records");
     status = status == ST_OK ? sign(provider, &exchange, &err) : status;
@@ -483,7 +486,7 @@ static enum provider_access rfc2136_check_access(struct provider *provider,
         access = outcome == PROVIDER_OK        ? ACCESS_GRANTED
                  : outcome == PROVIDER_REFUSED ? ACCESS_DENIED
                                                : ACCESS_NOT_CHECKED;
-        say(&exchange, words);
+        describe_rcode(&exchange, words);
     }
     if (status != ST_OK) {
         (void)snprintf(text, ERR_TEXT_BYTES, "%s", err.text);
@@ -497,7 +500,7 @@ static enum provider_access rfc2136_check_access(struct provider *provider,
     return access;
 }
 
-/* ---- the same for people: what nsupdate takes ---- */
+/* ---- the update as nsupdate input ---- */
 
 static void print_before(struct strbuf *out, const struct record_set *before)
 {

@@ -1,9 +1,10 @@
 /*
- * tsig.c - HMAC over a DNS message and a few numbers.
+ * tsig.c - the HMAC of a DNS message.
  *
- * How:   the first answer's MAC covers the request's MAC, the message without its signature, and all of the
- *        signature's fields. Each later one covers the last MAC, every message since, and only time and fudge.
- * Rules: the comparison takes the same time whatever differs. Keys are wiped by tsig_end().
+ * How:   the first answer's MAC covers the request's MAC, the message without its signature, and
+ *        all of the signature's fields. Each later one covers the last MAC, every message since,
+ *        and only time and fudge.
+ * Rules: MACs are compared in constant time. Keys are wiped by tsig_end().
  * See:   tsig.h; tests/unit/providers/rfc2136/test_tsig.c
  */
 #include "tsig.h"
@@ -20,7 +21,7 @@
 #define LOOSE_MOST 99   /* messages without a signature between two with one: RFC 8945, 5.3.1 */
 #define FIELDS_BYTES 10 /* time, fudge, length of the MAC */
 
-/* What a signature says, apart from names that are known. */
+/* The fields of a TSIG record, without its key and algorithm names. */
 struct fields {
     uint64_t time_s;
     uint16_t fudge_s, id, error;
@@ -52,9 +53,9 @@ static void put_time(struct strbuf *out, uint64_t time_s, unsigned fudge_s)
     dns_put_u16(out, fudge_s);
 }
 
-/* The MAC over what in has: an earlier MAC, messages, and now the fields. */
-static bool make_mac(const struct tsig *tsig, struct strbuf *in, const struct fields *fields,
-                     bool is_short, uint8_t *mac)
+/* Append the fields to `in`, which has any earlier MAC and the messages, and compute its MAC. */
+static bool compute_mac(const struct tsig *tsig, struct strbuf *in, const struct fields *fields,
+                        bool is_short, uint8_t *mac)
 {
     unsigned bytes = TSIG_MAC_BYTES;
     bool is_fine = true;
@@ -82,7 +83,7 @@ bool tsig_sign(struct tsig *tsig, struct strbuf *message, int64_t wall_s)
     struct strbuf in;
     strbuf_init(&in, alloc_heap());
     strbuf_put_bytes(&in, message->text, message->length);
-    bool is_fine = make_mac(tsig, &in, &fields, false, tsig->mac);
+    bool is_fine = compute_mac(tsig, &in, &fields, false, tsig->mac);
     strbuf_destroy(&in);
     tsig->mac_bytes = tsig->key.algorithm->mac_bytes;
     tsig->id = (uint16_t)((uint8_t)message->text[0] << 8 | (uint8_t)message->text[1]);
@@ -111,7 +112,7 @@ static uint16_t u16(const uint8_t *at)
     return (uint16_t)(at[0] << 8 | at[1]);
 }
 
-/* Its owner is the key; with or without the last dot. */
+/* Is the record's owner the key's name, with or without the final dot? */
 static bool is_key(const struct tsig *tsig, const struct wire_record *record)
 {
     size_t length = strlen(tsig->key.name);
@@ -159,7 +160,7 @@ static bool read_fields(const struct tsig *tsig, const struct wire_reader *in,
     return at + 6 + out->other_bytes == record->end;
 }
 
-/* The message as it was before its signature was put behind it. */
+/* The message as it was before its signature was appended. */
 static void put_bare(struct strbuf *out, const struct wire_reader *in,
                      const struct wire_record *record, uint16_t id)
 {
@@ -176,8 +177,9 @@ static void put_bare(struct strbuf *out, const struct wire_reader *in,
     strbuf_destroy(&bare);
 }
 
-static bool is_right(struct tsig *tsig, const struct wire_reader *in,
-                     const struct wire_record *record, const struct fields *fields, int64_t wall_s)
+static bool verify_mac(struct tsig *tsig, const struct wire_reader *in,
+                       const struct wire_record *record, const struct fields *fields,
+                       int64_t wall_s)
 {
     uint8_t mac[TSIG_MAC_BYTES];
     struct strbuf covered;
@@ -186,12 +188,12 @@ static bool is_right(struct tsig *tsig, const struct wire_reader *in,
     strbuf_put_bytes(&covered, (const char *)tsig->mac, tsig->mac_bytes);
     strbuf_put_bytes(&covered, tsig->loose.text, tsig->loose.length);
     put_bare(&covered, in, record, fields->id);
-    bool is_made = make_mac(tsig, &covered, fields, tsig->answers > 0, mac);
+    bool is_made = compute_mac(tsig, &covered, fields, tsig->answers > 0, mac);
     strbuf_destroy(&covered);
-    int64_t away_s = wall_s - (int64_t)fields->time_s;
+    int64_t skew_s = wall_s - (int64_t)fields->time_s;
     if (!is_made || fields->mac_bytes != tsig->key.algorithm->mac_bytes ||
-        CRYPTO_memcmp(mac, fields->mac, fields->mac_bytes) != 0 || away_s > fields->fudge_s ||
-        away_s < -(int64_t)fields->fudge_s) {
+        CRYPTO_memcmp(mac, fields->mac, fields->mac_bytes) != 0 || skew_s > fields->fudge_s ||
+        skew_s < -(int64_t)fields->fudge_s) {
         return false;
     }
     memcpy(tsig->mac, mac, fields->mac_bytes);
@@ -220,7 +222,7 @@ enum tsig_result tsig_verify(struct tsig *tsig, const void *bytes, size_t length
     }
     *error = fields.error;
     if (fields.mac_bytes == 0) {
-        return TSIG_NONE; /* who does not know the key cannot sign that */
+        return TSIG_NONE; /* a server without the key cannot sign its error */
     }
-    return is_right(tsig, &in, &record, &fields, wall_s) ? TSIG_FINE : TSIG_WRONG;
+    return verify_mac(tsig, &in, &record, &fields, wall_s) ? TSIG_FINE : TSIG_WRONG;
 }

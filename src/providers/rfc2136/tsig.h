@@ -1,7 +1,5 @@
 /*
- * tsig.h - sign DNS messages with a shared key, and hold their answers to it.
- *
- * Source  RFC 8945
+ * tsig.h - sign DNS messages with a shared key, and verify their answers (RFC 8945).
  */
 #ifndef FARSHORE_PROVIDERS_TSIG_H
 #define FARSHORE_PROVIDERS_TSIG_H
@@ -21,16 +19,16 @@ struct tsig {
     struct tsig_key key;
     uint8_t mac[TSIG_MAC_BYTES]; /* of the message that was signed last */
     size_t mac_bytes;
-    unsigned answers;    /* signed ones that were seen */
-    struct strbuf loose; /* answers since then, not signed */
+    unsigned answers;    /* signed messages verified so far */
+    struct strbuf loose; /* unsigned messages since the last signed one */
     unsigned loose_count;
     uint16_t id;
 };
 
 enum tsig_result {
     TSIG_FINE,
-    TSIG_NONE,  /* not signed; within a long answer that may be, but not at its end */
-    TSIG_WRONG, /* signed by another, or changed on the way, or old */
+    TSIG_NONE,  /* unsigned: allowed within a long answer, but not at its end */
+    TSIG_WRONG, /* another key, altered in transit, or expired */
 };
 
 /* Arguments and result as of tsig_key_read(). */
@@ -41,7 +39,7 @@ void tsig_end(struct tsig *tsig);
 /* Append the signature to a whole message. */
 bool tsig_sign(struct tsig *tsig, struct strbuf *message, int64_t wall_s);
 
-/* Check the next message of the answer. error: the server's own of TSIG (16 BADSIG, 17 BADKEY, 18 BADTIME), or 0. */
+/* Verify the next message. `error` gets its TSIG error (16 BADSIG, 17 BADKEY, 18 BADTIME), or 0. */
 enum tsig_result tsig_verify(struct tsig *tsig, const void *bytes, size_t length, int64_t wall_s,
                              uint16_t *error);
 

@@ -169,8 +169,8 @@ static enum fs_status from_profile(const struct provider *provider, struct looku
     return status;
 }
 
-static enum fs_status search(const struct provider *provider, struct lookup *lookup,
-                             struct err *err)
+static enum fs_status search_sources(const struct provider *provider, struct lookup *lookup,
+                                     struct err *err)
 {
     const struct provider_options *options = &provider->options;
     if (options->aws_profile == NULL && options->aws_source == AWS_SOURCE_CONTAINER) {
@@ -199,7 +199,8 @@ int64_t aws_refresh_time(int64_t now_ns, int64_t expires_ns)
     return expires_ns - (half_ns < MARGIN_NS ? half_ns : MARGIN_NS);
 }
 
-static void copy(struct provider_credentials *to, const struct provider_credentials *from)
+static void copy_credentials(struct provider_credentials *to,
+                             const struct provider_credentials *from)
 {
     provider_credentials_wipe(to);
     strbuf_put(&to->key_id, from->key_id.text);
@@ -226,15 +227,15 @@ static enum fs_status from_chain(struct provider *provider, struct provider_cred
     struct lookup lookup = {.credentials = out};
     struct err why = {0};
     if (is_whole(cached) && aws_now_ns(provider) < provider->refresh_ns) {
-        copy(out, cached);
+        copy_credentials(out, cached);
         return ST_OK;
     }
-    enum fs_status status = search(provider, &lookup, &why);
+    enum fs_status status = search_sources(provider, &lookup, &why);
     int64_t now_ns = aws_now_ns(provider);
     if (status != ST_OK && is_whole(cached) && now_ns < cached->expires_ns) {
         provider->refresh_ns =
             now_ns + RETRY_NS < cached->expires_ns ? now_ns + RETRY_NS : cached->expires_ns;
-        copy(out, cached);
+        copy_credentials(out, cached);
         return ST_OK;
     }
     provider_credentials_wipe(cached);
@@ -244,7 +245,7 @@ static enum fs_status from_chain(struct provider *provider, struct provider_cred
                        provider->options.name, lookup.source, why.text);
     }
     if (!lookup.is_static) {
-        copy(cached, out);
+        copy_credentials(cached, out);
         provider->refresh_ns = aws_refresh_time(now_ns, out->expires_ns);
     }
     return ST_OK;

@@ -42,9 +42,9 @@ static const char **child_environment(enum aws_source source)
     return kept;
 }
 
-static enum fs_status run(const struct provider *provider, const char *name,
-                          const char *const *argv, struct provider_credentials *out,
-                          struct err *err)
+static enum fs_status run_program(const struct provider *provider, const char *name,
+                                  const char *const *argv, struct provider_credentials *out,
+                                  struct err *err)
 {
     struct subprocess_result result;
     struct err why = {0};
@@ -89,7 +89,7 @@ enum fs_status aws_run_process(const struct provider *provider, const char *line
         for (int i = 0; i < count; i++, word += strlen(word) + 1) {
             argv[i] = word;
         }
-        status = run(provider, "credential_process", argv, out, err);
+        status = run_program(provider, "credential_process", argv, out, err);
     }
     free(argv);
     strbuf_destroy(&words);
@@ -103,7 +103,8 @@ enum fs_status aws_run_cli(const struct provider *provider, const char *profile,
     const char *const argv[] = {"aws",      "configure", "export-credentials",
                                 "--format", "process",   "--profile",
                                 profile,    NULL};
-    enum fs_status status = run(provider, "aws configure export-credentials", argv, out, &why);
+    enum fs_status status =
+        run_program(provider, "aws configure export-credentials", argv, out, &why);
     if (status == ST_NOT_FOUND) {
         return err_set(err, status,
                        "%s. SSO and assumed roles need version 2 of the AWS CLI on the PATH",

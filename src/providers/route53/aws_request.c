@@ -1,8 +1,8 @@
 /*
  * aws_request.c - one signed request to an AWS service.
  *
- * Rules: AWS accepts a signature for five minutes. If our clock is off, AWS's is taken from the refusal.
- *        The request's copy of the credentials is wiped before the answer is looked at.
+ * Rules: AWS accepts a signature for five minutes. If our clock is off, AWS's is taken from the
+ *        refusal. The request's copy of the credentials is wiped before the response is parsed.
  * See:   sigv4.c; aws_credentials.c; tests/integration/dns/aws_credentials.py
  */
 #include <stdlib.h>

@@ -1,12 +1,14 @@
 /*
- * route53.c - Amazon Route 53: a batch that deletes what was read and creates what is wanted.
+ * route53.c - Amazon Route 53: a batch deletes what was read, and creates what is wanted.
  *
- * Why:   a batch is made whole or not at all, and a DELETE must name what is there exactly: so Route 53 compares by
- *        itself, and a change that comes in between is never overwritten.
- * How:   a name is read by a list that begins at it and goes on with others, page by page. A change has an id, which is
- *        INSYNC when all servers of the zone have it. Where a switch leads, that is turned, and no record changes.
- * Rules: a batch that does not fit is refused by the same code as one that is wrong in itself: reading tells which.
- * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c; docs/CONFIG.md "DNS"; tests/doubles/route53.py
+ * Why:   a batch is atomic, and a DELETE must match exactly, so a concurrent change is never
+ *        overwritten.
+ * How:   a name is read by a paged list that starts at it. A change's id becomes INSYNC when all of
+ *        the zone's servers have it. A record with a switch stays, and the switch is inverted
+ *        instead.
+ * Rules: a stale batch and an invalid one get the same error code, so a read distinguishes them.
+ * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c;
+ *        docs/CONFIG.md "DNS"; tests/doubles/route53.py
  */
 #include "route53.h"
 
@@ -17,13 +19,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define PAUSE_NS                                                                                   \
-    (500 * NS_PER_MS) /* an account may have 5 requests a second, for all of its tools */
+#define PAUSE_NS (500 * NS_PER_MS) /* an account's tools share 5 requests a second */
 #define PAGES_MOST 1000
 #define PATH_BYTES 192
 #define CHANGE "/change/"
 
-/* Ids of zones and changes are nothing but this. */
+/* Is this a valid id of a zone or a change? */
 static bool is_id(const char *text)
 {
     return text != NULL && text[0] != '\0' && strlen(text) < PATH_BYTES / 2 &&
@@ -72,9 +73,9 @@ static bool take_sets(const struct route53_answer *answer, const struct record_s
     }
 }
 
-/* The next page of a list: from where the last one ended; "" from the zone's begin. */
-static enum fs_status ask_page(struct provider *provider, const char *most,
-                               struct route53_answer *page, struct err *err)
+/* Request the page after `page`; without a next name, the zone's first page. */
+static enum fs_status request_page(struct provider *provider, const char *most,
+                                   struct route53_answer *page, struct err *err)
 {
     char path[PATH_BYTES];
     const struct route53_answer before = *page;
@@ -95,25 +96,25 @@ static bool is_truncated(const struct route53_answer *page)
     return strcmp(page->is_truncated, "true") == 0;
 }
 
-/* A page that was read for one name has its neighbours, too. */
-struct shown {
+/* A cached page. One that was read for one name has the following names too. */
+struct cached {
     struct strbuf sets;
     bool is_first, is_last; /* of the zone */
 };
 
-static void keep_page(struct shown *shown, const struct route53_answer *page, bool is_first)
+static void cache_page(struct cached *cached, const struct route53_answer *page, bool is_first)
 {
-    strbuf_reset(&shown->sets);
-    strbuf_put_bytes(&shown->sets, page->sets.text, page->sets.length);
-    shown->is_first = is_first;
-    shown->is_last = !is_truncated(page) && !shown->sets.has_failed;
+    strbuf_reset(&cached->sets);
+    strbuf_put_bytes(&cached->sets, page->sets.text, page->sets.length);
+    cached->is_first = is_first;
+    cached->is_last = !is_truncated(page) && !cached->sets.has_failed;
 }
 
-/* Append the sets of a name if all of them are shown, be it none. */
-static bool find_shown(const struct shown *shown, const struct record_set *wanted,
-                       struct strbuf *out)
+/* Append a name's sets if the page is known to have all of them, which may be none. */
+static bool find_cached(const struct cached *cached, const struct record_set *wanted,
+                        struct strbuf *out)
 {
-    struct xml_part rest = route53_part_of(&shown->sets);
+    struct xml_part rest = route53_part_of(&cached->sets);
     struct xml_part set;
     for (const char *begin = rest.text; route53_next_set(&rest, &set); begin = rest.text) {
         if (route53_is_named(&set, wanted->name, wanted->type)) {
@@ -122,16 +123,17 @@ static bool find_shown(const struct shown *shown, const struct record_set *wante
             return true;
         }
     }
-    bool is_whole = shown->is_last && (shown->is_first || out->length > 0);
+    bool is_whole = cached->is_last && (cached->is_first || out->length > 0);
     if (!is_whole) {
         strbuf_reset(out);
     }
     return is_whole;
 }
 
-/* All sets of one name and type; wanted NULL: of the zone, a line each. shown: receives its first page; or NULL. */
-static enum fs_status list(struct provider *provider, const struct record_set *wanted,
-                           struct shown *shown, struct strbuf *out, struct err *err)
+/* List all sets of one name and type, or with wanted NULL the whole zone, one set on each line.
+ * `cached`, unless NULL, receives the first page. */
+static enum fs_status list_sets(struct provider *provider, const struct record_set *wanted,
+                                struct cached *cached, struct strbuf *out, struct err *err)
 {
     struct route53_answer page = {.is_truncated = "true"};
     enum fs_status status = ST_OK;
@@ -141,12 +143,13 @@ static enum fs_status list(struct provider *provider, const struct record_set *w
         text_copy(page.next_type, sizeof(page.next_type), wanted->type);
     }
     for (int pages = 0; status == ST_OK && is_more; pages++) {
-        status = ask_page(provider, wanted != NULL && shown == NULL ? "10" : "300", &page, err);
+        status =
+            request_page(provider, wanted != NULL && cached == NULL ? "10" : "300", &page, err);
         if (status == ST_OK) {
             is_more = take_sets(&page, wanted, out) && is_truncated(&page);
         }
-        if (status == ST_OK && shown != NULL && pages == 0) {
-            keep_page(shown, &page, false);
+        if (status == ST_OK && cached != NULL && pages == 0) {
+            cache_page(cached, &page, false);
         }
         route53_answer_end(&page);
         if (is_more && pages == PAGES_MOST) {
@@ -160,13 +163,14 @@ static enum fs_status list(struct provider *provider, const struct record_set *w
     return status;
 }
 
-/* Of several names most stand on one page: a request each would take long, at two a second. */
-static enum fs_status show_begin(struct provider *provider, struct shown *shown, struct err *err)
+/* Most names are on the zone's first page, which saves a request for each, at two a second. */
+static enum fs_status cache_first_page(struct provider *provider, struct cached *cached,
+                                       struct err *err)
 {
     struct route53_answer page = {.is_truncated = "true"};
-    enum fs_status status = ask_page(provider, "300", &page, err);
+    enum fs_status status = request_page(provider, "300", &page, err);
     if (status == ST_OK) {
-        keep_page(shown, &page, true);
+        cache_page(cached, &page, true);
     }
     route53_answer_end(&page);
     return status;
@@ -177,17 +181,17 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
 {
     struct set_draft draft;
     struct strbuf sets;
-    struct shown shown = {.is_first = false};
+    struct cached cached = {.is_first = false};
     struct route53_switch last = {.id = ""};
     struct route53_switch by;
     draft_begin(&draft, wanted, count);
     strbuf_init(&sets, alloc_heap());
-    strbuf_init(&shown.sets, alloc_heap());
-    enum fs_status status = count > 1 ? show_begin(provider, &shown, err) : ST_OK;
+    strbuf_init(&cached.sets, alloc_heap());
+    enum fs_status status = count > 1 ? cache_first_page(provider, &cached, err) : ST_OK;
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         strbuf_reset(&sets);
-        if (!find_shown(&shown, &wanted[i], &sets)) {
-            status = list(provider, &wanted[i], count > 1 ? &shown : NULL, &sets, err);
+        if (!find_cached(&cached, &wanted[i], &sets)) {
+            status = list_sets(provider, &wanted[i], count > 1 ? &cached : NULL, &sets, err);
         }
         if (status == ST_OK) {
             status = route53_read_switch(provider, &wanted[i], &sets, &last, &by, err);
@@ -196,7 +200,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
             status = route53_describe(&draft, i, &wanted[i], &sets, &by, err);
         }
     }
-    strbuf_destroy(&shown.sets);
+    strbuf_destroy(&cached.sets);
     strbuf_destroy(&sets);
     if (status != ST_OK) {
         draft_drop(&draft);
@@ -225,19 +229,19 @@ static enum fs_status read_with_zone(struct provider *provider, const struct rec
 
 static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
-    return list(provider, NULL, NULL, out, err);
+    return list_sets(provider, NULL, NULL, out, err);
 }
 
 /* ---- changing ---- */
 
 /* A request that changes records. */
 struct request {
-    char path[PATH_BYTES]; /* behind ROUTE53_VERSION */
+    char path[PATH_BYTES]; /* relative to ROUTE53_VERSION */
     struct strbuf body;
-    bool is_turn; /* of a switch */
+    bool is_turn; /* it inverts a switch */
 };
 
-/* strbuf_destroy() of its body is due either way. */
+/* Always strbuf_destroy() the body afterwards. */
 static enum fs_status write_request(const struct provider *provider,
                                     const struct record_change *changes, size_t count,
                                     const char *note, struct request *out, struct err *err)
@@ -271,9 +275,9 @@ static enum fs_status print(const struct provider *provider, const struct record
     return status;
 }
 
-/* Is it as it was read? */
-static enum fs_status look_again(struct provider *provider, const struct record_set *before,
-                                 bool *is_same, struct err *err)
+/* Is the record still as it was read? */
+static enum fs_status compare_again(struct provider *provider, const struct record_set *before,
+                                    bool *is_same, struct err *err)
 {
     struct provider_sets now;
     enum fs_status status = read_sets(provider, before, 1, &now, err);
@@ -284,12 +288,12 @@ static enum fs_status look_again(struct provider *provider, const struct record_
     return status;
 }
 
-/* Is something there that was not read so? Untold: no. */
+/* Has any record changed since it was read? A failed read counts as unchanged. */
 static bool is_stale(struct provider *provider, const struct record_change *changes, size_t count)
 {
     bool is_same = true;
     for (size_t i = 0; i < count && is_same; i++) {
-        (void)look_again(provider, &changes[i].before, &is_same, NULL);
+        (void)compare_again(provider, &changes[i].before, &is_same, NULL);
     }
     return !is_same;
 }
@@ -299,14 +303,14 @@ static enum fs_status post(struct provider *provider, const struct request *requ
                            struct provider_reply *reply, struct err *err)
 {
     struct route53_answer answer;
-    struct err no = {0};
+    struct err cause = {0};
     const struct route53_question question = {
         .method = "POST", .path = request->path, .body = request->body.text};
-    enum fs_status status = route53_ask(provider, &question, &answer, reply, &no);
+    enum fs_status status = route53_ask(provider, &question, &answer, reply, &cause);
     if (reply->outcome == PROVIDER_OK) {
-        bool is_reported = strncmp(answer.change, CHANGE, strlen(CHANGE)) == 0;
+        bool has_prefix = strncmp(answer.change, CHANGE, strlen(CHANGE)) == 0;
         text_copy(reply->change, sizeof(reply->change),
-                  answer.change + (is_reported ? strlen(CHANGE) : 0));
+                  answer.change + (has_prefix ? strlen(CHANGE) : 0));
     }
     if (strcmp(answer.code, "HealthCheckVersionMismatch") == 0 ||
         (strcmp(answer.code, "InvalidChangeBatch") == 0 && is_stale(provider, changes, count))) {
@@ -314,25 +318,27 @@ static enum fs_status post(struct provider *provider, const struct request *requ
     }
     route53_answer_end(&answer);
     bool is_asked = reply->outcome == PROVIDER_OK || reply->text[0] != '\0';
-    return is_asked ? ST_OK : err_set(err, status, "%s", no.text);
+    return is_asked ? ST_OK : err_set(err, status, "%s", cause.text);
 }
 
-/* Route 53 compares batches with the records; of a switch that is turned only its own version. */
+/*
+ * Route 53 compares a batch with the records, but a switch update only with the switch's version.
+ */
 static enum fs_status swap(struct provider *provider, const struct record_change *changes,
                            size_t count, const char *note, struct provider_reply *reply,
                            struct err *err)
 {
     struct request request;
-    struct err no = {0};
+    struct err cause = {0};
     bool is_same = true;
     enum fs_status status = write_request(provider, changes, count, note, &request, err);
     if (status != ST_OK) {
         strbuf_destroy(&request.body);
         return status;
     }
-    if (request.is_turn && look_again(provider, &changes[0].before, &is_same, &no) != ST_OK) {
+    if (request.is_turn && compare_again(provider, &changes[0].before, &is_same, &cause) != ST_OK) {
         reply->retry_ns = provider->retry_ns;
-        text_copy(reply->text, sizeof(reply->text), no.text);
+        text_copy(reply->text, sizeof(reply->text), cause.text);
     } else if (!is_same) {
         reply->outcome = PROVIDER_STALE;
         text_copy(reply->text, sizeof(reply->text), "its records or its switch have changed");

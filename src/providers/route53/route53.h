@@ -1,5 +1,5 @@
 /*
- * route53.h - the parts of the Route 53 driver: what its sets of records mean, and how it is asked.
+ * route53.h - the parts of the Route 53 driver.
  */
 #ifndef FARSHORE_PROVIDERS_ROUTE53_H
 #define FARSHORE_PROVIDERS_ROUTE53_H
@@ -15,10 +15,10 @@
 
 #define ROUTE53_CHECK_BYTES 65 /* of a health check's id */
 
-/* A health check that measures nothing: who inverts it sends users to the secondary of each pair whose primary has it. */
+/* A health check that measures nothing. Inverting it fails over every pair whose primary has it. */
 struct route53_switch {
     char id[ROUTE53_CHECK_BYTES]; /* "" there is none */
-    char version[24];             /* as Route 53 counts its changes */
+    char version[24];             /* its HealthCheckVersion */
     bool is_inverted;
 };
 
@@ -31,7 +31,7 @@ enum route53_routing {
     ROUTING_OTHER
 };
 
-/* Take the next set from some: what stands in it. */
+/* Take the contents of the next set from `rest`. */
 bool route53_next_set(struct xml_part *rest, struct xml_part *set);
 struct xml_part route53_part_of(const struct strbuf *sets);
 
@@ -39,28 +39,30 @@ enum route53_routing route53_routing_of(const struct xml_part *set);
 uint64_t route53_weight_of(const struct xml_part *set); /* 0 without one */
 uint64_t route53_most_weight(const struct strbuf *sets);
 
-/* Does Route 53 answer with this set while all are well? most: weight among them; where none has one, all answer. */
+/* Does Route 53 answer with this set while all are healthy? `most` is their highest weight; if that
+ * is 0, all weighted sets answer. */
 bool route53_is_answering(const struct xml_part *set, uint64_t most);
 
-/* Append a value of a set; false: it has no more. That of an alias is as core/alias.h has it. */
+/* Append a set's value by index; false past the last. An alias is spelled as in core/alias.h. */
 bool route53_put_value(const struct xml_part *set, size_t index, struct strbuf *out);
 
 /* Is a set of this name and type? Names of Route 53 have escapes: "\052.example.org." is "*.example.org." */
 bool route53_is_named(const struct xml_part *set, const char *name, const char *type);
 
 /*
- * Tell a set of the draft from all that Route 53 has of its name and type ("" none): where users are sent while nothing is
- * unwell. by: what leads them besides; or NULL. ST_UNSUPPORTED for a routing that is never changed here.
+ * Describe a set of the draft from all Route 53 sets of its name and type ("" if none): where users
+ * go while all are healthy. `by` is their switch, or NULL. ST_UNSUPPORTED for other routing
+ * policies.
  */
 enum fs_status route53_describe(struct set_draft *draft, size_t set,
                                 const struct record_set *wanted, const struct strbuf *sets,
                                 const struct route53_switch *by, struct err *err);
 
-/* The sets that a detail keeps, read as if they had just come. route53_answer_end() is due either way. */
+/* Parse the sets stored in a detail. Always call route53_answer_end(). */
 enum fs_status route53_read_kept(const struct record_set *of, struct route53_answer *out,
                                  struct err *err);
 
-/* ST_OK: sets would tell exactly the values of after. ST_INVALID: err says why not. */
+/* ST_OK if the sets would yield exactly the values of `after`; else ST_INVALID, with the reason. */
 enum fs_status route53_check_described(const struct strbuf *sets, const struct route53_switch *by,
                                        const struct record_set *after, struct err *err);
 
@@ -68,17 +70,13 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
 void route53_begin_batch(struct strbuf *out, const char *note);
 void route53_end_batch(struct strbuf *out);
 
-/*
- * Append the one batch that makes all changes: what is there is deleted, exactly, and what is to be there created.
- * ST_INVALID when it cannot be made so: err says why.
- */
+/* Append one batch for all changes: it deletes exactly the old sets, and creates the new ones.
+ * ST_INVALID, with the reason in err, if that is impossible. */
 enum fs_status route53_put_batch(struct strbuf *out, const struct record_change *changes,
                                  size_t count, const char *note, struct err *err);
 
-/*
- * The health check of the one set that a change would have answer: its id. False: there is no such set that others stand in
- * for, or it has no check, which counts as well.
- */
+/* The id of the health check of the one failover or weighted set that would answer after a change.
+ * False if there is no single such set, or it has no check and so counts as healthy. */
 bool route53_find_check(const struct record_change *change, char *id, size_t id_bytes);
 
 /* Could Route 53 still answer with the weighted records that a change leaves at weight 0? */
@@ -109,27 +107,28 @@ bool route53_is_private(struct provider *provider);
 /* ---- route53_switch.c ---- */
 
 /*
- * Ask for the switch of a failover pair, if its primary has one of the provider's.
+ * Read the switch of a failover pair, if its primary has one of the provider's.
  *
- * last     the one that was asked for last: not once more.
- * by       receives it, or none.
- * Returns  as provider_read(); ST_UNSUPPORTED for one that cannot be used: the others are read without it.
+ * last     caches the switch that was read last.
+ * by       receives the switch, or an empty one.
+ * Returns  as provider_read(); ST_UNSUPPORTED for an unusable switch, which affects only this
+ *          record.
  */
 enum fs_status route53_read_switch(struct provider *provider, const struct record_set *wanted,
                                    const struct strbuf *sets, struct route53_switch *last,
                                    struct route53_switch *by, struct err *err);
 
-/* The switch that a detail keeps; one that is damaged has no id. False: it keeps none. */
+/* The switch stored in a detail; a damaged one has no id. False if there is none. */
 bool route53_kept_switch(const struct record_set *of, struct route53_switch *out);
 
-/* Append the request that turns the switch of changes[0] as after wants it; by receives it as it is to be. ST_INVALID for
- * several changes, and where it leads to none of the values that are wanted. */
+/* Append the request that sets the switch of changes[0] to yield `after`; `by` receives its new
+ * state. ST_INVALID for several changes, or if neither state yields the wanted values. */
 enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *changes,
                                 size_t count, struct route53_switch *by, struct err *err);
 
 /* ---- route53_health.c ---- */
 
-/* Nothing else is the id of a health check. */
+/* Is this a valid health check id? */
 bool route53_is_check(const char *id);
 
 void route53_offline_doubt(struct provider *provider, const struct record_change *changes,
@@ -140,24 +139,24 @@ void route53_doubt(struct provider *provider, const struct record_change *change
 /* ---- route53_ask.c ---- */
 
 struct route53_question {
-    const char *method, *path; /* behind ROUTE53_VERSION */
+    const char *method, *path; /* the path is relative to ROUTE53_VERSION */
     const struct sigv4_pair *query;
     size_t query_count;
     const char *body; /* NULL none */
 };
 
-/* Is it a URL of nothing but a host? NULL is AWS's own. */
+/* Is it a URL with only a host? NULL, which means AWS's own, is valid. */
 bool route53_is_url(const char *url);
 
-/* Append where a path is. */
+/* Append the URL of a path. */
 void route53_put_url(const struct provider *provider, const char *path, struct strbuf *out);
 
 /*
- * Ask once; a question that does not write is asked again when our clock was wrong.
+ * Send one request; a read is repeated after a clock correction.
  *
- * answer   filled as far as one came; route53_answer_end() is due either way.
- * reply    what the answer says of a write. outcome is REFUSED and text "" when nothing could be asked: err says why.
- * Returns  ST_OK for a 2xx, else as provider_read() does.
+ * answer   is filled as far as it arrived. Always call route53_answer_end().
+ * reply    the outcome, if this is a write. REFUSED with text "" if nothing was attempted: see err.
+ * Returns  ST_OK for a 2xx, else as provider_read().
  */
 enum fs_status route53_ask(struct provider *provider, const struct route53_question *question,
                            struct route53_answer *answer, struct provider_reply *reply,

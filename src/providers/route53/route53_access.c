@@ -118,7 +118,7 @@ static bool probe_batch(struct provider *provider, const struct record_change *c
     return is_proven;
 }
 
-/* A flip whose login may not poll its change is made, but never confirmed. */
+/* If the login may not poll its change, a flip is applied but never confirmed. */
 static void probe_records(struct provider *provider, const struct record_change *changes,
                           size_t count, struct finding *finding)
 {

@@ -1,7 +1,7 @@
 /*
- * route53_ask.c - one signed request to Route 53, and what its answer says.
+ * route53_ask.c - one signed request to Route 53, and its response.
  *
- * Rules: an answer to a wrong signature repeats what was signed, session token and all: its words go nowhere.
+ * Rules: the error for a wrong signature repeats the session token, so its message is never shown.
  * See:   aws_request.c; tests/doubles/route53.py
  */
 #include "route53.h"
@@ -42,11 +42,11 @@ void route53_put_url(const struct provider *provider, const char *path, struct s
     strbuf_put_parts(out, (const char *const[]){url_of(provider), ROUTE53_VERSION, path, NULL});
 }
 
-/* ---- asking ---- */
+/* ---- the request ---- */
 
-static enum fs_status send_question(struct provider *provider,
-                                    const struct route53_question *question,
-                                    struct http_call_answer *http, struct err *err)
+static enum fs_status send_request(struct provider *provider,
+                                   const struct route53_question *question,
+                                   struct http_call_answer *http, struct err *err)
 {
     struct strbuf url;
     strbuf_init(&url, alloc_heap());
@@ -67,7 +67,7 @@ static enum fs_status send_question(struct provider *provider,
     return status;
 }
 
-/* ---- what it says ---- */
+/* ---- the response ---- */
 
 static void explain(const struct route53_answer *answer, char *out, size_t bytes)
 {
@@ -80,20 +80,21 @@ static void explain(const struct route53_answer *answer, char *out, size_t bytes
     (void)snprintf(out, bytes, "%s%s%s", answer->code, message[0] != '\0' ? ": " : "", message);
 }
 
-static bool is_to_wait(const char *code)
+static bool is_throttled(const char *code)
 {
     return strcmp(code, "Throttling") == 0 || strcmp(code, "ThrottlingException") == 0 ||
            strcmp(code, "PriorRequestNotComplete") == 0;
 }
 
-static enum fs_status judge(const struct provider *provider, const struct http_call_answer *http,
-                            struct route53_answer *answer, struct provider_reply *reply,
-                            struct err *err)
+static enum fs_status evaluate_response(const struct provider *provider,
+                                        const struct http_call_answer *http,
+                                        struct route53_answer *answer, struct provider_reply *reply,
+                                        struct err *err)
 {
     char why[sizeof(answer->code) + sizeof(answer->message) + 2];
-    struct err no = {0};
+    struct err cause = {0};
     size_t length = 0;
-    enum fs_status read = route53_read_answer(http->body.text, http->body.length, answer, &no);
+    enum fs_status read = route53_read_answer(http->body.text, http->body.length, answer, &cause);
     explain(answer, why, sizeof(why));
     provider_judge(http, why, reply);
     const char *request = http_call_header(http, "x-amzn-requestid", &length);
@@ -102,10 +103,10 @@ static enum fs_status judge(const struct provider *provider, const struct http_c
     }
     if (reply->outcome == PROVIDER_OK && read != ST_OK) {
         reply->outcome = PROVIDER_UNKNOWN;
-        (void)snprintf(reply->text, sizeof(reply->text), "%s", no.text);
-        return err_set(err, ST_TIMEOUT, "provider %s: %s", provider->options.name, no.text);
+        (void)snprintf(reply->text, sizeof(reply->text), "%s", cause.text);
+        return err_set(err, ST_TIMEOUT, "provider %s: %s", provider->options.name, cause.text);
     }
-    if (reply->outcome == PROVIDER_REFUSED && is_to_wait(answer->code)) {
+    if (reply->outcome == PROVIDER_REFUSED && is_throttled(answer->code)) {
         reply->retry_ns = RETRY_NS;
     }
     return provider_read_status(provider, http, why, err);
@@ -119,9 +120,9 @@ enum fs_status route53_ask(struct provider *provider, const struct route53_quest
     *answer = (struct route53_answer){.code = ""};
     strbuf_init(&answer->sets, alloc_heap());
     *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED, .is_unsent = true};
-    enum fs_status status = send_question(provider, question, &http, err);
+    enum fs_status status = send_request(provider, question, &http, err);
     if (status == ST_OK) {
-        status = judge(provider, &http, answer, reply, err);
+        status = evaluate_response(provider, &http, answer, reply, err);
         provider->retry_ns = reply->retry_ns;
     }
     http_call_end(&http);

@@ -1,11 +1,11 @@
 /*
- * route53_change.c - the batch that changes the sets of records of some names.
+ * route53_change.c - build the batch that changes some names' record sets.
  *
- * How:   a simple set gets new values. In a failover pair PRIMARY and SECONDARY change places, between weighted sets the
- *        weight moves: the targets, their health checks and their identifiers stay as they are. What comes out is read as
- *        any answer is, and must tell the values that are wanted, else nothing is sent.
- * Rules: all sets of a name are deleted as they were read and created anew in one batch, those that do not change too:
- *        that is the comparison.
+ * How:   a simple set gets new values. A failover pair swaps PRIMARY and SECONDARY, and weighted
+ *        sets move their weight; targets, health checks and identifiers stay. The result is parsed
+ *        like a response, and is sent only if it yields the wanted values.
+ * Rules: all sets of a name, even unchanged ones, are deleted as they were read and recreated in
+ *        one batch. That is the comparison.
  * See:   tests/unit/providers/route53/test_route53.c
  */
 #include "route53.h"
@@ -72,7 +72,7 @@ static void put_element(struct strbuf *out, const struct xml_part *name,
     strbuf_put_char(out, '>');
 }
 
-/* Append a set with other texts for the members that it has. */
+/* Append a set, replacing the contents of those members that it has. */
 static void put_edited(struct strbuf *out, const struct xml_part *set, const struct member *members,
                        size_t count)
 {
@@ -100,7 +100,7 @@ static void put_values(struct strbuf *out, const struct record_set *after)
     }
 }
 
-/* The value of an alias as its target; its health is evaluated as before. */
+/* Write an alias value as an AliasTarget, keeping EvaluateTargetHealth. */
 static void put_alias(struct strbuf *out, const struct xml_part *alias, const char *value)
 {
     struct xml_part is_evaluated;
@@ -141,14 +141,14 @@ static bool is_within(const struct xml_part *set, const struct record_set *after
 
 bool route53_find_check(const struct record_change *change, char *id, size_t id_bytes)
 {
-    struct route53_answer kept;
+    struct route53_answer saved;
     struct route53_switch by;
     struct xml_part set;
     struct xml_part check;
     size_t count = 0;
     id[0] = '\0';
-    if (route53_read_kept(&change->before, &kept, NULL) == ST_OK) {
-        struct xml_part rest = route53_part_of(&kept.sets);
+    if (route53_read_kept(&change->before, &saved, NULL) == ST_OK) {
+        struct xml_part rest = route53_part_of(&saved.sets);
         while (route53_next_set(&rest, &set)) {
             enum route53_routing routing = route53_routing_of(&set);
             bool is_chosen = (routing == ROUTING_FAILOVER || routing == ROUTING_WEIGHTED) &&
@@ -160,9 +160,9 @@ bool route53_find_check(const struct record_change *change, char *id, size_t id_
             }
         }
     }
-    route53_answer_end(&kept);
+    route53_answer_end(&saved);
     bool is_switch = route53_kept_switch(&change->before, &by) && strcmp(by.id, id) == 0;
-    /* Several of one region stand in for each other. */
+    /* Several sets of one region back each other up. */
     return count == 1 && id[0] != '\0' && !is_switch;
 }
 
@@ -176,14 +176,14 @@ static bool evaluates_health(const struct xml_part *set)
 
 enum route53_fallback route53_find_fallback(const struct record_change *change)
 {
-    struct route53_answer kept;
+    struct route53_answer saved;
     struct xml_part set;
     struct xml_part check;
     enum route53_fallback fallback = FALLBACK_NONE;
     bool has_others = false;
     bool is_always_healthy = false;
-    if (route53_read_kept(&change->before, &kept, NULL) == ST_OK) {
-        struct xml_part rest = route53_part_of(&kept.sets);
+    if (route53_read_kept(&change->before, &saved, NULL) == ST_OK) {
+        struct xml_part rest = route53_part_of(&saved.sets);
         while (route53_next_set(&rest, &set) && route53_routing_of(&set) == ROUTING_WEIGHTED) {
             if (!is_within(&set, &change->after)) {
                 has_others = true;
@@ -196,7 +196,7 @@ enum route53_fallback route53_find_fallback(const struct record_change *change)
             }
         }
     }
-    route53_answer_end(&kept);
+    route53_answer_end(&saved);
     return has_others && !is_always_healthy ? fallback : FALLBACK_NONE;
 }
 
@@ -257,8 +257,8 @@ static void put_new(struct strbuf *out, const struct record_set *after)
     strbuf_put(out, "</ResourceRecords></ResourceRecordSet>");
 }
 
-/* Route 53 takes no primary that nobody watches, unless it is an alias. */
-static bool is_unwatched(const struct xml_part *set)
+/* Route 53 rejects a primary without a health check, unless it is an alias. */
+static bool lacks_health_check(const struct xml_part *set)
 {
     struct xml_part found;
     return route53_routing_of(set) == ROUTING_FAILOVER && route53_is_answering(set, 0) &&
@@ -269,13 +269,13 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
                                        const struct record_set *after, struct err *err)
 {
     struct set_draft draft;
-    struct provider_sets reported;
+    struct provider_sets described;
     size_t primaries = 0;
     struct xml_part rest = route53_part_of(sets);
     struct xml_part set;
     while (route53_next_set(&rest, &set)) {
         primaries += route53_routing_of(&set) == ROUTING_FAILOVER && route53_is_answering(&set, 0);
-        if (is_unwatched(&set)) {
+        if (lacks_health_check(&set)) {
             return err_set(err, ST_INVALID,
                            "%s: Route 53 requires a health check on the primary record, and the "
                            "record with %s has none",
@@ -288,22 +288,22 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
         draft_drop(&draft);
         return status;
     }
-    status = draft_end(&draft, &reported, err);
+    status = draft_end(&draft, &described, err);
     if (status != ST_OK) {
         return status;
     }
-    bool is_same = primaries <= 1 && reported.sets[0].value_count == after->value_count;
+    bool is_same = primaries <= 1 && described.sets[0].value_count == after->value_count;
     for (size_t i = 0; is_same && i < after->value_count; i++) {
-        is_same = strcmp(reported.sets[0].values[i], after->values[i]) == 0;
+        is_same = strcmp(described.sets[0].values[i], after->values[i]) == 0;
     }
-    provider_sets_free(&reported);
+    provider_sets_free(&described);
     return is_same ? ST_OK
                    : err_set(err, ST_INVALID, "%s: none of its records at Route 53 has %s",
                              after->name, after->values[0]);
 }
 
-/* An alias has neither TTL nor values of its own: it is made of no other record here, nor another one of it. A set of
- * several that route is never given values. set NULL: there is none. */
+/* A simple set is never converted to or from an alias, which has no TTL or values. Failover and
+ * weighted sets keep their values anyway. `set` is NULL if the record does not exist. */
 static enum fs_status check_kind(const struct xml_part *set, const struct record_set *after,
                                  struct err *err)
 {
@@ -332,10 +332,10 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
     const struct record_set *after = &change->after;
     uint64_t most = route53_most_weight(before);
     if (after->detail != NULL && !text_equal(after->detail, change->before.detail)) {
-        struct route53_answer kept;
-        enum fs_status status = route53_read_kept(after, &kept, err);
-        strbuf_put(out, kept.sets.text);
-        route53_answer_end(&kept);
+        struct route53_answer saved;
+        enum fs_status status = route53_read_kept(after, &saved, err);
+        strbuf_put(out, saved.sets.text);
+        route53_answer_end(&saved);
         return status == ST_OK ? route53_check_described(out, NULL, after, err) : status;
     }
     while (route53_next_set(&rest, &set)) {

@@ -1,12 +1,12 @@
 /*
- * route53_health.c - what Route 53's health checks say of where users are about to be led.
+ * route53_health.c - query the health checks of the records that a change would route users to.
  *
- * Why:   between records that route, it answers with one that is well. Who makes an unwell one the primary changes nothing
- *        for users, and would not know why.
- * How:   the check's configuration first: one that is switched off counts as healthy, and an inverted one says the
- *        opposite. Then what its checkers say: it is healthy while more than 18 % of them are content.
- * Rules: an account may ask for the status of a check once a second, with all of its tools. So each is asked once, of many
- *        only the first ones, and none behind one that was not told.
+ * Why:   Route 53 answers with a healthy record, so making an unhealthy one the primary moves no
+ *        users.
+ * How:   the check's configuration comes first: a disabled one counts as healthy, and an inverted
+ *        one as the opposite. Then its checkers: it is healthy while over 18 % of them succeed.
+ * Rules: an account's tools share one status request a second. So each check is queried once, at
+ *        most CHECKS_MOST are, and none after a failed query.
  * See:   docs/CONFIG.md "Route 53"; tests/doubles/route53.py
  */
 #include "route53.h"
@@ -21,7 +21,7 @@
 #define CHECKS_MOST 4
 #define PATH_BYTES (ROUTE53_CHECK_BYTES + 32)
 #define STATUS_PAUSE_NS NS_PER_S
-#define CONTENT_PCT 18
+#define HEALTHY_PCT 18
 
 struct check {
     char id[ROUTE53_CHECK_BYTES];
@@ -35,8 +35,8 @@ bool route53_is_check(const char *id)
                '\0';
 }
 
-static enum fs_status ask(struct provider *provider, const char *id, const char *what,
-                          struct route53_answer *out, struct err *err)
+static enum fs_status get_health_check(struct provider *provider, const char *id, const char *what,
+                                       struct route53_answer *out, struct err *err)
 {
     char path[PATH_BYTES];
     struct provider_reply reply;
@@ -45,15 +45,15 @@ static enum fs_status ask(struct provider *provider, const char *id, const char 
     return route53_ask(provider, &question, out, &reply, err);
 }
 
-static void say_untold(struct record_doubt *out, const char *why)
+static void report_unknown(struct record_doubt *out, const char *why)
 {
     (void)snprintf(out->text, sizeof(out->text), "the health of the new target is unknown: %.140s",
                    why);
 }
 
-/* It would be healthy, or not, but for being inverted. */
-static void conclude(bool is_healthy, const struct route53_answer *config, const char *evidence,
-                     struct record_doubt *out)
+/* is_healthy is the result before any inversion. */
+static void set_health(bool is_healthy, const struct route53_answer *config, const char *evidence,
+                       struct record_doubt *out)
 {
     bool is_inverted = strcmp(config->is_inverted, "true") == 0;
     out->is_unwell = is_healthy == is_inverted;
@@ -65,66 +65,67 @@ static void conclude(bool is_healthy, const struct route53_answer *config, const
     }
 }
 
-/* Only checks of an endpoint tell what they see. */
+/* Only the checks of an endpoint have a status in the API. */
 static bool is_of_endpoint(const char *type)
 {
     return strncmp(type, "HTTP", 4) == 0 || strcmp(type, "TCP") == 0;
 }
 
-static enum fs_status hear_checkers(struct provider *provider, const char *id,
-                                    const struct route53_answer *config, struct record_doubt *out)
+static enum fs_status query_checkers(struct provider *provider, const char *id,
+                                     const struct route53_answer *config, struct record_doubt *out)
 {
     char evidence[64];
     struct route53_answer status;
     struct err err = {0};
-    enum fs_status reported = ask(provider, id, "/status", &status, &err);
-    if (reported != ST_OK) {
-        say_untold(out, err.text);
+    enum fs_status result = get_health_check(provider, id, "/status", &status, &err);
+    if (result != ST_OK) {
+        report_unknown(out, err.text);
     } else if (status.checkers == 0) {
-        say_untold(out, "no checker has reported yet");
+        report_unknown(out, "no checker has reported yet");
     } else {
         (void)snprintf(evidence, sizeof(evidence), "%u of %u checkers report healthy",
                        status.content, status.checkers);
-        conclude((uint64_t)status.content * 100 > (uint64_t)status.checkers * CONTENT_PCT, config,
-                 evidence, out);
+        set_health((uint64_t)status.content * 100 > (uint64_t)status.checkers * HEALTHY_PCT, config,
+                   evidence, out);
     }
     route53_answer_end(&status);
     provider->mono_next_ns = clock_mono_ns() + STATUS_PAUSE_NS;
-    return reported;
+    return result;
 }
 
-/* Returns ST_OK when all that was asked was answered. */
-static enum fs_status hear(struct provider *provider, const char *id, struct record_doubt *out)
+/* Returns ST_OK if every request was answered. */
+static enum fs_status query_health(struct provider *provider, const char *id,
+                                   struct record_doubt *out)
 {
     char why[96];
     struct route53_answer config;
     struct err err = {0};
     if (!route53_is_check(id)) {
-        say_untold(out, "its health check has no valid id");
+        report_unknown(out, "its health check has no valid id");
         return ST_OK;
     }
-    enum fs_status reported = ask(provider, id, "", &config, &err);
-    if (reported != ST_OK) {
-        say_untold(out, err.text);
+    enum fs_status result = get_health_check(provider, id, "", &config, &err);
+    if (result != ST_OK) {
+        report_unknown(out, err.text);
     } else if (strcmp(config.is_disabled, "true") == 0) {
         (void)snprintf(out->text, sizeof(out->text),
                        "the new target's health check is disabled, so it always counts as healthy");
-        conclude(true, &config, "disabled", out);
+        set_health(true, &config, "disabled", out);
     } else if (strcmp(config.threshold, "0") == 0) {
-        conclude(true, &config, "it measures nothing", out);
+        set_health(true, &config, "it measures nothing", out);
     } else if (is_of_endpoint(config.check_type)) {
-        reported = hear_checkers(provider, id, &config, out);
+        result = query_checkers(provider, id, &config, out);
     } else {
         (void)snprintf(why, sizeof(why), "the API has no status of a check of type %s",
                        config.check_type);
-        say_untold(out, why);
+        report_unknown(out, why);
     }
     route53_answer_end(&config);
-    return reported;
+    return result;
 }
 
-/* From an unwell secondary Route 53 goes back to the primary, whatever that is. */
-static void say_switched(const struct record_change *change, struct record_doubt *out)
+/* If the secondary is unhealthy, Route 53 answers with the primary, whatever its health. */
+static void explain_switch(const struct record_change *change, struct record_doubt *out)
 {
     struct route53_switch by;
     if (out->is_unwell && route53_kept_switch(&change->before, &by)) {
@@ -173,16 +174,16 @@ void route53_doubt(struct provider *provider, const struct record_change *change
             at++;
         }
         if (at == CHECKS_MOST || (at == known && !is_answering)) {
-            say_untold(&out[i], is_answering ? "too many health checks to query at once"
-                                             : "skipped: an earlier health check query failed");
+            report_unknown(&out[i], is_answering ? "too many health checks to query at once"
+                                                 : "skipped: an earlier health check query failed");
             continue;
         }
         if (at == known) {
             checks[known++] = (struct check){.doubt = {.text = ""}};
             text_copy(checks[at].id, sizeof(checks[at].id), id);
-            is_answering = hear(provider, id, &checks[at].doubt) == ST_OK;
+            is_answering = query_health(provider, id, &checks[at].doubt) == ST_OK;
         }
         out[i] = checks[at].doubt;
-        say_switched(&changes[i], &out[i]);
+        explain_switch(&changes[i], &out[i]);
     }
 }

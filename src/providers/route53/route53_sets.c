@@ -1,8 +1,10 @@
 /*
- * route53_sets.c - what the sets of records of one name mean.
+ * route53_sets.c - interpret the record sets of one name.
  *
- * Terms: Route 53 has several sets of one name and type, told apart by a SetIdentifier, and routes between them. A set of
- *        provider.h is all of them: its values are those of the sets that answer while all are well.
+ * Route 53 routes between several sets of one name and type, each with a SetIdentifier. A set of
+ * provider.h covers all of them: its values are those of the sets that answer while all are
+ * healthy.
+ *
  * See:   tests/unit/providers/route53/test_route53.c
  */
 #include "route53.h"
@@ -41,14 +43,14 @@ static int take_char(const char **at, const char *end)
 
 bool route53_is_named(const struct xml_part *set, const char *name, const char *type)
 {
-    struct xml_part reported;
+    struct xml_part element;
     const char *name_end = name + strlen(name);
-    if (!xml_find(set, "Type", &reported) || !xml_is(&reported, type) ||
-        !xml_find(set, "Name", &reported)) {
+    if (!xml_find(set, "Type", &element) || !xml_is(&element, type) ||
+        !xml_find(set, "Name", &element)) {
         return false;
     }
-    const char *at = reported.text;
-    const char *end = reported.text + reported.length;
+    const char *at = element.text;
+    const char *end = element.text + element.length;
     while (at < end && name < name_end) {
         if (take_char(&at, end) != take_char(&name, name_end)) {
             return false;
@@ -57,7 +59,7 @@ bool route53_is_named(const struct xml_part *set, const char *name, const char *
     return at == end && name == name_end;
 }
 
-/* ---- what they mean ---- */
+/* ---- routing ---- */
 
 enum route53_routing route53_routing_of(const struct xml_part *set)
 {
@@ -164,7 +166,7 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
     struct xml_part rest = route53_part_of(sets);
     struct xml_part one;
     bool is_turned = by != NULL && by->is_inverted;
-    bool is_watched = false; /* the one that does not answer: then a check may turn users back */
+    bool is_watched = false; /* the idle set has a check, which may send users back */
     struct record_set about = {.how = NULL};
     struct strbuf text;
     uint64_t most = route53_most_weight(sets);

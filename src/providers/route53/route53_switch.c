@@ -1,10 +1,11 @@
 /*
- * route53_switch.c - failover pairs that are led by `Inverted` of the health check of their primary.
+ * route53_switch.c - failover pairs that are routed by inverting their primary's health check.
  *
- * Why:   their records stay as they are, so nobody who keeps them in code (Terraform, CloudFormation) puts them back.
- * Terms: a switch is a calculated check with a threshold of 0: Route 53 counts it as healthy, whatever happens. Inverted it
- *        is unhealthy, and the secondary answers.
- * Rules: a check that measures anything is never inverted: it would turn healthy when that dies, and lead users there.
+ * Why:   the records stay unchanged, so Terraform or CloudFormation does not revert a flip.
+ * How:   a switch is a calculated check with a threshold of 0, which is always healthy. Inverted,
+ *        it is unhealthy, and the secondary answers.
+ * Rules: a check that measures anything is never inverted: it would turn healthy when its endpoint
+ *        fails, and route users there.
  * See:   docs/CONFIG.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
@@ -42,21 +43,21 @@ static bool is_number(const char *text)
     return number_parse_u64(text, strlen(text), &number);
 }
 
-/* ST_TIMEOUT: it was not told for now. */
-static enum fs_status ask(struct provider *provider, const char *name, const char *id,
-                          struct route53_switch *out, struct err *err)
+/* ST_TIMEOUT is a temporary failure. */
+static enum fs_status get_switch(struct provider *provider, const char *name, const char *id,
+                                 struct route53_switch *out, struct err *err)
 {
     char path[ROUTE53_CHECK_BYTES + 16];
     struct route53_answer answer;
     struct provider_reply reply;
-    struct err no = {0};
+    struct err cause = {0};
     (void)snprintf(path, sizeof(path), "healthcheck/%s", id);
     const struct route53_question question = {.method = "GET", .path = path};
-    enum fs_status status = route53_ask(provider, &question, &answer, &reply, &no);
+    enum fs_status status = route53_ask(provider, &question, &answer, &reply, &cause);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
-        status = err_set(err, ST_UNSUPPORTED, "%s: cannot read its switch: %s", name, no.text);
+        status = err_set(err, ST_UNSUPPORTED, "%s: cannot read its switch: %s", name, cause.text);
     } else if (status != ST_OK) {
-        status = err_set(err, status, "%s", no.text);
+        status = err_set(err, status, "%s", cause.text);
     } else if (strcmp(answer.check_type, "CALCULATED") != 0 || strcmp(answer.threshold, "0") != 0 ||
                !is_number(answer.version)) {
         status =
@@ -88,7 +89,7 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
             wanted->name, id);
     }
     if (id != NULL && strcmp(last->id, id) != 0) {
-        status = ask(provider, wanted->name, id, last, err);
+        status = get_switch(provider, wanted->name, id, last, err);
     }
     *by = id != NULL && status == ST_OK ? *last : *by;
     return status;
@@ -96,15 +97,15 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
 
 bool route53_kept_switch(const struct record_set *of, struct route53_switch *out)
 {
-    struct json_span kept = json_get(json_span_text(of->detail), "switch");
+    struct json_span saved = json_get(json_span_text(of->detail), "switch");
     *out = (struct route53_switch){.id = ""};
-    if (kept.length == 0) {
+    if (saved.length == 0) {
         return false;
     }
-    if (json_get_text(kept, "id", out->id, sizeof(out->id)) &&
-        json_get_text(kept, "version", out->version, sizeof(out->version)) &&
-        json_has(kept, "is_inverted") && is_number(out->version)) {
-        out->is_inverted = json_is_true(kept, "is_inverted");
+    if (json_get_text(saved, "id", out->id, sizeof(out->id)) &&
+        json_get_text(saved, "version", out->version, sizeof(out->version)) &&
+        json_has(saved, "is_inverted") && is_number(out->version)) {
+        out->is_inverted = json_is_true(saved, "is_inverted");
     } else {
         out->id[0] = '\0';
     }
@@ -114,23 +115,23 @@ bool route53_kept_switch(const struct record_set *of, struct route53_switch *out
 enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *changes,
                                 size_t count, struct route53_switch *by, struct err *err)
 {
-    struct route53_answer kept;
+    struct route53_answer saved;
     const struct record_change *change = &changes[0];
     if (count > 1 || !route53_kept_switch(&change->before, by) || !route53_is_check(by->id)) {
         return err_set(err, ST_INVALID,
                        "%s: a record with a switch cannot be changed together with other records",
                        change->after.name);
     }
-    enum fs_status status = route53_read_kept(&change->before, &kept, err);
+    enum fs_status status = route53_read_kept(&change->before, &saved, err);
     if (status == ST_OK) {
         by->is_inverted = false;
-        status = route53_check_described(&kept.sets, by, &change->after, NULL);
+        status = route53_check_described(&saved.sets, by, &change->after, NULL);
     }
     if (status == ST_INVALID) {
         by->is_inverted = true;
-        status = route53_check_described(&kept.sets, by, &change->after, err);
+        status = route53_check_described(&saved.sets, by, &change->after, err);
     }
-    route53_answer_end(&kept);
+    route53_answer_end(&saved);
     strbuf_put(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<UpdateHealthCheckRequest "
                     "xmlns=\"" ROUTE53_SPACE "\"><HealthCheckVersion>");
     xml_put_text(out, by->version, strlen(by->version));

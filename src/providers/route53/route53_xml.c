@@ -1,10 +1,10 @@
 /*
- * route53_xml.c - expat's events into plain structs.
+ * route53_xml.c - turn expat's events into plain structs.
  *
- * How:   an element that holds others is written when it begins, one that holds text when it ends: only then is it known
- *        that the white space before it was none of its text. Texts of answers go by a table of paths.
- * Rules: no document type: entities of its own would be a way to blow an answer up. Depth and texts are bounded; a text
- *        that does not fit is a fault, as it would be sent back cut.
+ * How:   an element's text is written only at its end, when it is known to have no children; other
+ *        white space is dropped. A table of paths maps the remaining texts to members.
+ * Rules: a DTD is refused, because entities could expand without limit. Depth and texts are
+ *        bounded; a text that is sent back must fit, because it would be sent truncated.
  * See:   tests/unit/providers/route53/test_route53.c, tests/fuzz/fuzz_providers_route53.c
  */
 #include "route53_xml.h"
@@ -22,7 +22,7 @@
 #define SET "ResourceRecordSet"
 #define SUCCESS "Success" /* "Success: HTTP Status Code 200, OK" */
 
-struct reading {
+struct xml_ctx {
     XML_Parser parser;
     struct route53_answer *out;
     char names[DEPTH_MOST][NAME_BYTES]; /* of the elements that are open */
@@ -33,127 +33,127 @@ struct reading {
     const char *fault;
 };
 
-/* Where a text of an answer goes. */
-struct place {
+/* Maps an element to a member of the answer. */
+struct xml_field {
     const char *parent, *name;
     size_t offset, bytes;
     bool is_raw;
 };
 
-#define PLACE(in, element, member, raw)                                                            \
+#define XML_FIELD(in, element, member, raw)                                                        \
     {                                                                                              \
         .parent = (in), .name = (element), .offset = offsetof(struct route53_answer, member),      \
         .bytes = sizeof(((struct route53_answer *)0)->member), .is_raw = (raw)                     \
     }
 
-static const struct place places[] = {
-    PLACE("Error", "Code", code, false),
-    PLACE("Error", "Message", message, false),
-    PLACE("Messages", "Message", message, false),
-    PLACE("ChangeInfo", "Id", change, false),
-    PLACE("ChangeInfo", "Status", status, false),
-    PLACE("HealthCheckConfig", "Type", check_type, false),
-    PLACE("HealthCheckConfig", "Inverted", is_inverted, false),
-    PLACE("HealthCheckConfig", "Disabled", is_disabled, false),
-    PLACE("HealthCheckConfig", "HealthThreshold", threshold, false),
-    PLACE("Config", "PrivateZone", is_private, false),
-    PLACE("HealthCheck", "HealthCheckVersion", version, false),
-    PLACE("ListResourceRecordSetsResponse", "IsTruncated", is_truncated, false),
-    PLACE("ListResourceRecordSetsResponse", "NextRecordName", next_name, true),
-    PLACE("ListResourceRecordSetsResponse", "NextRecordType", next_type, true),
-    PLACE("ListResourceRecordSetsResponse", "NextRecordIdentifier", next_identifier, true),
+static const struct xml_field xml_fields[] = {
+    XML_FIELD("Error", "Code", code, false),
+    XML_FIELD("Error", "Message", message, false),
+    XML_FIELD("Messages", "Message", message, false),
+    XML_FIELD("ChangeInfo", "Id", change, false),
+    XML_FIELD("ChangeInfo", "Status", status, false),
+    XML_FIELD("HealthCheckConfig", "Type", check_type, false),
+    XML_FIELD("HealthCheckConfig", "Inverted", is_inverted, false),
+    XML_FIELD("HealthCheckConfig", "Disabled", is_disabled, false),
+    XML_FIELD("HealthCheckConfig", "HealthThreshold", threshold, false),
+    XML_FIELD("Config", "PrivateZone", is_private, false),
+    XML_FIELD("HealthCheck", "HealthCheckVersion", version, false),
+    XML_FIELD("ListResourceRecordSetsResponse", "IsTruncated", is_truncated, false),
+    XML_FIELD("ListResourceRecordSetsResponse", "NextRecordName", next_name, true),
+    XML_FIELD("ListResourceRecordSetsResponse", "NextRecordType", next_type, true),
+    XML_FIELD("ListResourceRecordSetsResponse", "NextRecordIdentifier", next_identifier, true),
 };
 
-static void fail(struct reading *reading, const char *why)
+static void fail(struct xml_ctx *xml_ctx, const char *why)
 {
-    reading->fault = why;
-    (void)XML_StopParser(reading->parser, XML_FALSE);
+    xml_ctx->fault = why;
+    (void)XML_StopParser(xml_ctx->parser, XML_FALSE);
 }
 
 /* The first of several messages counts. */
-static void place_text(struct reading *reading)
+static void store_text(struct xml_ctx *xml_ctx)
 {
-    const struct strbuf *text = &reading->text;
-    const char *name = reading->names[reading->depth - 1];
-    const char *parent = reading->depth > 1 ? reading->names[reading->depth - 2] : "";
+    const struct strbuf *text = &xml_ctx->text;
+    const char *name = xml_ctx->names[xml_ctx->depth - 1];
+    const char *parent = xml_ctx->depth > 1 ? xml_ctx->names[xml_ctx->depth - 2] : "";
     if (strcmp(parent, "StatusReport") == 0 && strcmp(name, "Status") == 0) {
-        reading->out->checkers++;
-        reading->out->content += strncmp(text->text, SUCCESS, strlen(SUCCESS)) == 0 ? 1 : 0;
+        xml_ctx->out->checkers++;
+        xml_ctx->out->content += strncmp(text->text, SUCCESS, strlen(SUCCESS)) == 0 ? 1 : 0;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
-        char *out = (char *)reading->out + places[i].offset;
-        if (strcmp(places[i].name, name) != 0 || strcmp(places[i].parent, parent) != 0 ||
+    for (size_t i = 0; i < ARRAY_COUNT(xml_fields); i++) {
+        char *out = (char *)xml_ctx->out + xml_fields[i].offset;
+        if (strcmp(xml_fields[i].name, name) != 0 || strcmp(xml_fields[i].parent, parent) != 0 ||
             out[0] != '\0') {
             continue;
         }
-        if (!places[i].is_raw) {
-            (void)text_clean(out, places[i].bytes, text->text, text->length);
-        } else if (text->length < places[i].bytes) {
+        if (!xml_fields[i].is_raw) {
+            (void)text_clean(out, xml_fields[i].bytes, text->text, text->length);
+        } else if (text->length < xml_fields[i].bytes) {
             memcpy(out, text->text, text->length + 1);
         } else {
-            fail(reading, "a text is too long");
+            fail(xml_ctx, "a text is too long");
         }
     }
 }
 
-static void put_tag(struct reading *reading, const char *open, const char *name)
+static void put_tag(struct xml_ctx *xml_ctx, const char *open, const char *name)
 {
-    strbuf_put_parts(&reading->out->sets, (const char *const[]){open, name, ">", NULL});
+    strbuf_put_parts(&xml_ctx->out->sets, (const char *const[]){open, name, ">", NULL});
 }
 
-static void XMLCALL begin(void *context, const XML_Char *name, const XML_Char **attributes)
+static void XMLCALL on_start(void *context, const XML_Char *name, const XML_Char **attributes)
 {
-    struct reading *reading = context;
+    struct xml_ctx *xml_ctx = context;
     (void)attributes;
-    if (reading->depth == DEPTH_MOST) {
-        fail(reading, "the XML is nested deeper than the limit of 16 levels");
+    if (xml_ctx->depth == DEPTH_MOST) {
+        fail(xml_ctx, "the XML is nested deeper than the limit of 16 levels");
         return;
     }
     if (strlen(name) >= NAME_BYTES || !text_is_clean(name, strlen(name))) {
-        fail(reading, "it has unexpected elements");
+        fail(xml_ctx, "it has unexpected elements");
         return;
     }
-    memcpy(reading->names[reading->depth++], name, strlen(name) + 1);
+    memcpy(xml_ctx->names[xml_ctx->depth++], name, strlen(name) + 1);
     /* <InvalidChangeBatch><Messages>: this error is the document itself. */
-    if (reading->depth == 2 && strcmp(name, "Messages") == 0) {
-        (void)text_clean(reading->out->code, sizeof(reading->out->code), reading->names[0],
-                         strlen(reading->names[0]));
+    if (xml_ctx->depth == 2 && strcmp(name, "Messages") == 0) {
+        (void)text_clean(xml_ctx->out->code, sizeof(xml_ctx->out->code), xml_ctx->names[0],
+                         strlen(xml_ctx->names[0]));
     }
-    if (reading->set_depth == 0 && strcmp(name, SET) == 0) {
-        reading->set_depth = reading->depth;
+    if (xml_ctx->set_depth == 0 && strcmp(name, SET) == 0) {
+        xml_ctx->set_depth = xml_ctx->depth;
     }
-    if (reading->set_depth != 0) {
-        put_tag(reading, "<", name);
+    if (xml_ctx->set_depth != 0) {
+        put_tag(xml_ctx, "<", name);
     }
-    reading->is_leaf = true;
-    strbuf_reset(&reading->text);
+    xml_ctx->is_leaf = true;
+    strbuf_reset(&xml_ctx->text);
 }
 
 static void XMLCALL end(void *context, const XML_Char *name)
 {
-    struct reading *reading = context;
-    if (reading->set_depth != 0) {
-        if (reading->is_leaf) {
-            xml_put_text(&reading->out->sets, reading->text.text, reading->text.length);
+    struct xml_ctx *xml_ctx = context;
+    if (xml_ctx->set_depth != 0) {
+        if (xml_ctx->is_leaf) {
+            xml_put_text(&xml_ctx->out->sets, xml_ctx->text.text, xml_ctx->text.length);
         }
-        put_tag(reading, "</", name);
-    } else if (reading->is_leaf) {
-        place_text(reading);
+        put_tag(xml_ctx, "</", name);
+    } else if (xml_ctx->is_leaf) {
+        store_text(xml_ctx);
     }
-    if (reading->set_depth == reading->depth) {
-        reading->set_depth = 0;
+    if (xml_ctx->set_depth == xml_ctx->depth) {
+        xml_ctx->set_depth = 0;
     }
-    reading->is_leaf = false;
-    reading->depth--;
-    strbuf_reset(&reading->text);
+    xml_ctx->is_leaf = false;
+    xml_ctx->depth--;
+    strbuf_reset(&xml_ctx->text);
 }
 
 static void XMLCALL take_text(void *context, const XML_Char *text, int length)
 {
-    struct reading *reading = context;
-    strbuf_put_bytes(&reading->text, text, (size_t)length);
-    if (reading->text.has_failed || reading->out->sets.has_failed) {
-        fail(reading, "out of memory");
+    struct xml_ctx *xml_ctx = context;
+    strbuf_put_bytes(&xml_ctx->text, text, (size_t)length);
+    if (xml_ctx->text.has_failed || xml_ctx->out->sets.has_failed) {
+        fail(xml_ctx, "out of memory");
     }
 }
 
@@ -170,29 +170,29 @@ static void XMLCALL refuse_type(void *context, const XML_Char *name, const XML_C
 enum fs_status route53_read_answer(const char *text, size_t length, struct route53_answer *out,
                                    struct err *err)
 {
-    struct reading reading = {.parser = XML_ParserCreate("UTF-8"), .out = out};
+    struct xml_ctx xml_ctx = {.parser = XML_ParserCreate("UTF-8"), .out = out};
     *out = (struct route53_answer){.code = ""};
     strbuf_init(&out->sets, alloc_heap());
-    if (reading.parser == NULL) {
+    if (xml_ctx.parser == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    strbuf_init(&reading.text, alloc_heap());
-    XML_SetUserData(reading.parser, &reading);
-    XML_SetElementHandler(reading.parser, begin, end);
-    XML_SetCharacterDataHandler(reading.parser, take_text);
-    XML_SetStartDoctypeDeclHandler(reading.parser, refuse_type);
+    strbuf_init(&xml_ctx.text, alloc_heap());
+    XML_SetUserData(xml_ctx.parser, &xml_ctx);
+    XML_SetElementHandler(xml_ctx.parser, on_start, end);
+    XML_SetCharacterDataHandler(xml_ctx.parser, take_text);
+    XML_SetStartDoctypeDeclHandler(xml_ctx.parser, refuse_type);
     enum fs_status status = ST_OK;
     if (length > INT32_MAX ||
-        XML_Parse(reading.parser, text, (int)length, XML_TRUE) != XML_STATUS_OK) {
-        const char *why = reading.fault != NULL ? reading.fault
-                                                : XML_ErrorString(XML_GetErrorCode(reading.parser));
+        XML_Parse(xml_ctx.parser, text, (int)length, XML_TRUE) != XML_STATUS_OK) {
+        const char *why = xml_ctx.fault != NULL ? xml_ctx.fault
+                                                : XML_ErrorString(XML_GetErrorCode(xml_ctx.parser));
         status = err_set(err, ST_CORRUPT, "not a Route 53 response: %s", why);
     }
-    if (reading.text.has_failed || out->sets.has_failed) {
+    if (xml_ctx.text.has_failed || out->sets.has_failed) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    XML_ParserFree(reading.parser);
-    strbuf_destroy(&reading.text);
+    XML_ParserFree(xml_ctx.parser);
+    strbuf_destroy(&xml_ctx.text);
     return status;
 }
 

@@ -1,9 +1,9 @@
 /*
- * route53_xml.h - Route 53's answers out of their XML.
+ * route53_xml.h - parse Route 53's XML responses.
  *
- * Sets of records are kept as XML, in one plain form: no white space between elements, no attributes, references for
- * all that is not clean text. So they are compared as texts, and written back with everything that they have, known
- * here or not.
+ * Record sets stay XML, in a plain form: no white space between elements, no attributes, and
+ * character references for all that is not clean text. So they compare as text, and unknown
+ * elements survive.
  */
 #ifndef FARSHORE_PROVIDERS_ROUTE53_XML_H
 #define FARSHORE_PROVIDERS_ROUTE53_XML_H
@@ -15,13 +15,13 @@
 #include "farshore/base/strbuf.h"
 
 struct route53_answer {
-    char code[64];     /* of an error: "Throttling"; "" none. Clean, as all up to status */
-    char message[384]; /* what it says to it */
+    char code[64];     /* "Throttling"; "" none. This and the next three are clean */
+    char message[384]; /* of the error */
     char change[128];  /* "/change/C2682N5HXP0BZ4" */
     char status[16];   /* of the change: PENDING, INSYNC */
     char is_truncated[8];
     char is_private[8]; /* of a hosted zone: "true" */
-    /* Of a health check: "HTTPS", "true", and how many checkers say something, or "Success" */
+    /* Of a health check: its settings, and how many checkers report at all, and report success. */
     char check_type[32], is_inverted[8], is_disabled[8], threshold[8], version[24];
     unsigned checkers, content;
     /* Where the next page begins: as it came, to be sent back. */
@@ -29,7 +29,7 @@ struct route53_answer {
     struct strbuf sets; /* "<ResourceRecordSet>…</ResourceRecordSet>…" in the plain form */
 };
 
-/* ST_OK; ST_CORRUPT for what is no whole answer; ST_NO_MEMORY. route53_answer_end() is due either way. */
+/* Returns ST_OK, ST_CORRUPT or ST_NO_MEMORY. Always call route53_answer_end(). */
 enum fs_status route53_read_answer(const char *text, size_t length, struct route53_answer *out,
                                    struct err *err);
 void route53_answer_end(struct route53_answer *answer);
@@ -40,14 +40,14 @@ struct xml_part {
     size_t length;
 };
 
-/* Take the next element from rest: its name and what stands in it. False at the end, and for anything else. */
+/* Take the next element's name and contents from `rest`. False at the end, or if malformed. */
 bool xml_next(struct xml_part *rest, struct xml_part *name, struct xml_part *inner);
 bool xml_is(const struct xml_part *part, const char *text);
 
-/* What stands in the first element of this name; false: there is none. */
+/* The contents of the first element of this name; false if there is none. */
 bool xml_find(const struct xml_part *in, const char *name, struct xml_part *inner);
 
-/* Append text as an element has it; count bytes of UTF-8. */
+/* Append count bytes of UTF-8, escaped for an element's contents. */
 void xml_put_text(struct strbuf *out, const char *text, size_t count);
 
 #endif

@@ -1,9 +1,10 @@
 /*
  * sigv4.c - AWS Signature Version 4 over OpenSSL's SHA-256.
  *
- * Why:   libcurl signs by itself, but each version trips over other requests, and none lets the clock be put right.
- * How:   the request is written in one canonical form and hashed; the hash is signed with a key made of the secret, the
- *        day, the region and the service.
+ * Why:   libcurl can sign, but each version fails on different requests, and none can correct the
+ *        clock.
+ * How:   the canonical request is hashed, and the hash is signed with a key derived from the
+ *        secret, the day, the region and the service.
  * See:   tests/unit/providers/route53/test_sigv4.c: the vectors that AWS publishes
  */
 #include "sigv4.h"
@@ -44,7 +45,7 @@ static void put_encoded(struct strbuf *out, const char *text, const char *also_p
     }
 }
 
-/* Where a byte's code stands among the others: '%' comes before all that is left plain. */
+/* A byte's sort order once encoded: '%' comes before every unreserved character. */
 static int rank(unsigned char byte)
 {
     return is_unreserved(byte) ? byte + 256 : byte;
@@ -217,7 +218,7 @@ enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_
     }
     strbuf_init(&names, out->alloc);
     strbuf_init(&scope, out->alloc);
-    strbuf_init(&canonical, alloc_wiped()); /* a session token stands in it */
+    strbuf_init(&canonical, alloc_wiped()); /* holds the session token */
     strbuf_init(&text, out->alloc);
     for (size_t i = 0; i < request->header_count; i++) {
         strbuf_put_parts(&names,

@@ -51,10 +51,8 @@ bool sigv4_read_date(const char *text, size_t length, int64_t *out_ns);
 void sigv4_put_query(struct strbuf *out, const struct sigv4_pair *query, size_t count);
 
 /*
- * Append the value of the Authorization header.
- *
- * Returns  ST_OK; ST_INVALID for a secret longer than any is; ST_UNSUPPORTED without SHA-256; ST_NO_MEMORY.
- * Memory   what was derived from the secret is wiped.
+ * Append the value of the Authorization header. All that is derived from the secret is wiped.
+ * Returns ST_OK; ST_INVALID for an overlong secret; ST_UNSUPPORTED without SHA-256; ST_NO_MEMORY.
  */
 enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_request *request,
                           struct strbuf *out, struct err *err);
