@@ -401,7 +401,7 @@ struct kube_ref *kube_object_ref(struct kube_object *object)
     return &object->event.u.kube_gone.ref;
 }
 
-/* An identifier that is cut could stand for another object, so it counts as missing. */
+/* An identifier that is truncated could name another object, so it counts as missing. */
 static bool read_identifier(struct json_span value, char *out, size_t out_bytes)
 {
     if (!json_get_text(value, "", out, out_bytes)) {
