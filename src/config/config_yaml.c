@@ -1,7 +1,7 @@
 /*
  * config_yaml.c - the YAML of a configuration: limits, syntax errors, documents, tags and merge keys.
  *
- * libyaml's loader takes minutes over deep nesting or many anchors, and a few aliases can stand for
+ * libyaml's loader takes minutes over deep nesting or many anchors, and a few aliases can expand to
  * billions of values. So the events are scanned against the limits before a document is built. An
  * alias inside its own anchor is refused there too, which makes every later walk finite.
  */
@@ -11,29 +11,9 @@
 #include "config_walk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/net/yaml_scan.h"
 
-/* The size of a node with its aliases expanded. Each node counts its text plus one byte. */
-struct extent {
-    size_t bytes;
-    unsigned height;
-};
-
-struct anchor {
-    char *name;
-    struct extent extent; /* zero until the node has ended */
-};
-
-struct scan {
-    struct config_problems *problems;
-    struct anchor anchors[CONFIG_MAX_ANCHORS];
-    size_t anchor_count;
-    struct {
-        struct extent extent;
-        struct anchor *anchor;
-    } open[CONFIG_MAX_DEPTH + 1];
-    unsigned depth;
-    size_t alias_bytes;
-};
+_Static_assert(CONFIG_MAX_DEPTH == YAML_SCAN_MAX_DEPTH, "the scanner checks the depth");
 
 struct config_place config_yaml_place(yaml_mark_t mark)
 {
@@ -129,128 +109,51 @@ static enum fs_status report_syntax(const yaml_parser_t *parser, const char *tex
 
 /* ---- limits ---- */
 
-static struct anchor *find_anchor(struct scan *scan, const yaml_char_t *name)
-{
-    for (size_t i = scan->anchor_count; i > 0; i--) {
-        if (strcmp(scan->anchors[i - 1].name, (const char *)name) == 0) {
-            return &scan->anchors[i - 1];
-        }
-    }
-    return NULL;
-}
+struct limits {
+    struct config_problems *problems;
+    size_t alias_bytes;
+    enum fs_status status;
+};
 
-static enum fs_status add_anchor(struct scan *scan, const yaml_char_t *name,
-                                 struct config_place place, struct anchor **out)
+/* An alias is not named in messages: it may be a password that begins with a star. */
+static bool check_step(void *context, const struct yaml_step *step)
 {
-    *out = NULL;
-    if (name == NULL) {
-        return ST_OK;
-    }
-    if (scan->anchor_count == CONFIG_MAX_ANCHORS) {
-        config_problem_add(scan->problems, CONFIG_ERROR, place,
-                           "the file has more anchors (&name) than the limit of %d",
-                           CONFIG_MAX_ANCHORS);
-        return ST_INVALID;
-    }
-    *out = &scan->anchors[scan->anchor_count++];
-    (*out)->name = strdup((const char *)name);
-    return (*out)->name != NULL ? ST_OK : ST_NO_MEMORY;
-}
-
-static enum fs_status check_depth(struct scan *scan, unsigned height, struct config_place place)
-{
-    if (scan->depth + height <= CONFIG_MAX_DEPTH) {
-        return ST_OK;
-    }
-    config_problem_add(scan->problems, CONFIG_ERROR, place,
-                       "the file is nested deeper than %d levels", CONFIG_MAX_DEPTH);
-    return ST_INVALID;
-}
-
-static void end_node(struct scan *scan, struct anchor *anchor, struct extent extent)
-{
-    struct extent *parent = &scan->open[scan->depth].extent;
-    if (anchor != NULL) {
-        anchor->extent = extent;
-    }
-    parent->bytes += extent.bytes;
-    parent->height = extent.height >= parent->height ? extent.height + 1 : parent->height;
-}
-
-/* The alias is not named in messages: it may be a password that begins with a star. */
-static enum fs_status scan_alias(struct scan *scan, const yaml_char_t *name,
-                                 struct config_place place)
-{
-    const struct anchor *anchor = find_anchor(scan, name);
-    if (anchor == NULL || anchor->extent.bytes == 0) {
-        config_problem_add(scan->problems, CONFIG_ERROR, place,
-                           anchor == NULL ? "this alias (*name) has no anchor (&name) above it; "
-                                            "put a value that begins with * in quotes"
-                                          : "this alias is inside the value that it refers to");
-        return ST_INVALID;
-    }
-    scan->alias_bytes += anchor->extent.bytes;
-    if (scan->alias_bytes > CONFIG_MAX_ALIAS_BYTES) {
-        config_problem_add(scan->problems, CONFIG_ERROR, place,
+    struct limits *limits = context;
+    struct config_place place = config_yaml_place(step->event.start_mark);
+    bool is_alias = step->event.type == YAML_ALIAS_EVENT;
+    limits->alias_bytes += is_alias && step->anchor != NULL ? step->anchor->bytes : 0;
+    limits->status = ST_INVALID;
+    if (is_alias && step->fault != YAML_FINE) {
+        config_problem_add(limits->problems, CONFIG_ERROR, place,
+                           step->fault == YAML_NO_ANCHOR
+                               ? "this alias (*name) has no anchor (&name) above it; "
+                                 "put a value that begins with * in quotes"
+                               : "this alias is inside the value that it refers to");
+    } else if (limits->alias_bytes > CONFIG_MAX_ALIAS_BYTES) {
+        config_problem_add(limits->problems, CONFIG_ERROR, place,
                            "the aliases expand to more than the limit of %d bytes",
                            CONFIG_MAX_ALIAS_BYTES);
-        return ST_INVALID;
+    } else if (step->is_too_deep) {
+        config_problem_add(limits->problems, CONFIG_ERROR, place,
+                           "the file is nested deeper than %d levels", CONFIG_MAX_DEPTH);
+    } else if (step->fault == YAML_MANY_ANCHORS) {
+        config_problem_add(limits->problems, CONFIG_ERROR, place,
+                           "the file has more anchors (&name) than the limit of %d",
+                           CONFIG_MAX_ANCHORS);
+    } else {
+        limits->status = step->fault == YAML_NO_MEMORY ? ST_NO_MEMORY : ST_OK;
     }
-    end_node(scan, NULL, anchor->extent);
-    return check_depth(scan, anchor->extent.height, place);
-}
-
-static enum fs_status scan_event(struct scan *scan, const yaml_event_t *event)
-{
-    struct config_place place = config_yaml_place(event->start_mark);
-    enum fs_status status = ST_OK;
-    struct anchor *anchor = NULL;
-    if (event->type == YAML_ALIAS_EVENT) {
-        status = scan_alias(scan, event->data.alias.anchor, place);
-    } else if (event->type == YAML_SCALAR_EVENT) {
-        status = add_anchor(scan, event->data.scalar.anchor, place, &anchor);
-        end_node(scan, anchor, (struct extent){event->data.scalar.length + 1, 0});
-    } else if (event->type == YAML_SEQUENCE_END_EVENT || event->type == YAML_MAPPING_END_EVENT) {
-        unsigned ended = scan->depth--;
-        end_node(scan, scan->open[ended].anchor, scan->open[ended].extent);
-    } else if (event->type == YAML_SEQUENCE_START_EVENT ||
-               event->type == YAML_MAPPING_START_EVENT) {
-        if (check_depth(scan, 1, place) != ST_OK) {
-            return ST_INVALID;
-        }
-        scan->open[++scan->depth].extent = (struct extent){1, 1};
-        status =
-            add_anchor(scan,
-                       event->type == YAML_MAPPING_START_EVENT ? event->data.mapping_start.anchor
-                                                               : event->data.sequence_start.anchor,
-                       place, &scan->open[scan->depth].anchor);
-    }
-    return status;
+    return limits->status == ST_OK;
 }
 
 /* A syntax error ends the scan with ST_OK and *is_yaml false; the load reports it. */
 static enum fs_status check_limits(const char *text, size_t length,
                                    struct config_problems *problems, bool *is_yaml)
 {
-    struct scan scan = {.problems = problems};
-    yaml_parser_t parser;
-    yaml_event_t event;
-    enum fs_status status = ST_OK;
-    *is_yaml = false;
-    if (!yaml_parser_initialize(&parser)) {
-        return ST_NO_MEMORY;
-    }
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
-    while (status == ST_OK && !*is_yaml && yaml_parser_parse(&parser, &event)) {
-        status = scan_event(&scan, &event);
-        *is_yaml = event.type == YAML_STREAM_END_EVENT;
-        yaml_event_delete(&event);
-    }
-    yaml_parser_delete(&parser);
-    for (size_t i = 0; i < scan.anchor_count; i++) {
-        free(scan.anchors[i].name);
-    }
-    return status;
+    struct limits limits = {.problems = problems, .status = ST_OK};
+    enum fs_status status = yaml_scan(text, length, CONFIG_MAX_ANCHORS, check_step, &limits, NULL);
+    *is_yaml = status == ST_OK;
+    return status == ST_NO_MEMORY ? status : limits.status;
 }
 
 /* ---- documents ---- */

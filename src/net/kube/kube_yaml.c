@@ -3,36 +3,20 @@
  *
  * How:   an anchor is a range of the output, and an alias copies that range. So the limit on the
  *        output also bounds what aliases can expand to.
- * Rules: scalars may be secrets, and are wiped before libyaml frees them.
  * See:   tests/unit/net/kube/test_kubeconfig.c, tests/fuzz/fuzz_net_kubeconfig.c
  */
 #include "kube_yaml.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include <yaml.h>
+#include "farshore/net/yaml_scan.h"
 
-#define MAX_DEPTH 32
 #define MAX_ANCHORS 1024
-
-struct anchor {
-    char *name;
-    size_t start, end; /* end is 0 until the node has ended */
-};
-
-struct level {
-    bool is_mapping;
-    size_t count; /* of its nodes so far, keys included */
-    struct anchor *anchor;
-};
 
 struct converter {
     struct strbuf *out;
-    struct level levels[MAX_DEPTH + 1];
-    unsigned depth;
-    struct anchor anchors[MAX_ANCHORS];
-    size_t anchor_count;
+    const char *problem;
+    size_t line;
 };
 
 static bool is_one_of(const char *text, const char *const *words)
@@ -60,144 +44,58 @@ static void put_scalar(struct strbuf *out, const yaml_event_t *event, bool is_ke
     }
 }
 
-/* These return what is wrong, or NULL. */
-static const char *put_alias(struct converter *converter, const char *name, bool is_key)
+/* Returns what is wrong, or NULL. */
+static const char *put_event(struct strbuf *out, const struct yaml_step *step)
 {
-    struct strbuf *out = converter->out;
-    for (size_t i = converter->anchor_count; i > 0; i--) {
-        const struct anchor *anchor = &converter->anchors[i - 1];
-        if (strcmp(anchor->name, name) != 0) {
-            continue;
-        }
-        if (anchor->end == 0) {
-            return "an alias is inside the value that it refers to";
-        }
-        if (is_key && out->text[anchor->start] != '"') {
-            return "a key must be a string";
-        }
-        if (strbuf_reserve(out, anchor->end - anchor->start)) {
-            strbuf_put_bytes(out, out->text + anchor->start, anchor->end - anchor->start);
-        }
-        return NULL;
-    }
-    return "an alias (*name) has no anchor (&name) above it";
-}
-
-static const char *begin_anchor(struct converter *converter, const yaml_event_t *event,
-                                struct anchor **out)
-{
-    const yaml_char_t *name = event->type == YAML_SCALAR_EVENT ? event->data.scalar.anchor
-                              : event->type == YAML_MAPPING_START_EVENT
-                                  ? event->data.mapping_start.anchor
-                                  : event->data.sequence_start.anchor;
-    if (name == NULL) {
-        return NULL;
-    }
-    if (converter->anchor_count == MAX_ANCHORS) {
-        return "there are more than 1024 anchors";
-    }
-    char *copy = strdup((const char *)name);
-    if (copy == NULL) {
-        return "out of memory";
-    }
-    *out = &converter->anchors[converter->anchor_count++];
-    **out = (struct anchor){.name = copy, .start = converter->out->length};
-    return NULL;
-}
-
-static void end_anchor(const struct converter *converter, struct anchor *anchor)
-{
-    if (anchor != NULL) {
-        anchor->end = converter->out->length;
-    }
-}
-
-static const char *put_node(struct converter *converter, const yaml_event_t *event)
-{
-    struct level *level = &converter->levels[converter->depth];
-    bool is_key = level->is_mapping && level->count % 2 == 0;
-    struct anchor *anchor = NULL;
-    if (level->count++ > 0) {
-        strbuf_put_char(converter->out, level->is_mapping && !is_key ? ':' : ',');
+    static const char *const faults[] = {
+        [YAML_NO_MEMORY] = "out of memory",
+        [YAML_MANY_ANCHORS] = "there are more than 1024 anchors",
+        [YAML_NO_ANCHOR] = "an alias (*name) has no anchor (&name) above it",
+        [YAML_ALIAS_CYCLE] = "an alias is inside the value that it refers to",
+    };
+    const yaml_event_t *event = &step->event;
+    struct yaml_anchor unnamed = {0}, *range = step->anchor != NULL ? step->anchor : &unnamed;
+    strbuf_put_bytes(out, &step->separator, step->separator != '\0' ? 1 : 0);
+    if (step->fault != YAML_FINE) {
+        return faults[step->fault];
     }
     if (event->type == YAML_ALIAS_EVENT) {
-        return put_alias(converter, (const char *)event->data.alias.anchor, is_key);
-    }
-    const char *problem = begin_anchor(converter, event, &anchor);
-    if (problem != NULL) {
-        return problem;
-    }
-    if (event->type == YAML_SCALAR_EVENT) {
+        if (step->is_key && out->text[range->start] != '"') {
+            return "a key must be a string";
+        }
+        if (strbuf_reserve(out, range->end - range->start)) {
+            strbuf_put_bytes(out, out->text + range->start, range->end - range->start);
+        }
+    } else if (event->type == YAML_SCALAR_EVENT) {
         if (strlen((const char *)event->data.scalar.value) != event->data.scalar.length) {
             return "a value has a zero byte";
         }
-        put_scalar(converter->out, event, is_key);
-        end_anchor(converter, anchor);
-        return NULL;
+        range->start = out->length;
+        put_scalar(out, event, step->is_key);
+        range->end = out->length;
+    } else if (step->is_key || step->is_too_deep) {
+        return step->is_key ? "a key must be a string" : "it is nested deeper than 32 levels";
+    } else if (event->type == YAML_MAPPING_START_EVENT ||
+               event->type == YAML_SEQUENCE_START_EVENT) {
+        range->start = out->length;
+        strbuf_put_char(out, event->type == YAML_MAPPING_START_EVENT ? '{' : '[');
+    } else if (event->type == YAML_MAPPING_END_EVENT || event->type == YAML_SEQUENCE_END_EVENT) {
+        strbuf_put_char(out, event->type == YAML_MAPPING_END_EVENT ? '}' : ']');
+        range->end = out->length;
     }
-    if (is_key || converter->depth == MAX_DEPTH) {
-        return is_key ? "a key must be a string" : "it is nested deeper than 32 levels";
-    }
-    bool is_mapping = event->type == YAML_MAPPING_START_EVENT;
-    converter->levels[++converter->depth] =
-        (struct level){.is_mapping = is_mapping, .anchor = anchor};
-    strbuf_put_char(converter->out, is_mapping ? '{' : '[');
     return NULL;
 }
 
-static const char *put_event(struct converter *converter, const yaml_event_t *event)
+static bool convert_step(void *context, const struct yaml_step *step)
 {
-    const char *problem = NULL;
-    if (event->type == YAML_MAPPING_END_EVENT || event->type == YAML_SEQUENCE_END_EVENT) {
-        strbuf_put_char(converter->out, event->type == YAML_MAPPING_END_EVENT ? '}' : ']');
-        end_anchor(converter, converter->levels[converter->depth--].anchor);
-    } else if (event->type == YAML_SCALAR_EVENT || event->type == YAML_ALIAS_EVENT ||
-               event->type == YAML_MAPPING_START_EVENT ||
-               event->type == YAML_SEQUENCE_START_EVENT) {
-        problem = put_node(converter, event);
+    struct converter *converter = context;
+    converter->problem = put_event(converter->out, step);
+    converter->line = step->event.start_mark.line + 1;
+    if (converter->out->length > KUBE_YAML_MAX_BYTES) {
+        converter->problem = "it expands to more than 16 MiB";
     }
-    return converter->out->length > KUBE_YAML_MAX_BYTES ? "it expands to more than 16 MiB"
-                                                        : problem;
-}
-
-static enum fs_status report_syntax(const yaml_parser_t *parser, struct err *err)
-{
-    if (parser->problem == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    if (parser->error == YAML_READER_ERROR) {
-        return err_set(err, ST_INVALID, "not UTF-8 text at byte %zu: %s", parser->problem_offset,
-                       parser->problem);
-    }
-    return err_set(err, ST_INVALID, "line %zu: invalid YAML: %s", parser->problem_mark.line + 1,
-                   parser->problem);
-}
-
-static enum fs_status convert(struct converter *converter, yaml_parser_t *parser, struct err *err)
-{
-    for (bool is_over = false; !is_over && !converter->out->has_failed;) {
-        yaml_event_t event;
-        if (!yaml_parser_parse(parser, &event)) {
-            return report_syntax(parser, err);
-        }
-        const char *problem = put_event(converter, &event);
-        size_t line = event.start_mark.line + 1;
-        is_over = event.type == YAML_DOCUMENT_END_EVENT || event.type == YAML_STREAM_END_EVENT;
-        if (event.type == YAML_SCALAR_EVENT) {
-            explicit_bzero(event.data.scalar.value, event.data.scalar.length);
-        }
-        yaml_event_delete(&event);
-        if (problem != NULL) {
-            return err_set(err, ST_INVALID, "line %zu: %s", line, problem);
-        }
-    }
-    strbuf_put(converter->out, converter->out->length == 0 ? "null" : "");
-    if (converter->out->has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    return json_is_valid(json_span_buf(converter->out))
-               ? ST_OK
-               : err_set(err, ST_INVALID, "its aliases are nested too deeply");
+    return converter->problem == NULL && !converter->out->has_failed &&
+           step->event.type != YAML_DOCUMENT_END_EVENT;
 }
 
 enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf *out,
@@ -207,24 +105,21 @@ enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf 
         strbuf_put_bytes(out, text, length);
         return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     }
-    yaml_parser_t parser;
-    struct converter *converter = calloc(1, sizeof(*converter));
-    if (converter == NULL || !yaml_parser_initialize(&parser)) {
-        free(converter);
+    struct converter converter = {.out = out};
+    enum fs_status status = yaml_scan(text, length, MAX_ANCHORS, convert_step, &converter, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    if (converter.problem != NULL) {
+        return err_set(err, ST_INVALID, "line %zu: %s", converter.line, converter.problem);
+    }
+    strbuf_put(out, out->length == 0 ? "null" : "");
+    if (out->has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    converter->out = out;
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
-    enum fs_status status = convert(converter, &parser, err);
-    explicit_bzero(parser.buffer.start, (size_t)(parser.buffer.end - parser.buffer.start));
-    explicit_bzero(parser.raw_buffer.start,
-                   (size_t)(parser.raw_buffer.end - parser.raw_buffer.start));
-    yaml_parser_delete(&parser);
-    for (size_t i = 0; i < converter->anchor_count; i++) {
-        free(converter->anchors[i].name);
-    }
-    free(converter);
-    return status;
+    return json_is_valid(json_span_buf(out))
+               ? ST_OK
+               : err_set(err, ST_INVALID, "its aliases are nested too deeply");
 }
 
 struct members {
