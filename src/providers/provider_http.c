@@ -145,8 +145,8 @@ static int64_t retry_of(const struct http_call_answer *answer)
     return (seconds < RETRY_MOST_S ? seconds : RETRY_MOST_S) * NS_PER_S;
 }
 
-void provider_judge(const struct http_call_answer *answer, const char *why,
-                    struct provider_reply *reply)
+void provider_set_outcome(const struct http_call_answer *answer, const char *why,
+                          struct provider_reply *reply)
 {
     bool is_answered = answer->outcome == HTTP_ANSWERED;
     reply->is_unsent = answer->is_unsent;

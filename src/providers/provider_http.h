@@ -31,8 +31,8 @@ enum fs_status provider_read_status(const struct provider *provider,
 
 /* Set outcome, is_unsent, retry_ns and text from the response to a change. 2xx is OK and 4xx
  * REFUSED. 5xx or an incomplete response is UNKNOWN, unless nothing was sent. */
-void provider_judge(const struct http_call_answer *answer, const char *why,
-                    struct provider_reply *reply);
+void provider_set_outcome(const struct http_call_answer *answer, const char *why,
+                          struct provider_reply *reply);
 
 /* Append untrusted JSON with all non-ASCII escaped, so that it is equivalent but safe to show. */
 void provider_put_json(struct strbuf *out, const char *json, size_t length);

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char reason[HTTP_REASON_BYTES];
     char address[64];
-    struct probe_word word;
+    struct probe_finding word;
     if (size < 4) {
         return 0;
     }
@@ -35,10 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                  .body_bytes = length - body_at,
                                  .elapsed_ns = data[3] * 10 * NS_PER_MS,
                                  .reason = reason};
-    struct probe_wish wish = {.status = data[1] % 2 == 0 ? 0 : 200,
-                              .text = data[2] % 2 == 0 ? NULL : "ok",
-                              .timeout_ns = 1500 * NS_PER_MS,
-                              .slow_ns = NS_PER_S};
+    struct probe_expect wish = {.status = data[1] % 2 == 0 ? 0 : 200,
+                                .text = data[2] % 2 == 0 ? NULL : "ok",
+                                .timeout_ns = 1500 * NS_PER_MS,
+                                .slow_ns = NS_PER_S};
     probe_judge(&wish, &answer, &word);
     FS_ASSERT(strlen(word.detail) < sizeof(word.detail));
     FS_ASSERT(text_is_clean(word.detail, strlen(word.detail)));

@@ -28,9 +28,9 @@ static void change(const struct record_set *before)
     if (cloudflare_is_balancer(before)) {
         FS_ASSERT(cloudflare_is_same_balancer(before, before));
         (void)cloudflare_put_order(&path, &body, &wanted, NULL);
-        cloudflare_doubt_balancer(&wanted, &doubt);
+        cloudflare_warn_balancer(&wanted, &doubt);
     } else {
-        cloudflare_doubt_records(before, &doubt);
+        cloudflare_warn_records(before, &doubt);
         FS_ASSERT(cloudflare_is_same_records(before, before));
         cloudflare_put_batch(&body, &wanted, 1, "note");
         FS_ASSERT(body.length > 0);
@@ -67,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct cloudflare_envelope envelope;
     struct strbuf list;
-    enum fs_status status = cloudflare_judge(200, (const char *)data, size, &envelope);
+    enum fs_status status = cloudflare_parse_envelope(200, (const char *)data, size, &envelope);
     FS_ASSERT(text_is_clean(envelope.why, strlen(envelope.why)));
     if (status == ST_OK && envelope.result != NULL) {
         strbuf_init(&list, alloc_heap());
@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_result(&list, "A");
         read_result(&list, "CNAME");
         struct err err = {0};
-        (void)cloudflare_judge_traffic(",", &list, &list, &err);
+        (void)cloudflare_check_traffic(",", &list, &list, &err);
         strbuf_destroy(&list);
     }
     return 0;

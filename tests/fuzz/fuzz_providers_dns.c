@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct wire_record record;
     struct strbuf line;
     uint16_t error = 0;
-    FS_ASSERT(tsig_begin(&tsig, &(struct tsig_wish){"farshore-test", NULL},
+    FS_ASSERT(tsig_begin(&tsig, &(struct tsig_settings){"farshore-test", NULL},
                          "bm9ib2R5IGhhcyBpdA==", NULL) == ST_OK);
     FS_ASSERT(tsig_verify(&tsig, data, size, 1798056811, &error) != TSIG_FINE);
     FS_ASSERT(tsig_verify(&tsig, data, size, 1798056811, &error) != TSIG_FINE);

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct tsig_wish wishes[] = {{NULL, NULL}, {"flip", "hmac-sha512"}};
+    static const struct tsig_settings wishes[] = {{NULL, NULL}, {"flip", "hmac-sha512"}};
     char *text = strndup((const char *)data, size);
     for (size_t i = 0; text != NULL && i < 2; i++) {
         struct tsig_key key;

@@ -129,7 +129,7 @@ static void on_addresses(void *context, const struct resolver_answer *answer)
     }
 }
 
-bool dns_aliases_ask(struct dns_record *record, int64_t now_ns)
+bool dns_aliases_resolve(struct dns_record *record, int64_t now_ns)
 {
     struct dns_feed *feed = record->feed;
     for (size_t i = 0; i < record->alias_count && feed->cache_count > 0; i++) {
@@ -163,7 +163,7 @@ static bool has_one_of(const struct dns_alias *alias, const char *values)
     return false;
 }
 
-void dns_aliases_know(const struct dns_record *record, struct strbuf *values)
+void dns_aliases_match(const struct dns_record *record, struct strbuf *values)
 {
     const struct dns_alias *found = NULL;
     for (size_t i = 0; i < record->alias_count; i++) {

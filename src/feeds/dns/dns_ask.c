@@ -105,7 +105,7 @@ static void finish_query(struct dns_poller *poller, const struct resolver_answer
     };
     dns_post_answer(record, &event);
     if (poller->role == DNS_ROLE_AUTH && word->is_reported) {
-        dns_page_look(record);
+        dns_page_update(record);
     }
 }
 
@@ -147,7 +147,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
     if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
         resolver_ask(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
     } else {
-        dns_aliases_know(record, &values);
+        dns_aliases_match(record, &values);
         finish_query(poller, answer, &word, values.text);
     }
     strbuf_destroy(&values);
@@ -168,7 +168,7 @@ static void on_serial(void *context, const struct resolver_answer *answer)
     strbuf_destroy(&values);
     poller->serial = word.is_reported ? word.serial : 0;
     if (!poller->is_gone && (word.is_reported || poller->server->is_recursive)) {
-        dns_owner_ask(record, poller);
+        dns_owner_query(record, poller);
     }
     resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
 }

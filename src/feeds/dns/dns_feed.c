@@ -42,12 +42,12 @@ static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
     (void)events;
     record->mono_round_ns = now_ns;
     wait_for(record, now_ns < record->mono_soon_ns ? DNS_SOON_NS : DNS_CALM_NS);
-    dns_askers_sweep(record);
-    dns_owner_ask(record, NULL);
-    if (dns_aliases_ask(record, now_ns)) {
+    dns_pollers_sweep(record);
+    dns_owner_query(record, NULL);
+    if (dns_aliases_resolve(record, now_ns)) {
         return;
     }
-    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         /* A timer may come a little early. */
         if (!poller->is_asked && !poller->is_gone &&
             now_ns - poller->mono_begin_ns >= DNS_SOON_NS - NS_PER_MS) {
@@ -55,7 +55,7 @@ static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
         }
     }
     dns_search(record, now_ns);
-    dns_page_ask(record);
+    dns_page_fetch(record);
 }
 
 /* Poll fast for that long, and begin the next round as soon as allowed. */
@@ -311,7 +311,7 @@ void dns_feed_close(struct dns_feed *feed)
         struct dns_record *record = &feed->records[i];
         ev_timer_stop(feed->loop, &record->timer);
         dns_find_end(&record->find);
-        dns_askers_free(record);
+        dns_pollers_free(record);
         dns_aliases_free(record);
         free(record->owner);
         free(record->zone);

@@ -47,7 +47,7 @@ struct dns_record {
     struct dns_feed_record reported; /* a copy of the options; the feed owns the strings */
     struct dns_feed_target *targets; /* owns reported.targets */
     uint16_t type;
-    struct dns_poller *askers;
+    struct dns_poller *pollers;
     ev_timer timer;
     int64_t mono_round_ns;  /* start of the last round */
     int64_t mono_soon_ns;   /* poll fast until then */
@@ -102,8 +102,8 @@ struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role,
                                   struct dns_server *server);
 
 /* Drop the pollers that are gone and have no query pending. */
-void dns_askers_sweep(struct dns_record *record);
-void dns_askers_free(struct dns_record *record);
+void dns_pollers_sweep(struct dns_record *record);
+void dns_pollers_free(struct dns_record *record);
 
 /* Search for the zone's servers if that is due. */
 void dns_search(struct dns_record *record, int64_t now_ns);
@@ -111,8 +111,8 @@ void dns_search(struct dns_record *record, int64_t now_ns);
 /* ---- dns_page.c ---- */
 
 /* After an authoritative answer: fetch the page from now on if no address matches a target. */
-void dns_page_look(struct dns_record *record);
-void dns_page_ask(struct dns_record *record);
+void dns_page_update(struct dns_record *record);
+void dns_page_fetch(struct dns_record *record);
 
 /* ---- dns_owner.c ---- */
 
@@ -120,7 +120,7 @@ void dns_page_ask(struct dns_record *record);
 bool dns_owner_open(struct dns_record *record);
 
 /* Begin that lookup when it is due: at an authoritative server that answers, or with NULL at a resolver. */
-void dns_owner_ask(struct dns_record *record, const struct dns_poller *poller);
+void dns_owner_query(struct dns_record *record, const struct dns_poller *poller);
 
 /* ---- dns_alias.c ---- */
 
@@ -130,9 +130,9 @@ void dns_aliases_free(struct dns_record *record);
 
 /* Resolve the aliases if that is due. True while one awaits its first answer, without which no
  * other answer can be matched; the next round then begins as soon as they have come. */
-bool dns_aliases_ask(struct dns_record *record, int64_t now_ns);
+bool dns_aliases_resolve(struct dns_record *record, int64_t now_ns);
 
 /* Replace a set of addresses by the alias that resolves to them, if there is one. */
-void dns_aliases_know(const struct dns_record *record, struct strbuf *values);
+void dns_aliases_match(const struct dns_record *record, struct strbuf *values);
 
 #endif

@@ -152,7 +152,7 @@ static void begin(struct lookup *lookup, struct resolver *resolver)
     finish(lookup);
 }
 
-void dns_owner_ask(struct dns_record *record, const struct dns_poller *poller)
+void dns_owner_query(struct dns_record *record, const struct dns_poller *poller)
 {
     const struct dns_feed *feed = record->feed;
     if (poller != NULL) {

@@ -33,7 +33,7 @@ static bool is_ours(const struct dns_feed_record *record, const char *values)
 static bool is_proxied(const struct dns_record *record)
 {
     bool is_any = false;
-    for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (const struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         if (poller->role == DNS_ROLE_AUTH && !poller->is_gone && poller->values != NULL &&
             poller->values[0] != '\0') {
             if (is_ours(&record->reported, poller->values)) {
@@ -45,7 +45,7 @@ static bool is_proxied(const struct dns_record *record)
     return is_any;
 }
 
-void dns_page_look(struct dns_record *record)
+void dns_page_update(struct dns_record *record)
 {
     bool has_page = record->reported.page_url != NULL && is_proxied(record);
     if (has_page == record->has_page) {
@@ -127,7 +127,7 @@ static void on_page(void *context, const struct http_answer *answer)
     dns_post_answer(record, &event);
 }
 
-void dns_page_ask(struct dns_record *record)
+void dns_page_fetch(struct dns_record *record)
 {
     struct http_request request = {.url = record->reported.page_url,
                                    .timeout_ns = TIMEOUT_NS,

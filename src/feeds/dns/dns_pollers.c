@@ -93,7 +93,7 @@ struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role,
     poller->server = server;
     poller->is_kept = true;
     poller->mono_begin_ns = INT64_MIN / 2;
-    struct dns_poller **link = &record->askers;
+    struct dns_poller **link = &record->pollers;
     while (*link != NULL) {
         link = &(*link)->next;
     }
@@ -111,9 +111,9 @@ static void drop(struct dns_record *record, struct dns_poller **link)
     free(poller);
 }
 
-void dns_askers_sweep(struct dns_record *record)
+void dns_pollers_sweep(struct dns_record *record)
 {
-    struct dns_poller **link = &record->askers;
+    struct dns_poller **link = &record->pollers;
     while (*link != NULL) {
         if ((*link)->is_gone && !(*link)->is_asked) {
             drop(record, link);
@@ -123,10 +123,10 @@ void dns_askers_sweep(struct dns_record *record)
     }
 }
 
-void dns_askers_free(struct dns_record *record)
+void dns_pollers_free(struct dns_record *record)
 {
-    while (record->askers != NULL) {
-        drop(record, &record->askers);
+    while (record->pollers != NULL) {
+        drop(record, &record->pollers);
     }
 }
 
@@ -139,7 +139,7 @@ static void take_found(struct dns_record *record, const struct found_server *fou
     bool has_address = found->address[0] != '\0';
     (void)snprintf(label, sizeof(label), "%.*s%s%s", length > 1 ? length - 1 : length, found->name,
                    has_address ? " " : "", found->address);
-    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         if (poller->role == DNS_ROLE_AUTH && !poller->is_gone &&
             strcmp(poller->label, label) == 0) {
             poller->is_kept = true;
@@ -170,7 +170,7 @@ static void report_failed_search(struct dns_record *record, const char *zone)
 /* Fall back to the provider's own server while no authoritative server is known. */
 static void add_provider_server(struct dns_record *record)
 {
-    for (const struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (const struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         if (poller->role == DNS_ROLE_AUTH && !poller->is_gone) {
             return;
         }
@@ -201,13 +201,13 @@ static void on_found(void *context, const struct dns_find *find)
         free(record->zone);
         record->zone = strdup(find->zone);
     }
-    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         poller->is_kept = poller->role != DNS_ROLE_AUTH;
     }
     for (size_t i = 0; i < find->server_count; i++) {
         take_found(record, &find->servers[i]);
     }
-    for (struct dns_poller *poller = record->askers; poller != NULL; poller = poller->next) {
+    for (struct dns_poller *poller = record->pollers; poller != NULL; poller = poller->next) {
         if (!poller->is_kept && !poller->is_gone) {
             poller->is_gone = true;
             report_poller(poller, false);

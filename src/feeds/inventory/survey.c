@@ -196,7 +196,7 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
 /* Ping a region's servers through the next connection; false when all were tried. */
 static bool ping_region(struct survey *survey, size_t index)
 {
-    struct survey_link *link = survey_next_way(survey, index);
+    struct survey_link *link = survey_next_route(survey, index);
     if (link == NULL) {
         return false;
     }
@@ -211,7 +211,7 @@ static bool have_regions_answered(struct survey *survey, bool is_over[SURVEY_REG
     bool is_all = true;
     for (size_t i = 0; i < survey->options->region_count; i++) {
         if (!is_over[i]) {
-            enum survey_outcome outcome = survey_receive(survey, i, clock_mono_ns());
+            enum survey_outcome outcome = survey_ping_outcome(survey, i, clock_mono_ns());
             is_over[i] =
                 outcome == SURVEY_QUIET || (outcome == SURVEY_SILENT && !ping_region(survey, i));
         }
@@ -302,7 +302,7 @@ static void stream_round(struct survey *survey, size_t index)
     struct survey_link *link = row->servers > 0 ? survey->asked[index].way : NULL;
     while (link != NULL && row->listed == 0 && !is_stopping(survey)) {
         query_streams(survey, index, link);
-        link = survey_next_way(survey, index);
+        link = survey_next_route(survey, index);
     }
 }
 

@@ -62,7 +62,7 @@ struct survey_link {
 };
 
 /* The progress of a region's ping; times are 0 at first. */
-struct survey_asked {
+struct survey_ping {
     uint64_t tried;          /* a bit for the view link of each region */
     struct survey_link *way; /* brought the first reply; NULL if none yet */
     int64_t sent_mono_ns, last_mono_ns;
@@ -83,7 +83,7 @@ struct survey {
     struct nats_client *client;
     struct nats_queue *queue;
     int64_t begin_ns;
-    struct survey_asked asked[SURVEY_REGIONS];
+    struct survey_ping asked[SURVEY_REGIONS];
     unsigned open_rehearsal_reads;
     bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
@@ -126,7 +126,7 @@ void survey_scan_accounts(struct survey *survey);
 /* ---- survey_route.c ---- */
 
 /* The region's own connection, else any other region's, that is up and was not tried; NULL none. */
-struct survey_link *survey_next_way(struct survey *survey, size_t region);
+struct survey_link *survey_next_route(struct survey *survey, size_t region);
 
 /* A server of the region answered over link. */
 void survey_note_ping(struct survey_link *link, size_t region, int64_t mono_ns, int64_t trip_ns);
@@ -137,7 +137,7 @@ enum survey_outcome {
     SURVEY_QUIET,  /* the replies have stopped coming */
 };
 
-enum survey_outcome survey_receive(const struct survey *survey, size_t region, int64_t now_ns);
+enum survey_outcome survey_ping_outcome(const struct survey *survey, size_t region, int64_t now_ns);
 
 /* How many servers of the region are known, and how many of those listed their streams. */
 void survey_count_servers(struct ready_facts *facts, struct ready_region *region);

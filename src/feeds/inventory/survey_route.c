@@ -16,9 +16,9 @@
 
 #define QUIET_NS (300 * NS_PER_MS) /* after the last reply; at least a round trip */
 
-struct survey_link *survey_next_way(struct survey *survey, size_t region)
+struct survey_link *survey_next_route(struct survey *survey, size_t region)
 {
-    struct survey_asked *asked = &survey->asked[region];
+    struct survey_ping *asked = &survey->asked[region];
     struct survey_link *next = NULL;
     for (size_t i = 0; i < survey->options->login_count; i++) {
         struct survey_link *link = &survey->links[i];
@@ -37,15 +37,15 @@ struct survey_link *survey_next_way(struct survey *survey, size_t region)
 
 void survey_note_ping(struct survey_link *link, size_t region, int64_t mono_ns, int64_t trip_ns)
 {
-    struct survey_asked *asked = &link->survey->asked[region];
+    struct survey_ping *asked = &link->survey->asked[region];
     asked->way = asked->way == NULL ? link : asked->way;
     asked->last_mono_ns = mono_ns;
     asked->trip_ns = trip_ns > asked->trip_ns ? trip_ns : asked->trip_ns;
 }
 
-enum survey_outcome survey_receive(const struct survey *survey, size_t region, int64_t now_ns)
+enum survey_outcome survey_ping_outcome(const struct survey *survey, size_t region, int64_t now_ns)
 {
-    const struct survey_asked *asked = &survey->asked[region];
+    const struct survey_ping *asked = &survey->asked[region];
     if (asked->way == NULL) {
         return now_ns - asked->sent_mono_ns < SURVEY_TURN_NS ? SURVEY_WAITING : SURVEY_SILENT;
     }

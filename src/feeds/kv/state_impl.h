@@ -21,7 +21,7 @@
 #include "state_value.h"
 
 /* From a run's end until the feed has polled the streams that it changed. */
-#define STATE_MADE_NS (2 * INT64_C(1000000000))
+#define STATE_RUN_SETTLE_NS (2 * INT64_C(1000000000))
 #define STATE_ANSWER_NS (3 * INT64_C(1000000000)) /* request timeout */
 #define STATE_EVERY_NS (10 * INT64_C(1000000000))
 #define STATE_DENIED_NS (600 * INT64_C(1000000000)) /* retry after a denial; the server logs each */
@@ -78,7 +78,7 @@ struct state_want {
 };
 
 /* The observer's last heartbeat, timed by our own clock to be safe from clock skew. */
-struct state_word {
+struct state_heartbeat {
     uint64_t seq;
     int64_t seen_ns;  /* when that value was seen first */
     int64_t age_ns;   /* how old it was then */
@@ -135,7 +135,7 @@ struct state_store {
     bool has_new_history;
 
     pthread_mutex_t mutex; /* shared, from here on */
-    struct state_word word;
+    struct state_heartbeat word;
     char *history_read; /* lines of STATE_VERDICTS, owned; NULL none */
 };
 
@@ -152,7 +152,7 @@ bool state_put(struct state_store *store, enum state_key key, int part, const ch
 enum fs_status state_open_route(struct state_store *store, struct err *err);
 
 /* Emit a note unless it repeats the last one. NULL clears that after a recovery. */
-void state_say(struct state_store *store, enum severity severity, const char *text);
+void state_note(struct state_store *store, enum severity severity, const char *text);
 
 /* ---- state_store.c ---- */
 
@@ -161,7 +161,7 @@ void state_answered(struct state_store *store, const struct state_answer *answer
 /* ---- state_read.c ---- */
 
 /* Report why no observer is writing, or why that is unknown. */
-void state_fail_requests(struct state_store *store, const char *why);
+void state_report_no_observer(struct state_store *store, const char *why);
 
 void state_read_begin(struct state_store *store);
 void state_read_tick(struct state_store *store, int64_t now_ns);

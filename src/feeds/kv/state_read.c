@@ -34,7 +34,7 @@ static bool is_wanted(const struct state_store *store, enum state_key key)
            (key == STATE_VERDICTS && store->model != NULL && !store->has_history);
 }
 
-void state_fail_requests(struct state_store *store, const char *why)
+void state_report_no_observer(struct state_store *store, const char *why)
 {
     struct event event = {.type = EVT_OBSERVER, .u.observer = {.age_ns = -1, .trouble = why}};
     store->sink.put(store->sink.context, &event);
@@ -57,9 +57,9 @@ static void fail_read(struct state_store *store, const char *why)
     if (store->is_known) {
         return; /* the last heartbeat just ages */
     }
-    state_fail_requests(store, why);
+    state_report_no_observer(store, why);
     if (store->model != NULL) {
-        state_say(store, SEV_WARN, why);
+        state_note(store, SEV_WARN, why);
     }
 }
 
@@ -88,7 +88,7 @@ static void finish_read(struct state_store *store)
     store->is_known = true;
     store->has_history = true;
     store->read_ns = clock_mono_ns();
-    state_say(store, SEV_INFO, NULL);
+    state_note(store, SEV_INFO, NULL);
 }
 
 /*
@@ -161,7 +161,7 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
     case STATE_ABSENT:
         want->had[answer->request.part - 1] = 1;
         if (answer->request.key == STATE_OBSERVER) {
-            state_fail_requests(store, NO_OBSERVER);
+            state_report_no_observer(store, NO_OBSERVER);
         }
         break;
     case STATE_NO_BUCKET:

@@ -95,7 +95,7 @@ bool state_put(struct state_store *store, enum state_key key, int part, const ch
     return send_request(store, (struct state_request){key, part, true}, message);
 }
 
-void state_say(struct state_store *store, enum severity severity, const char *text)
+void state_note(struct state_store *store, enum severity severity, const char *text)
 {
     uint64_t hash = text != NULL ? hash_finish(hash_text(HASH_SEED, text)) | 1 : 0;
     if (hash != 0 && hash != store->trouble) {
@@ -115,7 +115,7 @@ static int64_t least(int64_t a, int64_t b)
 }
 
 /* The age of the observer's heartbeat. Call with the mutex held. */
-static int64_t heartbeat_age(struct state_word *word, uint64_t seq, int64_t by_clock_ns)
+static int64_t heartbeat_age(struct state_heartbeat *word, uint64_t seq, int64_t by_clock_ns)
 {
     int64_t now_ns = clock_mono_ns();
     if (word->seq != seq) {

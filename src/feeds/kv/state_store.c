@@ -106,7 +106,7 @@ void state_store_note(struct state_store *store, const struct event *event)
 {
     struct strbuf *history = &store->history;
     if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
-        store->made_ns = clock_mono_ns() + STATE_MADE_NS;
+        store->made_ns = clock_mono_ns() + STATE_RUN_SETTLE_NS;
     }
     if (store->model == NULL || event->type != EVT_VERDICT) {
         return;

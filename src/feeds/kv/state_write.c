@@ -85,7 +85,7 @@ static void warn_lost_lines(struct state_store *store)
                        "%lld lines do not fit into bucket FARSHORE_STATE: a console started later "
                        "will lack them",
                        (long long)store->parts.lost);
-        state_say(store, SEV_WARN, line);
+        state_note(store, SEV_WARN, line);
     }
 }
 
@@ -198,7 +198,7 @@ static void stand_by(struct state_store *store, int64_t now_ns)
         store->is_standing_by = false;
         store->is_known = false;
         state_read_begin(store);
-        state_say(store, SEV_WARN, "the other observer is silent: this one is now active");
+        state_note(store, SEV_WARN, "the other observer is silent: this one is now active");
     } else if (now_ns - store->round_ns >= STATE_EVERY_NS) {
         begin_round(store, now_ns, STATE_STANDBY);
         (void)state_get(store, STATE_OBSERVER, 1);
@@ -210,7 +210,7 @@ void state_write_watch(struct state_store *store, int64_t now_ns)
     if (store->is_up) {
         store->away_ns = now_ns;
     } else if (now_ns - store->away_ns > STATE_ANSWER_NS) {
-        state_say(store, SEV_WARN, "cannot save the state: no connection to the bucket's region");
+        state_note(store, SEV_WARN, "cannot save the state: no connection to the bucket's region");
     }
 }
 
@@ -277,7 +277,7 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
 {
     store->is_put_denied = false;
     if (!store->is_standing_by) { /* else each heartbeat would repeat the standby warning */
-        state_say(store, SEV_INFO, NULL);
+        state_note(store, SEV_INFO, NULL);
     }
     if (answer->request.key == STATE_STANDBY) {
         end_round(store);
@@ -318,7 +318,7 @@ static void put_failed(struct state_store *store, const struct state_answer *ans
     } else {
         bool is_known = answer->result < ARRAY_COUNT(reasons);
         const char *why = is_denied ? DENIED : is_known ? reasons[answer->result] : NULL;
-        state_say(store, SEV_WARN, why != NULL ? why : reasons[STATE_FAILED]);
+        state_note(store, SEV_WARN, why != NULL ? why : reasons[STATE_FAILED]);
     }
 }
 
@@ -340,7 +340,7 @@ static void take_heartbeat(struct state_store *store, const struct state_answer 
         store->is_standing_by = true;
         (void)snprintf(line, sizeof(line), "the observer on %s is active: this one is on standby",
                        host);
-        state_say(store, SEV_WARN, line);
+        state_note(store, SEV_WARN, line);
         return;
     }
     store->own_seq = answer->seq;

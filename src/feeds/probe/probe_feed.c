@@ -58,7 +58,7 @@ static void wait_for_next(struct probe *probe, int64_t least_ns)
     wait_for(probe, left_ns > least_ns ? left_ns : least_ns);
 }
 
-static void post(const struct probe *probe, const struct probe_word *word)
+static void post(const struct probe *probe, const struct probe_finding *word)
 {
     struct event event = {.type = EVT_PROBE,
                           .u.probe = {.name = probe->target.name,
@@ -73,11 +73,11 @@ static void post(const struct probe *probe, const struct probe_word *word)
 static void on_done(void *context, const struct http_answer *answer)
 {
     struct probe *probe = context;
-    struct probe_wish wish = {.status = probe->target.expect_status,
-                              .text = probe->target.expect_text,
-                              .timeout_ns = probe->target.timeout_ns,
-                              .slow_ns = probe->target.slow_ns};
-    struct probe_word word;
+    struct probe_expect wish = {.status = probe->target.expect_status,
+                                .text = probe->target.expect_text,
+                                .timeout_ns = probe->target.timeout_ns,
+                                .slow_ns = probe->target.slow_ns};
+    struct probe_finding word;
     bool is_lookup_late = answer->outcome == HTTP_UNRESOLVED &&
                           answer->elapsed_ns >= probe->target.timeout_ns - NS_PER_MS;
     probe->call = NULL;
@@ -106,7 +106,7 @@ static void on_begin(struct ev_loop *loop, ev_timer *timer, int events)
                                    .context = probe};
     probe->mono_begin_ns = clock_mono_ns();
     if (http_start(probe->feed->client, &request, &probe->call, &err) != ST_OK) {
-        struct probe_word word = {.result = PROBE_ERROR, .rtt_ns = -1};
+        struct probe_finding word = {.result = PROBE_ERROR, .rtt_ns = -1};
         (void)text_clean(word.detail, sizeof(word.detail), err.text, strlen(err.text));
         probe->call = NULL;
         wait_for_next(probe, 0);

@@ -18,10 +18,10 @@
 
 #define STALL_NS NS_PER_S
 
-static void set_result(struct probe_word *out, enum probe_result result, const char *format, ...)
+static void set_result(struct probe_finding *out, enum probe_result result, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void set_result(struct probe_word *out, enum probe_result result, const char *format, ...)
+static void set_result(struct probe_finding *out, enum probe_result result, const char *format, ...)
 {
     char text[PROBE_DETAIL_BYTES * 2];
     va_list args;
@@ -65,7 +65,7 @@ static const char *reason_phrase(int status)
     return "";
 }
 
-static bool is_wanted(const struct probe_wish *wish, int status)
+static bool is_wanted(const struct probe_expect *wish, int status)
 {
     if (wish->status != 0) {
         return wish->status < 0 || status == wish->status;
@@ -73,14 +73,14 @@ static bool is_wanted(const struct probe_wish *wish, int status)
     return status >= 200 && status <= 399;
 }
 
-static bool has_text(const struct probe_wish *wish, const struct http_answer *answer)
+static bool has_text(const struct probe_expect *wish, const struct http_answer *answer)
 {
     return wish->text == NULL ||
            memmem(answer->body, answer->body_bytes, wish->text, strlen(wish->text)) != NULL;
 }
 
-static void evaluate_status(const struct probe_wish *wish, const struct http_answer *answer,
-                            struct probe_word *out)
+static void evaluate_status(const struct probe_expect *wish, const struct http_answer *answer,
+                            struct probe_finding *out)
 {
     int status = answer->status;
     const char *phrase = reason_phrase(status);
@@ -108,8 +108,8 @@ static void evaluate_status(const struct probe_wish *wish, const struct http_ans
     }
 }
 
-static void evaluate_connected(const struct probe_wish *wish, const struct http_answer *answer,
-                               struct probe_word *out)
+static void evaluate_connected(const struct probe_expect *wish, const struct http_answer *answer,
+                               struct probe_finding *out)
 {
     char span[DURATION_TEXT_BYTES];
     out->rtt_ns = answer->elapsed_ns;
@@ -140,8 +140,8 @@ static enum probe_result result_of(enum http_outcome outcome)
     return PROBE_ERROR;
 }
 
-void probe_judge(const struct probe_wish *wish, const struct http_answer *answer,
-                 struct probe_word *out)
+void probe_judge(const struct probe_expect *wish, const struct http_answer *answer,
+                 struct probe_finding *out)
 {
     memset(out, 0, sizeof(*out));
     out->rtt_ns = -1;

@@ -12,20 +12,20 @@
 
 #define PROBE_DETAIL_BYTES 128
 
-struct probe_wish {
+struct probe_expect {
     int64_t status;   /* 0: any of 200 to 399; negative: any */
     const char *text; /* NULL any */
     int64_t timeout_ns, slow_ns;
 };
 
-struct probe_word {
+struct probe_finding {
     enum probe_result result;
     int64_t status;                  /* 0 none */
     int64_t rtt_ns;                  /* until the peer answered or refused; -1 if neither */
     char detail[PROBE_DETAIL_BYTES]; /* clean; may be "" */
 };
 
-void probe_judge(const struct probe_wish *wish, const struct http_answer *answer,
-                 struct probe_word *out);
+void probe_judge(const struct probe_expect *wish, const struct http_answer *answer,
+                 struct probe_finding *out);
 
 #endif

@@ -228,7 +228,7 @@ static void end_call(struct http_call *call, CURLcode code)
         .reason = reason,
     };
     answer.outcome =
-        http_transfer_judge(&call->transfer, code, &answer.status, &answer.elapsed_ns, reason);
+        http_transfer_outcome(&call->transfer, code, &answer.status, &answer.elapsed_ns, reason);
     detach(call);
     call->client->is_in_done = true;
     call->done(call->context, &answer);

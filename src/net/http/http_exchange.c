@@ -218,8 +218,8 @@ enum fs_status http_exchange_begin(struct http_exchange *exchange,
 void http_exchange_end(struct http_exchange *exchange, CURLcode code)
 {
     struct http_call_answer *answer = exchange->answer;
-    answer->outcome = http_transfer_judge(exchange->transfer, code, &answer->status,
-                                          &answer->elapsed_ns, answer->reason);
+    answer->outcome = http_transfer_outcome(exchange->transfer, code, &answer->status,
+                                            &answer->elapsed_ns, answer->reason);
     if (exchange->proxy.is_used && answer->is_unsent) {
         http_proxy_explain(&exchange->proxy, exchange->transfer->easy, code, answer->outcome,
                            answer->reason);

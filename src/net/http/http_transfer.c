@@ -115,8 +115,8 @@ static bool has_time(CURL *easy, CURLINFO what)
     return curl_easy_getinfo(easy, what, &us) == CURLE_OK && us > 0;
 }
 
-enum http_outcome http_transfer_judge(const struct http_transfer *transfer, CURLcode code,
-                                      int *status, int64_t *elapsed_ns, char *reason)
+enum http_outcome http_transfer_outcome(const struct http_transfer *transfer, CURLcode code,
+                                        int *status, int64_t *elapsed_ns, char *reason)
 {
     long http_status = 0;
     long number = 0;

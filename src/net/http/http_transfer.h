@@ -29,8 +29,8 @@ enum fs_status http_transfer_set(struct http_transfer *transfer, const struct ht
                                  struct err *err);
 
 /* Classify the ended transfer. `reason` has HTTP_REASON_BYTES. */
-enum http_outcome http_transfer_judge(const struct http_transfer *transfer, CURLcode code,
-                                      int *status, int64_t *elapsed_ns, char *reason);
+enum http_outcome http_transfer_outcome(const struct http_transfer *transfer, CURLcode code,
+                                        int *status, int64_t *elapsed_ns, char *reason);
 
 /* Not while it is part of a multi. */
 void http_transfer_free(struct http_transfer *transfer);

@@ -52,7 +52,7 @@ static void evaluate_response(const struct provider *provider, const struct http
     size_t length = 0;
     arc_parse_response(json_span_buf(&http->body), &out->response);
     arc_explain(&out->response, text, sizeof(text));
-    provider_judge(http, text, reply);
+    provider_set_outcome(http, text, reply);
     const char *request = http_call_header(http, "x-amzn-requestid", &length);
     if (request != NULL) {
         (void)text_clean(reply->request, sizeof(reply->request), request, length);

@@ -307,8 +307,8 @@ static enum fs_status write_all(struct provider *provider, struct write_ctx *wri
         }
         reply->text[0] = '\0';
         if (status == ST_OK) {
-            status = cloudflare_ask(provider, i == 0 ? "POST" : "PATCH", write_ctx->path.text,
-                                    write_ctx->body.text, NULL, NULL, reply, &cause);
+            status = cloudflare_send(provider, i == 0 ? "POST" : "PATCH", write_ctx->path.text,
+                                     write_ctx->body.text, NULL, NULL, reply, &cause);
         }
         if (status != ST_OK && is_begun) {
             reply->outcome = PROVIDER_UNKNOWN;
@@ -427,7 +427,7 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
         status = read_pools(provider, &read_ctx, &reply, err);
     }
     status = status == ST_OK
-                 ? cloudflare_judge_traffic(change, &read_ctx.balancers, &read_ctx.pools, err)
+                 ? cloudflare_check_traffic(change, &read_ctx.balancers, &read_ctx.pools, err)
                  : ST_TIMEOUT;
     read_ctx_end(&read_ctx);
     return status;
@@ -439,9 +439,9 @@ static void warn_offline(struct provider *provider, const struct record_change *
     (void)provider;
     for (size_t i = 0; i < count; i++) {
         if (cloudflare_is_balancer(&changes[i].before)) {
-            cloudflare_doubt_balancer(&changes[i], &out[i]);
+            cloudflare_warn_balancer(&changes[i], &out[i]);
         } else {
-            cloudflare_doubt_records(&changes[i].before, &out[i]);
+            cloudflare_warn_records(&changes[i].before, &out[i]);
         }
     }
 }

@@ -35,9 +35,9 @@ struct cloudflare_info {
  * out    is replaced by the raw `result`. It and info may be NULL.
  * reply  the outcome, if this is a change. Its text stays "" if no request was attempted.
  */
-enum fs_status cloudflare_ask(struct provider *provider, const char *method, const char *path,
-                              const char *body, struct strbuf *out, struct cloudflare_info *info,
-                              struct provider_reply *reply, struct err *err);
+enum fs_status cloudflare_send(struct provider *provider, const char *method, const char *path,
+                               const char *body, struct strbuf *out, struct cloudflare_info *info,
+                               struct provider_reply *reply, struct err *err);
 
 /* Wait until the requests so far leave room in the API's quota. Call it before a series of reads, so that the series
  * itself, and a write after its comparison, are not slowed. */
@@ -76,7 +76,7 @@ enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                            struct json_span array, struct err *err);
 
 /* Warn about what the token could not see when the records were read. */
-void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out);
+void cloudflare_warn_records(const struct record_set *set, struct record_doubt *out);
 
 /* Is it still what was read before? */
 bool cloudflare_is_same_records(const struct record_set *before, const struct record_set *now);
@@ -109,14 +109,14 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                                     const struct record_change *change, struct err *err);
 
 /* Why the load balancer, as it was read, would not send all users to the wanted pool. */
-void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out);
+void cloudflare_warn_balancer(const struct record_change *change, struct record_doubt *out);
 
 /* The id of a change: prefixes of its load balancers' ids, cut to fit; "" if there are none. */
 void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,
                             size_t bytes);
 
 /* ST_REFUSED: a load balancer of that change sends users to another pool than its first. */
-enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf *balancers,
+enum fs_status cloudflare_check_traffic(const char *change, const struct strbuf *balancers,
                                         const struct strbuf *pools, struct err *err);
 
 /* ---- cloudflare_access.c ---- */

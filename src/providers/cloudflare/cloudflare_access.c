@@ -30,8 +30,8 @@ static void send_probe(struct provider *provider, const struct cloudflare_zone *
     struct provider_reply reply = {.text = ""};
     *out = (struct probe){.status = ST_OK};
     (void)snprintf(path, sizeof(path), "/zones/%s/%s/" NO_ID, zone->id, collection);
-    out->status = cloudflare_ask(provider, body != NULL ? "PATCH" : "GET", path, body, NULL,
-                                 &out->info, &reply, &out->err);
+    out->status = cloudflare_send(provider, body != NULL ? "PATCH" : "GET", path, body, NULL,
+                                  &out->info, &reply, &out->err);
 }
 
 static bool is_forbidden(const struct probe *probe)

@@ -75,11 +75,12 @@ static enum fs_status evaluate_response(const struct provider *provider,
     const struct strbuf *body = &answer->body;
     size_t length = 0;
     if (answer->outcome != HTTP_ANSWERED) {
-        provider_judge(answer, "", reply);
+        provider_set_outcome(answer, "", reply);
         return provider_read_status(provider, answer, "", err);
     }
-    enum fs_status status = cloudflare_judge(answer->status, body->text, body->length, envelope);
-    provider_judge(answer, envelope->why, reply);
+    enum fs_status status =
+        cloudflare_parse_envelope(answer->status, body->text, body->length, envelope);
+    provider_set_outcome(answer, envelope->why, reply);
     const char *ray = http_call_header(answer, "cf-ray", &length);
     if (ray != NULL) {
         (void)snprintf(reply->request, sizeof(reply->request), "%.*s", (int)length, ray);
@@ -96,9 +97,9 @@ static enum fs_status evaluate_response(const struct provider *provider,
     return ST_OK;
 }
 
-enum fs_status cloudflare_ask(struct provider *provider, const char *method, const char *path,
-                              const char *body, struct strbuf *out, struct cloudflare_info *info,
-                              struct provider_reply *reply, struct err *err)
+enum fs_status cloudflare_send(struct provider *provider, const char *method, const char *path,
+                               const char *body, struct strbuf *out, struct cloudflare_info *info,
+                               struct provider_reply *reply, struct err *err)
 {
     static const struct http_header headers[] = {{"Content-Type", "application/json"}};
     struct http_call_answer answer = {0};
@@ -153,7 +154,7 @@ enum fs_status cloudflare_list(struct provider *provider, const char *path, stru
             strbuf_put(&where, strchr(path, '?') != NULL ? "&page=" : "?page=");
             strbuf_put_u64(&where, i);
         }
-        status = cloudflare_ask(provider, "GET", where.text, NULL, &page, &info, reply, err);
+        status = cloudflare_send(provider, "GET", where.text, NULL, &page, &info, reply, err);
         if (status == ST_OK && !cloudflare_join(out, page.text, page.length)) {
             status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
                              provider->options.name);
@@ -208,7 +209,7 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     (void)snprintf(path, sizeof(path), is_id ? "/zones/%.*s" : "/zones?name=%.*s", (int)length,
                    zone);
     strbuf_init(&answer, alloc_heap());
-    enum fs_status status = cloudflare_ask(provider, "GET", path, NULL, &answer, NULL, reply, err);
+    enum fs_status status = cloudflare_send(provider, "GET", path, NULL, &answer, NULL, reply, err);
     if (status == ST_OK && !take_zone(&answer, out)) {
         status = err_set(err, ST_NOT_FOUND, "provider %s: the token has no access to a zone %s",
                          provider->options.name, zone);
@@ -231,7 +232,7 @@ enum fs_status cloudflare_read_flattening(struct provider *provider, struct clou
     if (status != ST_AGAIN) {
         err_reset(&why);
         (void)snprintf(path, sizeof(path), "/zones/%s/dns_settings", zone->id);
-        status = cloudflare_ask(provider, "GET", path, NULL, &settings, NULL, &reply, &why);
+        status = cloudflare_send(provider, "GET", path, NULL, &settings, NULL, &reply, &why);
     }
     zone->flattens_all = json_is_true(json_span_buf(&settings), "flatten_all_cnames");
     zone->is_flattening_hidden = zone->is_flattening_hidden || status != ST_OK;

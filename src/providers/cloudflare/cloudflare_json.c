@@ -64,8 +64,8 @@ static void find_reason(struct json_span answer, struct reason *out)
     }
 }
 
-enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
-                                struct cloudflare_envelope *out)
+enum fs_status cloudflare_parse_envelope(int status, const char *text, size_t bytes,
+                                         struct cloudflare_envelope *out)
 {
     struct reason reason = {0};
     struct json_span answer = json_span(text, bytes);

@@ -35,8 +35,8 @@ struct cloudflare_envelope {
  * ST_NOT_FOUND or ST_AGAIN (throttled). After ST_TIMEOUT (a server error, or not an API response),
  * a change may have been applied.
  */
-enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
-                                struct cloudflare_envelope *out);
+enum fs_status cloudflare_parse_envelope(int status, const char *text, size_t bytes,
+                                         struct cloudflare_envelope *out);
 
 /* Append an array's objects to a comma-separated list. False if it is not a valid array. */
 bool cloudflare_join(struct strbuf *out, const char *array, size_t bytes);

@@ -407,7 +407,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
 
 /* ---- does traffic follow? ---- */
 
-void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out)
+void cloudflare_warn_balancer(const struct record_change *change, struct record_doubt *out)
 {
     struct json_span status = json_span_text(change->before.status);
     char id[CLOUDFLARE_ID_BYTES] = "";
@@ -505,7 +505,7 @@ static enum fs_status check_balancer_traffic(struct json_span balancer, const st
                    name, wanted, skip_reason(first), other);
 }
 
-enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf *balancers,
+enum fs_status cloudflare_check_traffic(const char *change, const struct strbuf *balancers,
                                         const struct strbuf *pools, struct err *err)
 {
     enum fs_status status = ST_OK;

@@ -283,7 +283,7 @@ static enum fs_status send_patch(struct provider *provider, const char *body,
     struct provider_request request = {.method = "PATCH", .body = body};
     enum fs_status status = send_request(provider, request, &url, &answer, err);
     if (status == ST_OK) {
-        provider_judge(&answer, why(&answer, text), reply);
+        provider_set_outcome(&answer, why(&answer, text), reply);
     }
     http_call_end(&answer);
     strbuf_destroy(&url);

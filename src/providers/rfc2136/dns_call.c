@@ -85,7 +85,7 @@ static enum fs_status connect_to(struct dns_line *line, const struct addrinfo *a
     return number == 0 ? ST_OK : err_set_errno(err, ST_TIMEOUT, number, "cannot connect");
 }
 
-enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_way way,
+enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_transport way,
                         int64_t timeout_ns, const atomic_bool *is_stopping, struct err *err)
 {
     char host[256];

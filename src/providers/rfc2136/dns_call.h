@@ -11,14 +11,14 @@
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 
-enum dns_way {
+enum dns_transport {
     DNS_BY_UDP,
     DNS_BY_TCP
 };
 
 struct dns_line {
     int fd; /* -1 none */
-    enum dns_way way;
+    enum dns_transport way;
     int64_t mono_end_ns; /* deadline of the current operation */
     const atomic_bool *is_stopping;
 };
@@ -29,7 +29,7 @@ enum fs_status dns_host_of(const char *url, char host[256], char port[8], struct
 /*
  * Sends nothing. Returns ST_OK, ST_TIMEOUT if the server is unreachable, or ST_AGAIN if stopping.
  */
-enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_way way,
+enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_transport way,
                         int64_t timeout_ns, const atomic_bool *is_stopping, struct err *err);
 void dns_close(struct dns_line *line);
 

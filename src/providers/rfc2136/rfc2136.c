@@ -39,8 +39,8 @@ struct exchange {
     uint16_t tsig_error;
     enum tsig_result signature;
     struct wire_reader header;
-    bool is_sent;     /* something of it may have reached the server */
-    enum dns_way way; /* the transport of the last answered query */
+    bool is_sent;           /* something of it may have reached the server */
+    enum dns_transport way; /* the transport of the last answered query */
 };
 
 static enum fs_status check(const struct provider_options *options, struct err *err)
@@ -84,7 +84,8 @@ static enum fs_status sign(struct provider *provider, struct exchange *exchange,
     enum fs_status status = provider_fetch(provider, &provider->options.key, "key", &key, err);
     tsig_end(&exchange->tsig);
     if (status == ST_OK) {
-        const struct tsig_wish wish = {provider->options.key_name, provider->options.key_algorithm};
+        const struct tsig_settings wish = {provider->options.key_name,
+                                           provider->options.key_algorithm};
         status = tsig_begin(&exchange->tsig, &wish, key.text, err);
     }
     strbuf_destroy(&key);
@@ -97,7 +98,7 @@ static enum fs_status sign(struct provider *provider, struct exchange *exchange,
 }
 
 static enum fs_status send_message(struct provider *provider, struct exchange *exchange,
-                                   enum dns_way way, int64_t answer_ns, struct err *err)
+                                   enum dns_transport way, int64_t answer_ns, struct err *err)
 {
     const struct provider_options *options = &provider->options;
     dns_close(&exchange->line);
@@ -163,7 +164,7 @@ static enum fs_status query_server(struct provider *provider, struct exchange *e
     if (status != ST_OK) {
         return status;
     }
-    enum dns_way way = exchange->way;
+    enum dns_transport way = exchange->way;
     for (int i = 0; i < QUERY_TRIES; i++) {
         err_reset(&why);
         if (!dns_begin(&exchange->message, exchange->id, DNS_QUERY, name, type)) {

@@ -31,7 +31,7 @@ struct fields {
     size_t other_bytes;
 };
 
-enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_wish *wish, const char *text,
+enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_settings *wish, const char *text,
                           struct err *err)
 {
     *tsig = (struct tsig){0};

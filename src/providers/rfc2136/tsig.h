@@ -32,7 +32,7 @@ enum tsig_result {
 };
 
 /* Arguments and result as of tsig_key_read(). */
-enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_wish *wish, const char *text,
+enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_settings *wish, const char *text,
                           struct err *err);
 void tsig_end(struct tsig *tsig);
 

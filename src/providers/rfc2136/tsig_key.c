@@ -178,8 +178,8 @@ static enum fs_status take_statement(struct tsig_key *out, const struct statemen
     return ST_OK;
 }
 
-enum fs_status tsig_key_read(struct tsig_key *out, const char *text, const struct tsig_wish *wish,
-                             struct err *err)
+enum fs_status tsig_key_read(struct tsig_key *out, const char *text,
+                             const struct tsig_settings *wish, struct err *err)
 {
     text += strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
     struct statement statement = {

@@ -29,7 +29,7 @@ struct tsig_key {
 };
 
 /* The settings key_name and key_algorithm; NULL where they are not set. */
-struct tsig_wish {
+struct tsig_settings {
     const char *name, *algorithm;
 };
 
@@ -39,7 +39,7 @@ struct tsig_wish {
  *
  * Returns  ST_OK; ST_INVALID. err never holds any part of the text.
  */
-enum fs_status tsig_key_read(struct tsig_key *out, const char *text, const struct tsig_wish *wish,
-                             struct err *err);
+enum fs_status tsig_key_read(struct tsig_key *out, const char *text,
+                             const struct tsig_settings *wish, struct err *err);
 
 #endif

@@ -86,9 +86,9 @@ static enum fs_status request_page(struct provider *provider, const char *most,
                                         {"identifier", before.next_identifier}};
     size_t count = before.next_name[0] == '\0' ? 1 : before.next_identifier[0] == '\0' ? 3 : 4;
     (void)snprintf(path, sizeof(path), "hostedzone/%s/rrset", provider->options.zone);
-    const struct route53_question question = {
+    const struct route53_request question = {
         .method = "GET", .path = path, .query = query, .query_count = count};
-    return route53_ask(provider, &question, page, &reply, err);
+    return route53_send(provider, &question, page, &reply, err);
 }
 
 static bool is_truncated(const struct route53_answer *page)
@@ -250,7 +250,7 @@ static enum fs_status write_request(const struct provider *provider,
     strbuf_init(&out->body, alloc_heap());
     out->is_turn = false;
     for (size_t i = 0; i < count; i++) {
-        out->is_turn = out->is_turn || route53_kept_switch(&changes[i].before, &by);
+        out->is_turn = out->is_turn || route53_saved_switch(&changes[i].before, &by);
     }
     if (!out->is_turn) {
         (void)snprintf(out->path, sizeof(out->path), "hostedzone/%s/rrset/",
@@ -304,9 +304,9 @@ static enum fs_status post(struct provider *provider, const struct request *requ
 {
     struct route53_answer answer;
     struct err cause = {0};
-    const struct route53_question question = {
+    const struct route53_request question = {
         .method = "POST", .path = request->path, .body = request->body.text};
-    enum fs_status status = route53_ask(provider, &question, &answer, reply, &cause);
+    enum fs_status status = route53_send(provider, &question, &answer, reply, &cause);
     if (reply->outcome == PROVIDER_OK) {
         bool has_prefix = strncmp(answer.change, CHANGE, strlen(CHANGE)) == 0;
         text_copy(reply->change, sizeof(reply->change),
@@ -358,8 +358,8 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
         return err_set(err, ST_INVALID, "not a Route 53 change id");
     }
     (void)snprintf(path, sizeof(path), "change/%s", change);
-    const struct route53_question question = {.method = "GET", .path = path};
-    enum fs_status status = route53_ask(provider, &question, &answer, &reply, err);
+    const struct route53_request question = {.method = "GET", .path = path};
+    enum fs_status status = route53_send(provider, &question, &answer, &reply, err);
     if (status == ST_OK && strcmp(answer.status, "INSYNC") != 0) {
         status = err_set(err, ST_AGAIN, "the change is %s", answer.status);
     }
@@ -381,7 +381,7 @@ const struct provider_driver provider_route53 = {
     .print = print,
     .swap = swap,
     .settle = settle,
-    .doubt = route53_doubt,
-    .offline_doubt = route53_offline_doubt,
+    .doubt = route53_warn,
+    .offline_doubt = route53_warn_offline,
     .check_access = route53_check_access,
 };

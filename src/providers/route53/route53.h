@@ -59,8 +59,8 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
                                 const struct route53_switch *by, struct err *err);
 
 /* Parse the sets stored in a detail. Always call route53_answer_end(). */
-enum fs_status route53_read_kept(const struct record_set *of, struct route53_answer *out,
-                                 struct err *err);
+enum fs_status route53_read_saved(const struct record_set *of, struct route53_answer *out,
+                                  struct err *err);
 
 /* ST_OK if the sets would yield exactly the values of `after`; else ST_INVALID, with the reason. */
 enum fs_status route53_check_described(const struct strbuf *sets, const struct route53_switch *by,
@@ -119,7 +119,7 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
                                    struct route53_switch *by, struct err *err);
 
 /* The switch stored in a detail; a damaged one has no id. False if there is none. */
-bool route53_kept_switch(const struct record_set *of, struct route53_switch *out);
+bool route53_saved_switch(const struct record_set *of, struct route53_switch *out);
 
 /* Append the request that sets the switch of changes[0] to yield `after`; `by` receives its new
  * state. ST_INVALID for several changes, or if neither state yields the wanted values. */
@@ -131,14 +131,14 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
 /* Is this a valid health check id? */
 bool route53_is_check(const char *id);
 
-void route53_offline_doubt(struct provider *provider, const struct record_change *changes,
-                           size_t count, struct record_doubt *out);
-void route53_doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                   struct record_doubt *out);
+void route53_warn_offline(struct provider *provider, const struct record_change *changes,
+                          size_t count, struct record_doubt *out);
+void route53_warn(struct provider *provider, const struct record_change *changes, size_t count,
+                  struct record_doubt *out);
 
 /* ---- route53_ask.c ---- */
 
-struct route53_question {
+struct route53_request {
     const char *method, *path; /* the path is relative to ROUTE53_VERSION */
     const struct sigv4_pair *query;
     size_t query_count;
@@ -158,8 +158,8 @@ void route53_put_url(const struct provider *provider, const char *path, struct s
  * reply    the outcome, if this is a write. REFUSED with text "" if nothing was attempted: see err.
  * Returns  ST_OK for a 2xx, else as provider_read().
  */
-enum fs_status route53_ask(struct provider *provider, const struct route53_question *question,
-                           struct route53_answer *answer, struct provider_reply *reply,
-                           struct err *err);
+enum fs_status route53_send(struct provider *provider, const struct route53_request *question,
+                            struct route53_answer *answer, struct provider_reply *reply,
+                            struct err *err);
 
 #endif

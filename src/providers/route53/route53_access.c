@@ -21,7 +21,7 @@
 /* A request, and the refusal that only a login with the permission gets. */
 struct probe {
     const char *action; /* as IAM names it */
-    struct route53_question question;
+    struct route53_request question;
     const char *code;
     const char *words; /* in the message of that refusal; "" any */
 };
@@ -57,7 +57,7 @@ static bool send_probe(struct provider *provider, const struct probe *probe,
     struct route53_answer answer;
     struct provider_reply reply;
     struct err err = {0};
-    enum fs_status status = route53_ask(provider, &probe->question, &answer, &reply, &err);
+    enum fs_status status = route53_send(provider, &probe->question, &answer, &reply, &err);
     finding->is_throttled = reply.retry_ns > 0;
     bool is_proven =
         strcmp(answer.code, probe->code) == 0 && strstr(answer.message, probe->words) != NULL;
@@ -99,7 +99,7 @@ static bool probe_batch(struct provider *provider, const struct record_change *c
     route53_begin_batch(&body, "farshore check: a permission test that Route 53 must refuse");
     for (size_t action = 0; action < (has_creates ? 2U : 1U); action++) {
         for (size_t i = 0; i < count; i++) {
-            if (!route53_kept_switch(&changes[i].before, &by)) {
+            if (!route53_saved_switch(&changes[i].before, &by)) {
                 put_impossible(&body, actions[action], &changes[i].before, provider->options.zone);
             }
         }
@@ -169,7 +169,7 @@ static bool has_switch(const struct record_change *changes, size_t count, const 
 {
     struct route53_switch by;
     for (size_t i = 0; i < count; i++) {
-        if (route53_kept_switch(&changes[i].before, &by) && strcmp(by.id, id) == 0) {
+        if (route53_saved_switch(&changes[i].before, &by) && strcmp(by.id, id) == 0) {
             return true;
         }
     }
@@ -188,7 +188,7 @@ enum provider_access route53_check_access(struct provider *provider,
                    count > 0 ? "Route 53 authorized test requests that cannot change anything"
                              : "there is no record to test");
     for (size_t i = 0; i < count && !is_over(&finding); i++) {
-        if (!route53_kept_switch(&changes[i].before, &by)) {
+        if (!route53_saved_switch(&changes[i].before, &by)) {
             has_records = true;
         } else if (!has_switch(changes, i, by.id)) {
             probe_switch(provider, &by, &finding);

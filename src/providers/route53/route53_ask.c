@@ -45,7 +45,7 @@ void route53_put_url(const struct provider *provider, const char *path, struct s
 /* ---- the request ---- */
 
 static enum fs_status send_request(struct provider *provider,
-                                   const struct route53_question *question,
+                                   const struct route53_request *question,
                                    struct http_call_answer *http, struct err *err)
 {
     struct strbuf url;
@@ -96,7 +96,7 @@ static enum fs_status evaluate_response(const struct provider *provider,
     size_t length = 0;
     enum fs_status read = route53_read_answer(http->body.text, http->body.length, answer, &cause);
     explain(answer, why, sizeof(why));
-    provider_judge(http, why, reply);
+    provider_set_outcome(http, why, reply);
     const char *request = http_call_header(http, "x-amzn-requestid", &length);
     if (request != NULL) {
         (void)text_clean(reply->request, sizeof(reply->request), request, length);
@@ -112,9 +112,9 @@ static enum fs_status evaluate_response(const struct provider *provider,
     return provider_read_status(provider, http, why, err);
 }
 
-enum fs_status route53_ask(struct provider *provider, const struct route53_question *question,
-                           struct route53_answer *answer, struct provider_reply *reply,
-                           struct err *err)
+enum fs_status route53_send(struct provider *provider, const struct route53_request *question,
+                            struct route53_answer *answer, struct provider_reply *reply,
+                            struct err *err)
 {
     struct http_call_answer http = {.status = 0};
     *answer = (struct route53_answer){.code = ""};

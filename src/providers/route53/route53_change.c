@@ -25,8 +25,8 @@ struct member {
     const char *inner; /* XML */
 };
 
-enum fs_status route53_read_kept(const struct record_set *of, struct route53_answer *out,
-                                 struct err *err)
+enum fs_status route53_read_saved(const struct record_set *of, struct route53_answer *out,
+                                  struct err *err)
 {
     struct strbuf text;
     struct xml_part set;
@@ -147,7 +147,7 @@ bool route53_find_check(const struct record_change *change, char *id, size_t id_
     struct xml_part check;
     size_t count = 0;
     id[0] = '\0';
-    if (route53_read_kept(&change->before, &saved, NULL) == ST_OK) {
+    if (route53_read_saved(&change->before, &saved, NULL) == ST_OK) {
         struct xml_part rest = route53_part_of(&saved.sets);
         while (route53_next_set(&rest, &set)) {
             enum route53_routing routing = route53_routing_of(&set);
@@ -161,7 +161,7 @@ bool route53_find_check(const struct record_change *change, char *id, size_t id_
         }
     }
     route53_answer_end(&saved);
-    bool is_switch = route53_kept_switch(&change->before, &by) && strcmp(by.id, id) == 0;
+    bool is_switch = route53_saved_switch(&change->before, &by) && strcmp(by.id, id) == 0;
     /* Several sets of one region back each other up. */
     return count == 1 && id[0] != '\0' && !is_switch;
 }
@@ -182,7 +182,7 @@ enum route53_fallback route53_find_fallback(const struct record_change *change)
     enum route53_fallback fallback = FALLBACK_NONE;
     bool has_others = false;
     bool is_always_healthy = false;
-    if (route53_read_kept(&change->before, &saved, NULL) == ST_OK) {
+    if (route53_read_saved(&change->before, &saved, NULL) == ST_OK) {
         struct xml_part rest = route53_part_of(&saved.sets);
         while (route53_next_set(&rest, &set) && route53_routing_of(&set) == ROUTING_WEIGHTED) {
             if (!is_within(&set, &change->after)) {
@@ -333,7 +333,7 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
     uint64_t most = route53_most_weight(before);
     if (after->detail != NULL && !text_equal(after->detail, change->before.detail)) {
         struct route53_answer saved;
-        enum fs_status status = route53_read_kept(after, &saved, err);
+        enum fs_status status = route53_read_saved(after, &saved, err);
         strbuf_put(out, saved.sets.text);
         route53_answer_end(&saved);
         return status == ST_OK ? route53_check_described(out, NULL, after, err) : status;
@@ -394,7 +394,7 @@ enum fs_status route53_put_batch(struct strbuf *out, const struct record_change 
     route53_begin_batch(out, note);
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         struct route53_answer before;
-        status = route53_read_kept(&changes[i].before, &before, err);
+        status = route53_read_saved(&changes[i].before, &before, err);
         if (status == ST_OK) {
             strbuf_reset(&after);
             status = put_after(&after, &changes[i], &before.sets, err);

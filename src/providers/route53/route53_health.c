@@ -41,8 +41,8 @@ static enum fs_status get_health_check(struct provider *provider, const char *id
     char path[PATH_BYTES];
     struct provider_reply reply;
     (void)snprintf(path, sizeof(path), "healthcheck/%s%s", id, what);
-    const struct route53_question question = {.method = "GET", .path = path};
-    return route53_ask(provider, &question, out, &reply, err);
+    const struct route53_request question = {.method = "GET", .path = path};
+    return route53_send(provider, &question, out, &reply, err);
 }
 
 static void report_unknown(struct record_doubt *out, const char *why)
@@ -128,7 +128,7 @@ static enum fs_status query_health(struct provider *provider, const char *id,
 static void explain_switch(const struct record_change *change, struct record_doubt *out)
 {
     struct route53_switch by;
-    if (out->is_unwell && route53_kept_switch(&change->before, &by)) {
+    if (out->is_unwell && route53_saved_switch(&change->before, &by)) {
         (void)snprintf(out->text, sizeof(out->text),
                        "the secondary's health check reports unhealthy: Route 53 would keep "
                        "answering with the primary, healthy or not");
@@ -149,8 +149,8 @@ static void add_fallback(const struct record_change *change, struct record_doubt
     }
 }
 
-void route53_offline_doubt(struct provider *provider, const struct record_change *changes,
-                           size_t count, struct record_doubt *out)
+void route53_warn_offline(struct provider *provider, const struct record_change *changes,
+                          size_t count, struct record_doubt *out)
 {
     (void)provider;
     for (size_t i = 0; i < count; i++) {
@@ -158,8 +158,8 @@ void route53_offline_doubt(struct provider *provider, const struct record_change
     }
 }
 
-void route53_doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                   struct record_doubt *out)
+void route53_warn(struct provider *provider, const struct record_change *changes, size_t count,
+                  struct record_doubt *out)
 {
     struct check checks[CHECKS_MOST];
     size_t known = 0;

@@ -45,8 +45,8 @@ static bool is_recovery_control(struct provider *provider, const char *id)
         return false;
     }
     (void)snprintf(path, sizeof(path), "healthcheck/%s", id);
-    const struct route53_question question = {.method = "GET", .path = path};
-    enum fs_status status = route53_ask(provider, &question, &answer, &reply, &err);
+    const struct route53_request question = {.method = "GET", .path = path};
+    enum fs_status status = route53_send(provider, &question, &answer, &reply, &err);
     bool is_found = status == ST_OK && strcmp(answer.check_type, "RECOVERY_CONTROL") == 0;
     route53_answer_end(&answer);
     if (status == ST_OK || status == ST_REFUSED || status == ST_NOT_FOUND) {
@@ -68,7 +68,7 @@ static enum fs_status check_record(struct provider *provider, const struct recor
     struct xml_part check;
     char id[ROUTE53_CHECK_BYTES];
     bool is_found = false;
-    if (route53_read_kept(record, &kept, NULL) == ST_OK) {
+    if (route53_read_saved(record, &kept, NULL) == ST_OK) {
         struct xml_part rest = route53_part_of(&kept.sets);
         while (!is_found && route53_next_set(&rest, &set)) {
             if (route53_routing_of(&set) != ROUTING_SIMPLE &&

@@ -52,8 +52,8 @@ static enum fs_status get_switch(struct provider *provider, const char *name, co
     struct provider_reply reply;
     struct err cause = {0};
     (void)snprintf(path, sizeof(path), "healthcheck/%s", id);
-    const struct route53_question question = {.method = "GET", .path = path};
-    enum fs_status status = route53_ask(provider, &question, &answer, &reply, &cause);
+    const struct route53_request question = {.method = "GET", .path = path};
+    enum fs_status status = route53_send(provider, &question, &answer, &reply, &cause);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
         status = err_set(err, ST_UNSUPPORTED, "%s: cannot read its switch: %s", name, cause.text);
     } else if (status != ST_OK) {
@@ -95,7 +95,7 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
     return status;
 }
 
-bool route53_kept_switch(const struct record_set *of, struct route53_switch *out)
+bool route53_saved_switch(const struct record_set *of, struct route53_switch *out)
 {
     struct json_span saved = json_get(json_span_text(of->detail), "switch");
     *out = (struct route53_switch){.id = ""};
@@ -117,12 +117,12 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
 {
     struct route53_answer saved;
     const struct record_change *change = &changes[0];
-    if (count > 1 || !route53_kept_switch(&change->before, by) || !route53_is_check(by->id)) {
+    if (count > 1 || !route53_saved_switch(&change->before, by) || !route53_is_check(by->id)) {
         return err_set(err, ST_INVALID,
                        "%s: a record with a switch cannot be changed together with other records",
                        change->after.name);
     }
-    enum fs_status status = route53_read_kept(&change->before, &saved, err);
+    enum fs_status status = route53_read_saved(&change->before, &saved, err);
     if (status == ST_OK) {
         by->is_inverted = false;
         status = route53_check_described(&saved.sets, by, &change->after, NULL);

@@ -24,8 +24,8 @@ static enum provider_zone get_zone(struct provider *provider)
     struct provider_reply reply;
     struct err err = {0};
     (void)snprintf(path, sizeof(path), "hostedzone/%s", provider->options.zone);
-    const struct route53_question question = {.method = "GET", .path = path};
-    enum fs_status status = route53_ask(provider, &question, &answer, &reply, &err);
+    const struct route53_request question = {.method = "GET", .path = path};
+    enum fs_status status = route53_send(provider, &question, &answer, &reply, &err);
     bool is_private = strcmp(answer.is_private, "true") == 0;
     bool is_denied = strcmp(answer.code, "AccessDenied") == 0;
     route53_answer_end(&answer);

@@ -160,7 +160,7 @@ static void a_status_tells_what_became_of_a_change(void **state)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct http_call_answer answer = answer_of(rows[i].status, rows[i].headers);
         struct provider_reply reply = {0};
-        provider_judge(&answer, "why\a", &reply);
+        provider_set_outcome(&answer, "why\a", &reply);
         assert_int_equal(reply.outcome, rows[i].outcome);
         assert_int_equal(reply.retry_ns, rows[i].retry_ns);
         assert_string_equal(reply.text, rows[i].text);
@@ -173,11 +173,11 @@ static void silence_is_no_refusal_unless_nothing_was_sent(void **state)
     (void)state;
     struct provider_reply reply = {0};
     struct http_call_answer answer = {.outcome = HTTP_RESET, .status = 204, .reason = "reset"};
-    provider_judge(&answer, "", &reply);
+    provider_set_outcome(&answer, "", &reply);
     assert_int_equal(reply.outcome, PROVIDER_UNKNOWN);
     assert_string_equal(reply.text, "reset");
     answer.is_unsent = true;
-    provider_judge(&answer, "", &reply);
+    provider_set_outcome(&answer, "", &reply);
     assert_int_equal(reply.outcome, PROVIDER_REFUSED);
     assert_true(reply.is_unsent);
 }

@@ -74,12 +74,12 @@ static void no_answer_yet_is_not_quiet(void **state)
 {
     (void)state;
     asked(SURVEY_PING, 1);
-    assert_int_equal(survey_receive(&survey, 1, T0 + NS_PER_S), SURVEY_WAITING);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + NS_PER_S), SURVEY_WAITING);
     answers(1, 0, "rg2-n1", NS_PER_S + 100 * NS_PER_MS); /* a slow way */
-    assert_int_equal(survey_receive(&survey, 1, T0 + 2 * NS_PER_S), SURVEY_WAITING);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + 2 * NS_PER_S), SURVEY_WAITING);
     answers(1, 0, "rg2-n2", 2 * NS_PER_S);
-    assert_int_equal(survey_receive(&survey, 1, T0 + 4 * NS_PER_S - 1), SURVEY_WAITING);
-    assert_int_equal(survey_receive(&survey, 1, T0 + 4 * NS_PER_S), SURVEY_QUIET);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + 4 * NS_PER_S - 1), SURVEY_WAITING);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + 4 * NS_PER_S), SURVEY_QUIET);
 }
 
 static void a_near_region_is_quiet_soon_after_its_last_answer(void **state)
@@ -87,21 +87,21 @@ static void a_near_region_is_quiet_soon_after_its_last_answer(void **state)
     (void)state;
     asked(SURVEY_PING, 1);
     answers(1, 0, "rg2-n1", NS_PER_MS);
-    assert_int_equal(survey_receive(&survey, 1, T0 + 200 * NS_PER_MS), SURVEY_WAITING);
-    assert_int_equal(survey_receive(&survey, 1, T0 + 302 * NS_PER_MS), SURVEY_QUIET);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + 200 * NS_PER_MS), SURVEY_WAITING);
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + 302 * NS_PER_MS), SURVEY_QUIET);
 }
 
 static void a_silent_connection_gives_way_to_the_next(void **state)
 {
     (void)state;
-    assert_ptr_equal(survey_next_way(&survey, 1), &survey.links[1]); /* its own */
-    assert_int_equal(survey_receive(&survey, 1, T0 + SURVEY_TURN_NS), SURVEY_SILENT);
-    assert_ptr_equal(survey_next_way(&survey, 1), &survey.links[0]);
+    assert_ptr_equal(survey_next_route(&survey, 1), &survey.links[1]); /* its own */
+    assert_int_equal(survey_ping_outcome(&survey, 1, T0 + SURVEY_TURN_NS), SURVEY_SILENT);
+    assert_ptr_equal(survey_next_route(&survey, 1), &survey.links[0]);
     survey.links[2].is_up = false;
-    assert_null(survey_next_way(&survey, 1)); /* an operator's login is no way */
+    assert_null(survey_next_route(&survey, 1)); /* an operator's login is no way */
     survey.links[2].is_up = true;
-    assert_ptr_equal(survey_next_way(&survey, 1), &survey.links[2]);
-    assert_null(survey_next_way(&survey, 1));
+    assert_ptr_equal(survey_next_route(&survey, 1), &survey.links[2]);
+    assert_null(survey_next_route(&survey, 1));
     asked(SURVEY_PING, 1);
     answers(2, 0, "rg2-n1", NS_PER_MS);
     assert_ptr_equal(survey.asked[1].way, &survey.links[2]);

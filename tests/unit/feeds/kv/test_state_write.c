@@ -183,7 +183,7 @@ static void what_a_run_made_is_written_soon(void **state)
     state_store_note(store, &end);
     pass(NS_PER_S);
     assert_int_equal(count_requests(PUT), 0);
-    pass(STATE_MADE_NS);
+    pass(STATE_RUN_SETTLE_NS);
     assert_int_equal(count_requests(PUT), 1);
     assert_true(store->is_bulk);
 }

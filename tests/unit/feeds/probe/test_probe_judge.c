@@ -11,9 +11,9 @@
 
 #include "support/cmocka_all.h"
 
-static struct probe_wish wish_of(int64_t status, const char *text)
+static struct probe_expect wish_of(int64_t status, const char *text)
 {
-    return (struct probe_wish){
+    return (struct probe_expect){
         .status = status, .text = text, .timeout_ns = 1500 * NS_PER_MS, .slow_ns = NS_PER_S};
 }
 
@@ -27,14 +27,14 @@ static struct http_answer answer_of(enum http_outcome outcome, int status, const
                                 .reason = ""};
 }
 
-static struct probe_word judge(struct probe_wish wish, struct http_answer answer)
+static struct probe_finding judge(struct probe_expect wish, struct http_answer answer)
 {
-    struct probe_word word;
+    struct probe_finding word;
     probe_judge(&wish, &answer, &word);
     return word;
 }
 
-static void assert_word(struct probe_word word, enum probe_result result, const char *detail)
+static void assert_word(struct probe_finding word, enum probe_result result, const char *detail)
 {
     assert_int_equal(word.result, result);
     assert_string_equal(word.detail, detail);
@@ -48,7 +48,7 @@ static void a_status_that_was_expected_is_ok(void **state)
     assert_word(judge(wish_of(401, NULL), answer_of(HTTP_ANSWERED, 401, "")), PROBE_OK, "");
     assert_word(judge(wish_of(503, NULL), answer_of(HTTP_ANSWERED, 503, "")), PROBE_OK, "");
     assert_word(judge(wish_of(-1, NULL), answer_of(HTTP_ANSWERED, 503, "")), PROBE_OK, "");
-    struct probe_word word = judge(wish_of(0, NULL), answer_of(HTTP_ANSWERED, 204, ""));
+    struct probe_finding word = judge(wish_of(0, NULL), answer_of(HTTP_ANSWERED, 204, ""));
     assert_int_equal(word.status, 204);
     assert_int_equal(word.rtt_ns, 20 * NS_PER_MS);
 }
@@ -124,7 +124,7 @@ static void without_a_status_the_end_tells(void **state)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct http_answer answer = answer_of(rows[i].outcome, 0, "");
         answer.reason = "why";
-        struct probe_word word = judge(wish_of(0, NULL), answer);
+        struct probe_finding word = judge(wish_of(0, NULL), answer);
         assert_word(word, rows[i].result, "why");
         assert_int_equal(word.status, 0);
         assert_int_equal(word.rtt_ns, rows[i].has_rtt ? 20 * NS_PER_MS : -1);

@@ -44,13 +44,13 @@ static void an_answer_says_whether_a_change_can_have_been_made(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         assert_int_equal(
-            cloudflare_judge(rows[i].http, rows[i].text, strlen(rows[i].text), &envelope),
+            cloudflare_parse_envelope(rows[i].http, rows[i].text, strlen(rows[i].text), &envelope),
             rows[i].status);
         assert_string_equal(envelope.why, rows[i].why != NULL ? rows[i].why : envelope.why);
     }
     char deep[65];
     memset(deep, '[', sizeof(deep));
-    assert_int_equal(cloudflare_judge(200, deep, sizeof(deep), &envelope), ST_TIMEOUT);
+    assert_int_equal(cloudflare_parse_envelope(200, deep, sizeof(deep), &envelope), ST_TIMEOUT);
     assert_string_equal(envelope.why, "the response is nested deeper than the limit of 64 levels");
 }
 

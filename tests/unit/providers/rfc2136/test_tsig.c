@@ -63,7 +63,7 @@ static void ask(struct tsig *tsig, const char *key, uint16_t type)
 {
     struct strbuf message;
     strbuf_init(&message, alloc_heap());
-    assert_int_equal(tsig_begin(tsig, &(struct tsig_wish){"farshore-test", NULL}, key, NULL),
+    assert_int_equal(tsig_begin(tsig, &(struct tsig_settings){"farshore-test", NULL}, key, NULL),
                      ST_OK);
     assert_true(dns_begin(&message, 7, DNS_QUERY, "corp.test.", type));
     assert_true(tsig_sign(tsig, &message, ASKED_S));
@@ -161,7 +161,7 @@ static void what_is_no_key_is_refused_without_showing_it(void **state)
         struct tsig tsig;
         struct err err = {0};
         assert_int_equal(
-            tsig_begin(&tsig, &(struct tsig_wish){"farshore-test", NULL}, wrong[i], &err),
+            tsig_begin(&tsig, &(struct tsig_settings){"farshore-test", NULL}, wrong[i], &err),
             ST_INVALID);
         assert_string_equal(err.text, "the TSIG key is not valid base64");
         tsig_end(&tsig);

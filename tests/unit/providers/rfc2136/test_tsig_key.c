@@ -15,7 +15,7 @@ static void each_form_gives_its_name_algorithm_and_secret(void **state)
 {
     static const struct {
         const char *text;
-        struct tsig_wish wish;
+        struct tsig_settings wish;
         const char *name;
         size_t mac_bytes;
     } rows[] = {
@@ -44,7 +44,7 @@ static void each_mistake_is_named_without_the_secret(void **state)
 {
     static const struct {
         const char *text;
-        struct tsig_wish wish;
+        struct tsig_settings wish;
         const char *why;
     } rows[] = {
         {SECRET, {NULL, NULL}, "set key_name"},
@@ -71,7 +71,7 @@ static void white_space_in_a_secret_is_skipped(void **state)
     static const char *const texts[] = {
         "c2VjcmV0IQ== \t",
         " c2Vj\r\ncmV0IQ==", "key flip { algorithm hmac-sha256; secret \"c2Vj cmV0IQ==\"; };"};
-    const struct tsig_wish wish = {"flip", NULL};
+    const struct tsig_settings wish = {"flip", NULL};
     (void)state;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         struct tsig_key key;
