@@ -19,8 +19,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/tail_mirror.h"
-#include "step_copy.h"
 #include "step_snapshot.h"
+#include "step_state.h"
 
 static struct step_copy *state_of(const struct step_ctx *ctx)
 {

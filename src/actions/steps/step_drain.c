@@ -25,7 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
-#include "step_drain.h"
+#include "step_state.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* between the two reads */
 #define ANSWER_NS NS_PER_S

@@ -17,7 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
-#include "step_copy.h"
+#include "step_state.h"
 
 #define PING_NS (250 * NS_PER_MS)
 

@@ -55,7 +55,7 @@ void run_form_explain(struct ui_form *out);
 
 /*
  * Replace the choices with a prompt for a confirmation phrase: the run's original phrase to
- * continue, that phrase plus the stream to skip, or a phrase for giving up. `how` is the choice's
+ * continue, that phrase plus the stream to skip, or a phrase for giving up. `choice` is its
  * key.
  */
 void run_form_ask(const struct run_view *run, enum run_key choice, const char *stream,

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "actions/steps/step_drain.h"
+#include "actions/steps/step_state.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"

@@ -6,7 +6,7 @@
 #include "support/cmocka_all.h"
 
 #include "actions/reconcile/copying.h"
-#include "actions/steps/step_copy.h"
+#include "actions/steps/step_state.h"
 
 static struct copying_state found;
 static enum fs_status end;

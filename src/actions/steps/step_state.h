@@ -1,0 +1,29 @@
+/*
+ * step_state.h - the state of the step kinds that share it with another file or with a test.
+ */
+#ifndef FARSHORE_ACTIONS_STEP_STATE_H
+#define FARSHORE_ACTIONS_STEP_STATE_H
+
+#include "actions/reconcile/copying.h"
+#include "actions/steps/step.h"
+
+struct step_drain {
+    bool is_shown;         /* every replica of the origin shows the fence */
+    int64_t since_ns;      /* when both streams were last found equal; 0 never */
+    uint64_t last_seq;     /* the origin's at that time */
+    uint64_t goal;         /* the origin's last sequence at the first check after the fence */
+    uint64_t mirror_first; /* the mirror's first sequence at the first check; 0 if it had none */
+};
+
+/* The state of COPY and ERASE. */
+struct step_copy {
+    struct copying *copying; /* the comparison so far; NULL before the first */
+    bool has_saved_refused;  /* this process saved the refused messages to a file */
+};
+
+/* Copy the messages that only the step's stream has to `expect`, until none is missing. */
+enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err);
+/* Discard the comparison. */
+void step_end_copying(struct step_ctx *ctx);
+
+#endif
