@@ -9,11 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/lab/lab_program.h"
 #include "commands.h"
 #include "drill/drill_list.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text_file.h"
-#include "farshore/lab/lab.h"
 #include "output.h"
 
 /* ---- the command line ---- */
@@ -86,6 +86,17 @@ static bool ends_with(const char *text, const char *ending)
     return length > wanted && strcmp(text + length - wanted, ending) == 0;
 }
 
+/* A lab drill runs in farshore-lab. Returns 0, or the exit code. */
+static int enter_lab_program(const struct lab_options *lab)
+{
+    struct err err = {.status = ST_OK};
+    const struct lab_program *program = lab_program_enter(&err);
+    if (program == NULL) {
+        return command_fail(drill_exit_code(DRILL_RESULT_INCONCLUSIVE), "%s", err.text);
+    }
+    return program->check_options(lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
+}
+
 static int choose_drills(const struct options *options, struct drill_session *session)
 {
     const struct drill_args *args = options->own;
@@ -121,7 +132,7 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .has_kubernetes = args->lab.has_kubernetes,
                                                 .has_no_kubernetes = args->has_no_kubernetes,
                                                 .options = options};
-    return lab_check_options(&args->lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
+    return session->kinds[0]->is_live ? 0 : enter_lab_program(&args->lab);
 }
 
 /* A lab drill needs a configuration only for its objectives, so it may do without one. */

@@ -6,9 +6,9 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "cli/lab/lab_program.h"
 #include "commands.h"
 #include "console/console.h"
-#include "farshore/lab/lab.h"
 
 #define OWN(member) OPTION_IN(struct lab_options, member)
 
@@ -56,6 +56,10 @@ static int run_lab(const struct options *options)
     const struct lab_options *lab = options->own;
     char path[PATH_MAX];
     struct err err = {0};
+    const struct lab_program *program = lab_program_enter(&err);
+    if (program == NULL) {
+        return command_fail(1, "%s", err.text);
+    }
     if (options->operand_count > 0) {
         return usage_error("lab: put the subcommand first: farshore lab %s …",
                            options->operands[0]);
@@ -63,7 +67,7 @@ static int run_lab(const struct options *options)
     if (check_assets(options) != 0 || check_recording(options) != 0) {
         return EXIT_USAGE;
     }
-    enum fs_status status = lab_up(lab, path, sizeof(path), &err);
+    enum fs_status status = program->up(lab, path, sizeof(path), &err);
     if (status != ST_OK) {
         fprintf(stderr, "farshore lab: %s\n", err.text);
         return status == ST_INVALID ? EXIT_USAGE : 1;
@@ -79,6 +83,13 @@ static int run_lab(const struct options *options)
     return code;
 }
 
+static int run_lab_subcommand(int argc, char **argv)
+{
+    struct err err = {0};
+    const struct lab_program *program = lab_program_enter(&err);
+    return program != NULL ? program->command(argc, argv) : command_fail(1, "%s", err.text);
+}
+
 const struct command cmd_lab = {
     .name = "lab",
     .arguments = "[up|down|status|fault|audit|secrets]",
@@ -90,6 +101,6 @@ const struct command cmd_lab = {
                "when you quit. `farshore lab SUBCOMMAND --help` explains each subcommand.\n",
     .options = {&record_options, &own_options},
     .options_heading = "Options without a subcommand",
-    .run_subcommand = lab_command,
+    .run_subcommand = run_lab_subcommand,
     .run = run_lab,
 };

@@ -9,10 +9,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/lab/lab_program.h"
 #include "commands.h"
 #include "config/version.h"
 #include "farshore/base/log.h"
 #include "farshore/net/nats_version.h"
+
+#ifdef FARSHORE_LAB_PROGRAM
+static const struct lab_program *const linked_lab =
+    &(const struct lab_program){.command = lab_command,
+                                .up = lab_up,
+                                .check_options = lab_check_options,
+                                .subcommand_syntax = lab_subcommand_syntax};
+#else
+static const struct lab_program *const linked_lab = NULL;
+#endif
 
 static int refuse_misplaced(const struct command_line *line)
 {
@@ -87,6 +98,7 @@ int main(int argc, char **argv)
 {
     struct command_line line;
     struct err err = {0};
+    lab_program_init(argv, linked_lab);
     keep_standard_fds();
     umask(077);
     signal(SIGPIPE, SIG_IGN);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/completion/completion.h"
+#include "cli/lab/lab_program.h"
 #include "farshore/base/assert.h"
 
 #define WORDS_MAX 128
@@ -16,10 +17,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    static const struct lab_program lab = {.subcommand_syntax = lab_subcommand_syntax};
     const char *words[WORDS_MAX];
     size_t count = 0;
     struct completion_line line;
     char *text = strndup((const char *)data, size);
+    lab_program_init(NULL, &lab);
     for (char *rest = text; rest != NULL && count < WORDS_MAX;) {
         words[count++] = strsep(&rest, "\n");
     }

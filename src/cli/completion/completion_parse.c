@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
+#include "cli/lab/lab_program.h"
 #include "completion.h"
-#include "farshore/lab/lab.h"
 
 static const struct option_spec *find_in_table(const struct option_spec *table, const char *word)
 {
@@ -60,8 +60,9 @@ static void add_operand(struct completion_line *line, const char *word)
         return;
     }
     line->first_operand = word;
-    if (line->command == command_find("lab") &&
-        lab_subcommand_syntax(word, &line->tables[0], &line->lab_operands)) {
+    const struct lab_program *lab =
+        line->command == command_find("lab") ? lab_program_enter(NULL) : NULL;
+    if (lab != NULL && lab->subcommand_syntax(word, &line->tables[0], &line->lab_operands)) {
         line->is_lab_subcommand = true;
         line->tables[1] = help_table;
         line->tables[2] = NULL;

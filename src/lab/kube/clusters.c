@@ -11,6 +11,7 @@
 #include "control_plane.h"
 #include "farshore/base/file.h"
 #include "identities.h"
+#include "programs.h"
 #include "samples.h"
 
 #define CONFIG_BYTES ((size_t)1 << 20)

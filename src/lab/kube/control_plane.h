@@ -11,7 +11,4 @@
 /* etcd, the API server, the controller manager, the scheduler, the nodes; ends with a NULL name. */
 extern const struct lab_kube_process lab_kube_control_plane[];
 
-/* Set layout->kubernetes to the folder of the programs. ST_NOT_FOUND says how to get them. */
-enum fs_status lab_kube_find_programs(struct lab_layout *layout, struct err *err);
-
 #endif

@@ -11,6 +11,7 @@ import tempfile
 
 SHIPPED = (
     "bin/farshore",
+    "bin/farshore-lab",
     "lib/systemd/system/farshore-observe.service",
     "lib/systemd/system/farshore-wall@.service",
     "lib/sysusers.d/farshore.conf",

@@ -1,0 +1,49 @@
+/*
+ * lab_program.c - find farshore-lab beside the running executable, and execute it.
+ */
+#include "lab_program.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/base/assert.h"
+
+#define PROGRAM_NAME "farshore-lab"
+
+static char **main_argv;
+static const struct lab_program *linked_program;
+
+void lab_program_init(char **argv, const struct lab_program *linked)
+{
+    main_argv = argv;
+    linked_program = linked;
+}
+
+const struct lab_program *lab_program_enter(struct err *err)
+{
+    char path[PATH_MAX + sizeof(PROGRAM_NAME)] = "";
+    if (linked_program != NULL) {
+        return linked_program;
+    }
+    FS_ASSERT(main_argv != NULL);
+    char *slash = readlink("/proc/self/exe", path, PATH_MAX) > 0 ? strrchr(path, '/') : NULL;
+    if (slash == NULL) {
+        (void)err_set_errno(err, ST_IO, errno, "cannot find " PROGRAM_NAME ": /proc/self/exe");
+        return NULL;
+    }
+    if (strcmp(slash + 1, PROGRAM_NAME) == 0) { /* the exec would repeat for ever */
+        (void)err_set(err, ST_INVALID, "%s is a copy of farshore; install the real " PROGRAM_NAME,
+                      path);
+        return NULL;
+    }
+    memcpy(slash + 1, PROGRAM_NAME, sizeof(PROGRAM_NAME));
+    (void)execv(path, main_argv);
+    (void)err_set_errno(err, ST_IO, errno,
+                        "the lab needs " PROGRAM_NAME " in the same directory as farshore: "
+                        "cannot run %s",
+                        path);
+    return NULL;
+}
