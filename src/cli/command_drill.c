@@ -67,7 +67,7 @@ static const struct option_spec live_table[] = {
 };
 static const struct option_group live_options = {.table = live_table};
 
-/* The first option that this kind of drill does not take; NULL none. */
+/* The first option that this kind of drill does not take, or NULL. */
 static const char *misplaced_option(const struct options *options, bool is_live)
 {
     const struct drill_args *args = options->own;
@@ -246,7 +246,7 @@ static int run_session(const struct options *options, struct drill_session *sess
                    ? output_open(&output, "--report", args->report, options->force, &file)
                    : 0;
     if (code != 0 || !drill_session_begin(session, &code)) {
-        (void)output_close(&output, file, false); /* only the process that drills writes it */
+        (void)output_close(&output, file, false); /* only the child process writes the report */
         return code;
     }
     code = drill_session_run(session);

@@ -1,5 +1,5 @@
 /*
- * command_lab.c - `farshore lab`: start a lab, open the console on it, end the lab.
+ * command_lab.c - `farshore lab`: start a lab, open the console on it, and stop the lab.
  *
  * See:   lab/control/command.c has the subcommands
  */
@@ -50,7 +50,7 @@ static int open_console(const struct options *options, struct config *config)
     return console_or_plain(&console);
 }
 
-/* Whatever the console returns, the lab is ended. */
+/* The lab is stopped whatever the console returns. */
 static int run_lab(const struct options *options)
 {
     const struct lab_options *lab = options->own;

@@ -1,13 +1,11 @@
 /*
- * command_return.c - `farshore plan return` and `farshore run return`: a dead region comes back.
+ * command_return.c - `farshore plan return` and `farshore run return`: restart a dead region.
  *
- * Why:   its servers begin with the subjects that they knew when they died, and may take writes that
- *        belong to others by now. How they are started decides that, and nobody but who owns the
- *        processes can do it.
- * How:   a session observes until it is known which streams moved. `plan` prints what to do, with the
- *        servers' names; `run` does it, where the processes are a lab's.
- * Rules: no verb of the plan engine: it sends nothing to NATS that changes anything, and needs neither
- *        lock nor journal.
+ * Why:   its servers start with their old subjects, and may accept writes that belong to the
+ *        promoted streams. Only the order in which the processes start prevents that.
+ * How:   a session observes until it knows which streams were failed over. `plan` prints the steps;
+ *        `run` executes them, but only in a lab.
+ * Rules: it changes nothing through NATS, so it needs no plan engine, lock or journal.
  * See:   farshore/core/view_return.h, farshore/lab/lab_return.h; docs/OPERATIONS.md "Return"
  */
 #include <stdio.h>
@@ -29,13 +27,13 @@
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
-#define LOOK_NS (3 * NS_PER_S)
-#define MOVED_NS (15 * NS_PER_S) /* an observer hands on what it saw each 10 s */
+#define OBSERVE_MIN_NS (3 * NS_PER_S)
+#define OBSERVE_MAX_NS (15 * NS_PER_S) /* an observer saves its state every 10 s */
 #define POLL_S 0.25
-#define STREAMS_MOST 4096
-#define WAIT_NS (180 * NS_PER_S) /* one server, on a busy machine with many streams */
+#define STREAMS_MAX 4096
+#define WAIT_NS (180 * NS_PER_S) /* per server; allows for a busy machine with many streams */
 
-struct returner {
+struct return_ctx {
     const struct options *options;
     const char *region;
     struct live_session live;
@@ -43,15 +41,15 @@ struct returner {
     int64_t began_ns;
 };
 
-/* ---- looking ---- */
+/* ---- observing ---- */
 
-static size_t find_region(const struct returner *returner)
+static size_t find_region(const struct return_ctx *return_ctx)
 {
-    const struct model *model = session_model(returner->live.session);
+    const struct model *model = session_model(return_ctx->live.session);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
-        if (strcmp(region.name, returner->region) == 0) {
+        if (strcmp(region.name, return_ctx->region) == 0) {
             return i;
         }
     }
@@ -60,15 +58,16 @@ static size_t find_region(const struct returner *returner)
 
 static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    const struct returner *returner = timer->data;
-    int64_t least_ns = returner->options->for_ns > 0 ? returner->options->for_ns : LOOK_NS;
-    int64_t most_ns = returner->options->for_ns > 0 ? least_ns : MOVED_NS;
-    int64_t age_ns = clock_mono_ns() - returner->began_ns;
-    size_t region = find_region(returner);
+    const struct return_ctx *return_ctx = timer->data;
+    int64_t least_ns =
+        return_ctx->options->for_ns > 0 ? return_ctx->options->for_ns : OBSERVE_MIN_NS;
+    int64_t most_ns = return_ctx->options->for_ns > 0 ? least_ns : OBSERVE_MAX_NS;
+    int64_t age_ns = clock_mono_ns() - return_ctx->began_ns;
+    size_t region = find_region(return_ctx);
     struct return_view view = {0};
     (void)events;
     if (region != SIZE_MAX) {
-        view_return(session_model(returner->live.session), region, &view);
+        view_return(session_model(return_ctx->live.session), region, &view);
     }
     if (age_ns >= most_ns ||
         (age_ns >= least_ns && view.streams > 0 && view.reported == view.alive)) {
@@ -76,30 +75,30 @@ static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-static void start_polling(struct returner *returner)
+static void start_polling(struct return_ctx *return_ctx)
 {
-    returner->began_ns = clock_mono_ns();
-    ev_timer_init(&returner->poll, on_poll, POLL_S, POLL_S);
-    returner->poll.data = returner;
-    ev_timer_start(returner->live.loop, &returner->poll);
+    return_ctx->began_ns = clock_mono_ns();
+    ev_timer_init(&return_ctx->poll, on_poll, POLL_S, POLL_S);
+    return_ctx->poll.data = return_ctx;
+    ev_timer_start(return_ctx->live.loop, &return_ctx->poll);
 }
 
 /* ---- run ---- */
 
 struct streams {
-    struct return_stream rows[STREAMS_MOST];
+    struct return_stream rows[STREAMS_MAX];
     size_t count;
-    char *names; /* all of them, each with its NUL */
+    char *names; /* owns the rows' strings */
 };
 
-/* Copies, for the session ends before they are used. False without memory. */
-static bool take_streams(const struct returner *returner, struct streams *out)
+/* Copies the streams, because the session closes before they are used. False if out of memory. */
+static bool copy_streams(const struct return_ctx *return_ctx, struct streams *out)
 {
-    const struct model *model = session_model(returner->live.session);
-    size_t region = find_region(returner);
+    const struct model *model = session_model(return_ctx->live.session);
+    size_t region = find_region(return_ctx);
     struct strbuf names;
     strbuf_init(&names, alloc_heap());
-    for (size_t at = 0; region != SIZE_MAX && out->count < STREAMS_MOST &&
+    for (size_t at = 0; region != SIZE_MAX && out->count < STREAMS_MAX &&
                         view_return_stream(model, region, &at, &out->rows[out->count]);) {
         struct return_stream *row = &out->rows[out->count++];
         strbuf_put_bytes(&names, row->account, strlen(row->account) + 1);
@@ -121,62 +120,64 @@ static bool take_streams(const struct returner *returner, struct streams *out)
 
 static bool is_over(void *context)
 {
-    struct returner *returner = context;
-    ev_run(returner->live.loop, EVRUN_NOWAIT); /* signals alone are left on it */
-    return returner->live.is_interrupted;
+    struct return_ctx *return_ctx = context;
+    ev_run(return_ctx->live.loop, EVRUN_NOWAIT); /* only the signal watchers are left */
+    return return_ctx->live.is_interrupted;
 }
 
-static void on_told(void *context, const struct lab_return_news *news)
+static void on_progress(void *context, const struct lab_return_news *news)
 {
-    const struct returner *returner = context;
-    return_print_step(returner->options->json, news->step, news->is_done, news->took_ns,
+    const struct return_ctx *return_ctx = context;
+    return_print_step(return_ctx->options->json, news->step, news->is_done, news->took_ns,
                       news->text);
 }
 
 /* Returns the exit code. */
-static int bring_back(struct returner *returner, const char *lab_dir, struct streams *streams)
+static int restart_region(struct return_ctx *return_ctx, const char *lab_dir,
+                          struct streams *streams)
 {
     struct err err = {0};
     const struct lab_return_options options = {.dir = lab_dir,
-                                               .region = returner->region,
+                                               .region = return_ctx->region,
                                                .streams = streams->rows,
                                                .stream_count = streams->count,
                                                .wait_ns = WAIT_NS,
                                                .is_over = is_over,
-                                               .on_progress = on_told,
-                                               .context = returner};
+                                               .on_progress = on_progress,
+                                               .context = return_ctx};
     enum fs_status status = lab_return(&options, &err);
-    return_print_end(returner->options->json, status == ST_OK ? "DONE" : "STOPPED",
+    return_print_end(return_ctx->options->json, status == ST_OK ? "DONE" : "STOPPED",
                      status == ST_OK ? "every server is running, and none serves an old stream"
                                      : err.text);
     return status == ST_OK ? 0 : EXIT_STOPPED;
 }
 
-static int refuse(const struct returner *returner, const char *text)
+static int refuse(const struct return_ctx *return_ctx, const char *text)
 {
-    return_print_end(returner->options->json, "REFUSED", text);
+    return_print_end(return_ctx->options->json, "REFUSED", text);
     return EXIT_REFUSED;
 }
 
-/* Ends the session: what its servers do from here on is looked at without it. */
-static int run(struct returner *returner, const char *lab_dir)
+/* Closes the session first: lab_return() polls the servers itself. */
+static int run_return(struct return_ctx *return_ctx, const char *lab_dir)
 {
     struct streams *streams = calloc(1, sizeof(*streams));
-    bool is_taken = streams != NULL && take_streams(returner, streams);
+    bool is_taken = streams != NULL && copy_streams(return_ctx, streams);
     int code = EXIT_REFUSED;
-    session_close(returner->live.session);
-    returner->live.session = NULL;
+    session_close(return_ctx->live.session);
+    return_ctx->live.session = NULL;
     if (!is_taken) {
-        code = refuse(returner, "out of memory");
+        code = refuse(return_ctx, "out of memory");
     } else if (streams->count == 0) {
-        code = refuse(returner, "no stream is known to have been failed over from this region; if "
-                                "none was, start its servers as usual");
-    } else if (streams->count == STREAMS_MOST) { /* one that is left out would take writes */
+        code =
+            refuse(return_ctx, "no stream is known to have been failed over from this region; if "
+                               "none was, start its servers as usual");
+    } else if (streams->count == STREAMS_MAX) { /* an omitted stream would accept writes */
         code = refuse(
-            returner,
+            return_ctx,
             "too many streams were failed over from this region: farshore can check at most 4,095");
     } else {
-        code = bring_back(returner, lab_dir, streams);
+        code = restart_region(return_ctx, lab_dir, streams);
     }
     if (streams != NULL) {
         free(streams->names);
@@ -185,41 +186,42 @@ static int run(struct returner *returner, const char *lab_dir)
     return code;
 }
 
-/* ---- both ---- */
+/* ---- plan and run ---- */
 
-static int look(struct returner *returner, const struct config *config, const char *lab_dir)
+static int observe_and_return(struct return_ctx *return_ctx, const struct config *config,
+                              const char *lab_dir)
 {
     struct err err = {0};
     const struct session_options options = {.config = config,
                                             .mode = "plan",
                                             .has_no_writes = true,
-                                            .interval_ns = returner->options->interval_ns};
+                                            .interval_ns = return_ctx->options->interval_ns};
     int code = EXIT_REFUSED;
-    enum fs_status status = live_session_open(&returner->live, options, &err);
+    enum fs_status status = live_session_open(&return_ctx->live, options, &err);
     if (status == ST_OK) {
-        start_polling(returner);
-        status = live_session_start(&returner->live, 0, &err);
+        start_polling(return_ctx);
+        status = live_session_start(&return_ctx->live, 0, &err);
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
     } else {
-        ev_run(returner->live.loop, 0);
-        ev_timer_stop(returner->live.loop, &returner->poll);
+        ev_run(return_ctx->live.loop, 0);
+        ev_timer_stop(return_ctx->live.loop, &return_ctx->poll);
     }
-    if (status == ST_OK && !returner->live.is_interrupted) {
-        code = lab_dir != NULL ? run(returner, lab_dir)
-                               : return_print_plan(returner->options->json,
-                                                   session_model(returner->live.session),
-                                                   find_region(returner));
+    if (status == ST_OK && !return_ctx->live.is_interrupted) {
+        code = lab_dir != NULL ? run_return(return_ctx, lab_dir)
+                               : return_print_plan(return_ctx->options->json,
+                                                   session_model(return_ctx->live.session),
+                                                   find_region(return_ctx));
     } else if (lab_dir != NULL) {
-        return_print_end(returner->options->json, "REFUSED",
+        return_print_end(return_ctx->options->json, "REFUSED",
                          status == ST_OK ? "interrupted before any server was started" : err.text);
     }
-    live_session_close(&returner->live);
+    live_session_close(&return_ctx->live);
     return code;
 }
 
-/* --region, else --from, else the primary; NULL when there is none of that name, which was said. */
+/* --region, else --from, else the primary. Prints an error and returns NULL for an unknown name. */
 static const char *region_of(const struct options *options, const struct config *config)
 {
     const struct config_region *regions = config->regions.rows;
@@ -235,7 +237,7 @@ static const char *region_of(const struct options *options, const struct config 
     return NULL;
 }
 
-/* Only what it can use: a sentence or a waiver that nobody reads must not seem to have been heard. */
+/* Refuse unused options, so that a confirmation or a waiver does not seem to have been applied. */
 static int check_options(const struct options *options)
 {
     const char *const given[] = {options->to,           options->recipe,  options->resume,
@@ -258,12 +260,12 @@ int command_return(const struct options *options, bool is_run)
 {
     struct config config = {0};
     char lab_dir[4096];
-    struct returner returner = {.options = options};
+    struct return_ctx return_ctx = {.options = options};
     int code = check_options(options);
     code = code == 0 ? load_config(options, &config) : code;
     if (code == 0) {
-        returner.region = region_of(options, &config);
-        code = returner.region != NULL ? 0 : EXIT_USAGE;
+        return_ctx.region = region_of(options, &config);
+        code = return_ctx.region != NULL ? 0 : EXIT_USAGE;
     }
     const char *lab = code == 0 && is_run ? lab_of(&config, lab_dir, sizeof(lab_dir)) : NULL;
     if (code == 0 && is_run && lab == NULL) {
@@ -272,7 +274,7 @@ int command_return(const struct options *options, bool is_run)
                          "return` lists the steps to take by hand");
         code = EXIT_REFUSED;
     }
-    code = code == 0 ? look(&returner, &config, lab) : code;
+    code = code == 0 ? observe_and_return(&return_ctx, &config, lab) : code;
     config_destroy(&config);
     return code;
 }

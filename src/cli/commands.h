@@ -20,7 +20,7 @@
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
     "discovers the deployment: docs/SETUP.md.\n"
 
-/* A row's member of struct options. */
+/* The member of struct options that an option sets. */
 #define SHARED(member) OPTION_IN(struct options, member)
 
 /* Options that a command takes all or none of. Two groups of one command never share a name. */
@@ -41,10 +41,10 @@ struct command {
     const char *summary;   /* one line */
     const char *details;   /* lines of its --help, each ending with a line feed */
 
-    /* Beside the global ones, in the order of --help. At most one has own_bytes. */
+    /* In addition to the global options, in the order of --help. At most one has own_bytes. */
     const struct option_group *options[COMMAND_GROUPS];
     const char *options_heading; /* NULL: "Options" */
-    bool needs_config_file;      /* say so when --context or --url is tried instead */
+    bool needs_config_file;      /* explain this if --context or --url is given instead */
 
     /* Returns the exit code. */
     int (*run)(const struct options *options);
@@ -71,10 +71,10 @@ int command_print_help(const char *name);
 /* Print `farshore: text` with a hint at --help. Returns EXIT_USAGE. */
 int usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* The same for a word that is none of those, with the nearest of them, or all. */
+/* usage_error() for an unknown word; suggests the nearest of words, or lists them all. */
 int unknown_word(const char *what, const char *word, const char *const *words, size_t count);
 
-/* The same for a command that does not exist. */
+/* usage_error() for an unknown command. */
 int command_unknown(const char *name);
 
 /* Print `farshore: text`. Returns code. */
@@ -87,7 +87,7 @@ extern const struct option_group global_options, record_options, report_options,
     force_options;
 
 struct command_line {
-    const struct command *command; /* NULL: options.command names none */
+    const struct command *command; /* NULL if options.command is unknown */
     struct options options;
     int subcommand_at;            /* above 0: argv from this index on is for run_subcommand */
     const char *misplaced;        /* an option that only other commands take; NULL: none */
@@ -135,23 +135,24 @@ int with_config(const struct options *options, enum config_source source,
 struct discovery;
 int read_discovery_options(struct discovery *found, const struct options *options, bool uses_env);
 
-/* Behind the problems of a file that nobody named and that is not there: what writes one. */
+/* After the errors about a missing default configuration, print how to create one. */
 void hint_at_init(enum fs_status status, bool is_named);
 
-/* The folder of a configuration that a living lab wrote, or NULL: its control socket is beside. */
+/*
+ * The directory of the running lab that wrote this configuration, found by its socket; else NULL.
+ */
 const char *lab_of(const struct config *config, char *out, size_t out_bytes);
 
 /* ---- recording_choice.c ---- */
 
-/* Can the recording that was asked for be made? Returns 0 or EXIT_USAGE. */
+/* Check that the requested recording can be created. Returns 0 or EXIT_USAGE. */
 int check_recording(const struct options *options);
 
 /*
- * The file that is named; of a folder, or without a name, the newest recording.
+ * Choose the named file, or the newest recording in the named folder. Without a name, use the
+ * configuration's folder if there is one, else the user's state folder.
  *
- * Without a name the folder is the configuration's, where there is one, else that of the user's
- * state.
- * Returns  0, or the exit code after it was said what is wrong.
+ * Returns 0, or the exit code after printing the error.
  */
 int recording_choose(const struct options *options, const char *named, char *path,
                      size_t path_bytes);
@@ -159,8 +160,7 @@ int recording_choose(const struct options *options, const char *named, char *pat
 /* ---- command_assets.c ---- */
 
 /*
- * A theme or keymap that was asked for is there, or no screen begins; bad lines do not hinder it.
- * Returns 0 or EXIT_USAGE.
+ * Check that the requested theme and keymap exist; bad lines are allowed. Returns 0 or EXIT_USAGE.
  */
 int check_assets(const struct options *options);
 
@@ -171,7 +171,7 @@ extern const struct option_group plan_options;
 int command_plan(const struct options *options);
 int command_run_export(const struct options *options); /* run reconcile --export */
 
-/* `plan return` and `run return`: no verb of the plans; see command_return.c. */
+/* `plan return` and `run return` do not use the plan engine; see command_return.c. */
 bool is_return(const struct options *options);
 int command_return(const struct options *options, bool is_run);
 

@@ -1,5 +1,5 @@
 /*
- * main.c - from the command line to a command.
+ * main.c - parse the command line and run the command, in both farshore and farshore-lab.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -75,13 +75,13 @@ static void keep_standard_fds(void)
 {
     for (int fd = 0; fd <= 2; fd++) {
         if (fcntl(fd, F_GETFD) == -1 && errno == EBADF) {
-            /* Read-only: what is written to it fails, as it would have. */
+            /* Read-only, so that writes still fail as on a closed descriptor. */
             (void)open("/dev/null", O_RDONLY);
         }
     }
 }
 
-/* What was not written must not look done; a reader that went away has what it wanted. */
+/* Incomplete output is a failure, unless the reader closed the pipe. */
 static int check_output(int code)
 {
     struct pollfd reader = {.fd = STDOUT_FILENO, .events = POLLOUT};

@@ -1,11 +1,11 @@
 /*
- * console_commands.c - the `:` commands that the app adds to those of the screen.
+ * console_commands.c - the `:` commands that the console adds to those of the screen.
  *
- * Why:   themes, keymaps, the status line and the lab's faults are not ui's business.
- * How:   one line in replay/recorded_screen.c and one function each.
- *        A fault goes to the lab on a worker and its
- *        outcome comes back as an event, so that the loop never waits.
- * Rules: `lab` is there only when the configuration is a lab's. One fault at a time.
+ * Why:   ui knows nothing of asset files, the status summary or the lab's faults.
+ * How:   each command is one line in replay/recorded_screen.c and one function here. A worker
+ *        thread sends a fault to the lab and its outcome returns as an event, so the loop never
+ *        blocks.
+ * Rules: `lab` exists only with a lab's configuration. One fault runs at a time.
  * See:   docs/farshore.1 "COMMANDS"
  */
 #include <stdio.h>
@@ -84,9 +84,9 @@ const char *console_complete(void *context, const char *line, size_t n)
                                               : NULL;
 }
 
-/* Say what went wrong with a file; bad lines beyond the first are in `farshore theme check`. */
-static void report(struct console *console, const char *what, enum fs_status status,
-                   const struct problems *problems, const struct err *err)
+/* Show a file's first problem; `farshore theme check` lists the others. */
+static void report_asset_problem(struct console *console, const char *what, enum fs_status status,
+                                 const struct problems *problems, const struct err *err)
 {
     char text[ERR_TEXT_BYTES + 64];
     if (status == ST_OK) {
@@ -120,7 +120,7 @@ void console_load_theme(struct console *console, const char *name)
             ui_set_theme(console->ui, &console->theme);
         }
     }
-    report(console, "theme", status, &problems, &err);
+    report_asset_problem(console, "theme", status, &problems, &err);
 }
 
 static void load_keymap(struct console *console, const char *name)
@@ -137,7 +137,7 @@ static void load_keymap(struct console *console, const char *name)
             ui_set_keymap(console->ui, &console->keymap);
         }
     }
-    report(console, "keymap", status, &problems, &err);
+    report_asset_problem(console, "keymap", status, &problems, &err);
 }
 
 void console_load_assets(struct console *console)
@@ -149,7 +149,7 @@ void console_load_assets(struct console *console)
     load_keymap(console, options->keymap != NULL ? options->keymap : "default");
 }
 
-static void say_status(struct console *console)
+static void show_status(struct console *console)
 {
     char why[VIEW_REASON_BYTES * 2];
     char text[VIEW_REASON_BYTES * 2 + 32];
@@ -187,7 +187,7 @@ static void fault_done(void *context)
     job->is_running = false;
 }
 
-/* Split the words after `lab`; a leading "fault" is accepted too. False: too many or too long. */
+/* Split the words after `lab`, skipping a leading "fault". False: none, too many or too long. */
 static bool split_words(struct lab_job *job, const char *line)
 {
     job->argc = 0;
@@ -261,7 +261,7 @@ void console_command(void *context, const char *line)
         ui_show_message(console->ui, SEV_WARN,
                         "this command needs live data: return to live first");
     } else if (strncmp(line, "status", length) == 0) {
-        say_status(console);
+        show_status(console);
     } else if (strncmp(line, "check", length) == 0) {
         console_check(console);
     } else {
@@ -269,7 +269,7 @@ void console_command(void *context, const char *line)
     }
 }
 
-/* ---- the wallboard's only command: the next theme by name, and after the last the first ---- */
+/* ---- the wallboard's only command: cycle through the themes by name ---- */
 
 /* The smallest name after `after`; "" when there is none. */
 static void next_name(const char *after, char *out, size_t out_bytes)

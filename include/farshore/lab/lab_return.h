@@ -1,10 +1,9 @@
 /*
- * lab_return.h - a dead region of a lab returns without taking a write that is not its own any more.
+ * lab_return.h - restart a dead region of a lab without split-brain writes.
  *
- * What `farshore plan return` tells people to do, done to processes that the lab owns: each server
- * once alone, where no stream has a quorum, until it has learnt which streams moved; then all
- * together. A stream with one replica needs no quorum: then the servers start without what they
- * remember of the meta group, and learn all of it anew.
+ * This executes the steps of `farshore plan return`. Each server first runs alone, where no stream
+ * has a quorum, until it knows the fences; then all start together. A stream with one replica needs
+ * no quorum, so in that case the servers start without their stored meta group state.
  */
 #ifndef FARSHORE_LAB_LAB_RETURN_H
 #define FARSHORE_LAB_LAB_RETURN_H
@@ -18,28 +17,28 @@
 
 struct lab_return_news {
     const char *step; /* "alone:rg1-n1" */
-    bool is_done;     /* else it failed, and nothing comes behind it */
+    bool is_done;     /* false: the step failed, and is the last */
     int64_t took_ns;
     const char *text;
 };
 
 struct lab_return_options {
     const char *dir, *region;
-    struct return_stream *streams; /* that must show their fence; written to */
+    struct return_stream *streams; /* whose fences must appear; modified */
     size_t stream_count;
-    int64_t wait_ns;                /* that one server may take to come, and to end */
-    bool (*is_over)(void *context); /* asked several times a second: stop here? */
+    int64_t wait_ns;                /* for one server to catch up, or to exit */
+    bool (*is_over)(void *context); /* polled several times a second; true stops */
     void (*on_progress)(void *context, const struct lab_return_news *news);
     void *context;
 };
 
 /*
- * Bring the region back. May be called again wherever an earlier call ended.
+ * Restart the region. A second call continues wherever an earlier one stopped.
  *
- * Returns  ST_OK: all of its servers run, and each shows the fence of its streams. ST_AGAIN: is_over()
- *          said so; a server that was alone is told to end. ST_TIMEOUT names the server that did not
- *          come. ST_NOT_FOUND no lab, ST_INVALID no such region, ST_IO.
- * Thread   blocks; any but a loop's.
+ * Returns ST_OK when all its servers run and show the fences; ST_AGAIN if is_over() returned true
+ * (a server that ran alone is stopped); ST_TIMEOUT names the late server; ST_NOT_FOUND without a
+ * lab; ST_INVALID for an unknown region; ST_IO.
+ * Thread  blocks; any but an event loop's.
  */
 enum fs_status lab_return(const struct lab_return_options *options, struct err *err);
 

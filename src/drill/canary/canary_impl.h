@@ -30,7 +30,7 @@ struct canary {
     unsigned leftovers; /* in all accounts */
     struct permit *permit;
     struct api_right right; /* owns the lock and the journal */
-    bool has_created;       /* it has tried to */
+    bool has_created;       /* creation was attempted */
     bool is_clean;          /* none of its streams is left */
     struct canary_load *load;
     struct canary_counts counts;
@@ -54,7 +54,7 @@ enum fs_status canary_confirm(struct canary *canary, const struct options *optio
 
 /* ---- canary_move.c ---- */
 
-/* Run a switchover of the stream that takes the writes, until it ends or a signal stops it. */
+/* Run a switchover of the stream that accepts the writes, until it ends or a signal stops it. */
 enum fs_status canary_move(struct drill *drill, const struct drill_phase *phase, const char *from,
                            const char *to, struct err *err);
 

@@ -60,7 +60,7 @@ static void on_ended(void *context, const struct live_run_end *end)
     ev_break(move->order.loop, EVBREAK_ALL);
 }
 
-static void on_looked(void *context)
+static void on_observed(void *context)
 {
     struct move *move = context;
     if (live_run_begin(&move->live, &move->order, &move->err) != ST_OK) {
@@ -132,7 +132,7 @@ static void run_loop(struct move *move)
                                             .most_ns = plan_look_ns(order->options),
                                             .is_fixed = true, /* no observer knows these streams */
                                             .use = AGREE_FOR_PLAN,
-                                            .done = on_looked,
+                                            .done = on_observed,
                                             .context = move};
     ev_timer_init(&move->signal_poll, on_signal_poll, SIGNAL_POLL_S, SIGNAL_POLL_S);
     move->signal_poll.data = move;

@@ -162,7 +162,7 @@ static enum fs_status check_permissions(const struct canary *canary, struct err 
     return check_reported(canary, err);
 }
 
-/* ---- all of it ---- */
+/* ---- the preflight ---- */
 
 enum fs_status canary_scan(struct canary *canary, struct err *err)
 {

@@ -103,7 +103,7 @@ struct drill {
     size_t lab_option_count;
     int64_t began_mono_ns;       /* the start of the first phase */
     bool is_unmeasured;          /* see drill_cannot_measure() */
-    int64_t keepers[DRILL_RUNS]; /* processes that runs left behind; they end with the lab */
+    int64_t keepers[DRILL_RUNS]; /* pids of fence watchdogs; they exit with the lab */
     size_t keeper_count;
     struct strbuf before; /* the output of `lab audit --json` before the first phase */
 };
@@ -190,14 +190,12 @@ enum fs_status drill_query(struct drill *drill, const char *command, const char 
 enum fs_status drill_try_run(struct drill *drill, const char *const *words, struct json_span plan,
                              struct json_span *end, int *code, struct err *err);
 
-/*
- * `plan VERB` until nothing stands in its way but what may be waived, then `run VERB`, as a person
- * would who has read the plan. words: what both take, the verb first, NULL-terminated.
- */
+/* Repeat `plan VERB` until only waivable WARNs remain, then `run VERB`. words has the arguments of
+ * both, with the verb first and NULL last. */
 enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
                               const char *const *words, struct err *err);
 
-/* "RESULT: text" of the last line of `farshore run --json` into err. Returns status. */
+/* Set err to "RESULT: text" from the last line of `farshore run --json`. Returns status. */
 enum fs_status drill_run_failed(struct json_span end, enum fs_status status, struct err *err);
 
 /* Wait until clients' writes of each subject are acknowledged by another stream than before. */

@@ -29,8 +29,8 @@ static bool is_unchanged(struct json_span stream, struct json_span audit)
     return false;
 }
 
-static enum fs_status judge_count(const struct drill *drill, struct json_span audit,
-                                  struct err *err)
+static enum fs_status check_counts(const struct drill *drill, struct json_span audit,
+                                   struct err *err)
 {
     unsigned long long missing = json_u64(audit, "missing");
     unsigned long long unexplained = json_u64(audit, "twice_unexplained");
@@ -60,7 +60,7 @@ static enum fs_status judge_count(const struct drill *drill, struct json_span au
                : err_set(err, ST_CORRUPT, "there are %d streams instead of %d", after, before);
 }
 
-static void take_apps(struct json_span audit, struct drill_apps *out)
+static void read_apps(struct json_span audit, struct drill_apps *out)
 {
     static const struct json_field bucket_fields[] = {
         {"entries", JSON_AS_I64(struct drill_bucket, entries)},
@@ -76,7 +76,7 @@ static void take_apps(struct json_span audit, struct drill_apps *out)
                       json_decode(json_get(audit, "object_store"), bucket_fields, &out->objects);
 }
 
-static enum fs_status judge_bucket(const char *title, const struct drill_bucket *bucket,
+static enum fs_status check_bucket(const char *title, const struct drill_bucket *bucket,
                                    struct err *err)
 {
     return bucket->lost + bucket->stale_reads + bucket->corrupt_reads == 0
@@ -87,7 +87,7 @@ static enum fs_status judge_bucket(const char *title, const struct drill_bucket 
                          (long long)bucket->corrupt_reads);
 }
 
-static enum fs_status judge_apps(const struct drill_apps *apps, struct err *err)
+static enum fs_status check_apps(const struct drill_apps *apps, struct err *err)
 {
     if (!apps->is_audited) {
         return err_set(err, ST_CORRUPT, "the audit did not cover the work queue and the buckets");
@@ -96,8 +96,8 @@ static enum fs_status judge_apps(const struct drill_apps *apps, struct err *err)
         return err_set(err, ST_CORRUPT, "%lld acknowledged jobs are lost",
                        (long long)apps->jobs_lost);
     }
-    enum fs_status status = judge_bucket("KV bucket", &apps->kv, err);
-    return status == ST_OK ? judge_bucket("object store", &apps->objects, err) : status;
+    enum fs_status status = check_bucket("KV bucket", &apps->kv, err);
+    return status == ST_OK ? check_bucket("object store", &apps->objects, err) : status;
 }
 
 enum fs_status drill_audit(struct drill *drill, struct err *err)
@@ -111,8 +111,8 @@ enum fs_status drill_audit(struct drill *drill, struct err *err)
     report->messages.acked = (int64_t)json_u64(audit, "acked");
     report->messages.missing_at_end = (int64_t)json_u64(audit, "missing");
     report->messages.twice = (int64_t)json_u64(audit, "twice");
-    take_apps(audit, &report->apps);
-    status = judge_count(drill, audit, err);
+    read_apps(audit, &report->apps);
+    status = check_counts(drill, audit, err);
     bool has_apps = report->names == DRILL_NAMES_KEPT;
-    return status == ST_OK && has_apps ? judge_apps(&report->apps, err) : status;
+    return status == ST_OK && has_apps ? check_apps(&report->apps, err) : status;
 }

@@ -1,8 +1,7 @@
 /*
- * drill_child.c - a drill's hands and eyes: the program's own commands, as people type them.
+ * drill_child.c - run farshore's own commands as child processes, as an operator would type them.
  *
- * How:   one thread. While a command runs its output is collected, and the lines of the watch are
- *        taken beside it, so that neither pipe ever gets full.
+ * How:   one thread reads both the command's output and the watch, so that neither pipe fills up.
  * Rules: every wait has a limit and ends on a signal; each child dies with this process.
  * See:   farshore/base/spawn.h
  */
@@ -25,7 +24,7 @@
 #include "farshore/base/text.h"
 
 #define POLL_MS 100
-#define END_NS (10 * NS_PER_S) /* after TERM: a run ends behind its step */
+#define END_NS (10 * NS_PER_S) /* after SIGTERM, a run first finishes its current step */
 #define READ_BYTES 16384
 
 static volatile sig_atomic_t signal_number;
@@ -128,7 +127,7 @@ static void take_lines(struct drill_hands *hands)
     out->length = rest;
 }
 
-/* Wait a moment for either; child may be NULL. */
+/* Wait up to POLL_MS for output of the watch or of child, which may be NULL. */
 static void read_both(struct drill_hands *hands, struct drill_child *child)
 {
     if (hands->on_wait != NULL) {
@@ -155,16 +154,16 @@ enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct
 }
 
 enum fs_status drill_await(struct drill_hands *hands, const char *what,
-                           bool (*is_so)(void *context, struct json_span seen), void *context,
+                           bool (*is_met)(void *context, struct json_span seen), void *context,
                            int64_t limit_ns, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + limit_ns;
-    uint64_t looked_at = 0;
+    uint64_t checked_lines = 0;
     while (true) {
-        if (hands->lines != looked_at && is_so(context, json_span_buf(&hands->seen))) {
+        if (hands->lines != checked_lines && is_met(context, json_span_buf(&hands->seen))) {
             return ST_OK;
         }
-        looked_at = hands->lines;
+        checked_lines = hands->lines;
         if (drill_signal() != 0) {
             return err_set(err, ST_END, "interrupted: %s", what);
         }
@@ -189,7 +188,7 @@ void drill_pause(struct drill_hands *hands, int64_t ns)
 
 /* ---- commands ---- */
 
-/* Has it ended? Its code then; 128 and the signal where one ended it. */
+/* If the child has exited, set *code to its exit code, or to 128 plus the signal that killed it. */
 static bool child_ended(const struct drill_child *child, int *code)
 {
     int status = 0;
@@ -200,7 +199,7 @@ static bool child_ended(const struct drill_child *child, int *code)
     return true;
 }
 
-/* Ask it to end, then make it. */
+/* Send SIGTERM, and SIGKILL after END_NS. */
 static void child_end(struct drill_hands *hands, struct drill_child *child)
 {
     int code = 0;
@@ -239,7 +238,7 @@ enum fs_status drill_command(struct drill_hands *hands, const char *const *words
     }
     for (size_t before = SIZE_MAX; child.out_fd >= 0 && before != child.out.length;) {
         before = child.out.length;
-        child_read(&child); /* all that it said; who has its output still may say more */
+        child_read(&child); /* drain only: a grandchild may still hold the pipe open */
     }
     if (child.out_fd >= 0) {
         (void)close(child.out_fd);

@@ -1,5 +1,5 @@
 /*
- * drill_child.h - a drill's hands and eyes: the program's own commands, as people type them.
+ * drill_child.h - run farshore's own commands as child processes, as an operator would type them.
  */
 #ifndef FARSHORE_DRILL_DRILL_CHILD_H
 #define FARSHORE_DRILL_DRILL_CHILD_H
@@ -16,21 +16,19 @@
 
 struct drill_child {
     pid_t pid;
-    int out_fd; /* its standard output; -1: at its end */
+    int out_fd; /* its standard output; -1 after EOF */
     struct strbuf out;
 };
 
 struct drill_hands {
-    int log_fd;               /* what commands say on standard error */
-    struct drill_child watch; /* `status --watch --json`, all the time */
-    struct strbuf seen;       /* its newest line; empty before the first */
-    uint64_t lines;           /* how many it printed */
+    int log_fd;               /* receives the commands' standard error */
+    struct drill_child watch; /* `status --watch --json`, which runs throughout */
+    struct strbuf seen;       /* the watch's newest line; empty before the first */
+    uint64_t lines;           /* the number of lines that the watch printed */
     struct strbuf output;     /* of the last command */
 
-    /*
-     * Optional hooks, which a phase may set and clear. Neither may wait or run a command, except on_wait
-     * once it has cleared itself.
-     */
+    /* Optional hooks, which a phase may set and clear. Neither may wait or run a command, except
+     * on_wait after it has cleared itself. */
     void (*on_line)(void *context, struct json_span status); /* for every line of the watch */
     void (*on_wait)(void *context); /* at least every 100 ms while anything here waits */
     void *context;
@@ -39,7 +37,7 @@ struct drill_hands {
 /* Set log_fd afterwards. */
 void drill_hands_begin(struct drill_hands *hands);
 
-/* INT, TERM and HUP end what waits here; 0: none came. */
+/* The INT, TERM or HUP that was received, or 0. A signal ends every wait in this file. */
 int drill_signal(void);
 void drill_take_signals(void);
 
@@ -47,42 +45,35 @@ void drill_take_signals(void);
 void drill_mask_signals(bool is_masked);
 
 /*
- * Run farshore with these words (NULL-terminated, without "farshore") until it ends.
+ * Run farshore with these arguments (NULL-terminated, without "farshore"), and set its exit code.
  *
- * code  its exit code.
- *
- * Returns  ST_OK when it ended by itself; ST_TIMEOUT behind the limit, ST_END on a signal: it was ended then.
+ * Returns ST_OK if it exited by itself. After the limit (ST_TIMEOUT) or a signal (ST_END), the
+ * command is terminated.
  */
 enum fs_status drill_command(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
                              int *code, struct err *err);
 
-/*
- * The same, for a command that prints one JSON object, or lines of them.
- *
- * json  the last one, valid until the next command; a missing value after a failure.
- */
+/* drill_command() for a command that prints lines of JSON. *json is the last line, and is valid
+ * until the next command; after a failure it is a missing value. */
 enum fs_status drill_ask(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
                          struct json_span *json, int *code, struct err *err);
 
-/* Begin to watch the regions of a configuration. */
+/* Start `status --watch --json` with this configuration. */
 enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct err *err);
 
-/*
- * Wait until a line of the watch is as it should be. is_so is asked once for each new line.
- *
- * what  is not so yet, for err; is_so may write it anew.
- */
+/* Wait until is_met, which is called for the newest line of the watch, returns true. `what`
+ * describes the unmet condition for err; is_met may rewrite that buffer. */
 enum fs_status drill_await(struct drill_hands *hands, const char *what,
-                           bool (*is_so)(void *context, struct json_span seen), void *context,
+                           bool (*is_met)(void *context, struct json_span seen), void *context,
                            int64_t limit_ns, struct err *err);
 
-/* Let this much time pass, or return on a signal; the watch is read meanwhile. */
+/* Sleep while reading the watch. Returns early on a signal. */
 void drill_pause(struct drill_hands *hands, int64_t ns);
 
-/* End the watch and give everything back. */
+/* Stop the watch and free everything. */
 void drill_hands_end(struct drill_hands *hands);
 
-/* The last line that a command said on standard error; "" none. */
+/* The last line that any command wrote to standard error, or "". */
 void drill_last_words(const struct drill_hands *hands, char *out, size_t out_bytes);
 
 #endif

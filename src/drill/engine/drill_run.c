@@ -1,8 +1,8 @@
 /*
- * drill_run.c - a drill as an operator: it reads a plan, accepts what may be accepted, and runs it.
+ * drill_run.c - act as an operator in a drill: read a plan, waive its warnings, and run it.
  *
- * Rules: it waives exactly the WARNs that the plan calls waivable, and the report names each. A STOP is
- *        waited out for a while, as a person would; what is refused was not sent, and is planned again.
+ * Rules: exactly the WARNs that the plan calls waivable are waived, and the report names each. A
+ *        STOP gets some time to clear. A refused run has sent nothing, so it is planned again.
  * See:   docs/OPERATIONS.md "Plans"
  */
 #include <stdio.h>
@@ -15,19 +15,19 @@
 
 #define PLAN_NS (60 * NS_PER_S)
 #define RUN_NS (600 * NS_PER_S)
-#define OPEN_NS (90 * NS_PER_S) /* for what stands in the way to go */
+#define UNBLOCK_NS (90 * NS_PER_S) /* for a guard's STOP to clear */
 #define WRITES_NS (90 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)
 #define REF_BYTES 256 /* of "G23:ACCOUNT/STREAM" */
 #define PHRASE_BYTES 4096
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
-#define RESUMES 2 /* a run that stopped is told to go on so often */
+#define RESUMES 2 /* how often a stopped run is resumed */
 
 struct words {
     const char *rows[DRILL_WORDS + 1];
     size_t count;
-    char waivers[DRILL_WORDS][REF_BYTES]; /* the texts of rows that name a guard */
+    char waivers[DRILL_WORDS][REF_BYTES]; /* storage for the rows that name a guard */
 };
 
 /* A row of "guards" in `farshore plan --json`. */
@@ -96,7 +96,7 @@ enum fs_status drill_query(struct drill *drill, const char *command, const char 
 
 /* ---- the plan ---- */
 
-/* The first guard that says STOP, or why there is no plan. */
+/* Set err to the first guard with STOP, or to the reason why there is no plan. */
 static enum fs_status refuse_plan(struct json_span plan, struct err *err)
 {
     char lack[DRILL_TEXT_BYTES] = "";
@@ -110,7 +110,7 @@ static enum fs_status refuse_plan(struct json_span plan, struct err *err)
     return err_set(err, ST_REFUSED, "%s", lack);
 }
 
-/* Plan until it would run. */
+/* Repeat the plan until no guard stops it, or until until_ns. */
 static enum fs_status plan(struct drill *drill, const char *const *words, int64_t until_ns,
                            struct json_span *out, struct err *err)
 {
@@ -126,7 +126,7 @@ static enum fs_status plan(struct drill *drill, const char *const *words, int64_
     }
 }
 
-static void take_loss(struct drill_messages *messages, struct json_span plan)
+static void record_loss(struct drill_messages *messages, struct json_span plan)
 {
     if (!messages->is_predicted && json_is_text(plan, "verb", "failover")) {
         messages->high = -1;
@@ -144,7 +144,7 @@ static void add_waiver(struct words *line, const char *id)
     }
 }
 
-/* Accept what the plan calls waivable, by name. With a phase, the report lists each waiver. */
+/* Add --waive for each waivable WARN. With a phase, the report lists each waiver. */
 static void waive(struct drill_report *report, const struct drill_phase *phase,
                   struct json_span plan, struct words *line)
 {
@@ -183,8 +183,8 @@ enum fs_status drill_run_failed(struct json_span end, enum fs_status status, str
     return err_set(err, status, "%s: %s", run.result, run.text);
 }
 
-static void take_run(struct drill *drill, const struct drill_phase *phase,
-                     const struct run_end *end)
+static void record_run(struct drill *drill, const struct drill_phase *phase,
+                       const struct run_end *end)
 {
     struct drill_report *report = drill->report;
     if (end->keeper > 0 && drill->keeper_count < DRILL_RUNS) {
@@ -199,7 +199,7 @@ static void take_run(struct drill *drill, const struct drill_phase *phase,
     }
 }
 
-/* What a run that stopped prints for people, done; how often stands in the phase's text. */
+/* Resume a stopped run, as its output advises. *resumes counts the attempts. */
 static enum fs_status resume(struct drill *drill, struct json_span *end, int *code, int *resumes,
                              struct err *err)
 {
@@ -239,7 +239,7 @@ enum fs_status drill_try_run(struct drill *drill, const char *const *words, stru
     return run_once(drill, NULL, words, plan, end, code, err);
 }
 
-/* ST_AGAIN: it was refused, and nothing was sent. */
+/* Returns ST_AGAIN if the run was refused before it sent anything. */
 static enum fs_status run(struct drill *drill, struct drill_phase *phase, const char *const *words,
                           struct json_span plan, struct err *err)
 {
@@ -257,7 +257,7 @@ static enum fs_status run(struct drill *drill, struct drill_phase *phase, const 
     } else if (end.text != NULL) {
         const struct run_end ended = run_end_of(end);
         char text[2 * ERR_TEXT_BYTES];
-        take_run(drill, phase, &ended);
+        record_run(drill, phase, &ended);
         (void)snprintf(text, sizeof(text), "%s%s", ended.text,
                        resumes > 0 ? "; the run had stopped, and was resumed" : "");
         text_copy(phase->text, sizeof(phase->text), text);
@@ -268,13 +268,13 @@ static enum fs_status run(struct drill *drill, struct drill_phase *phase, const 
 enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
                               const char *const *words, struct err *err)
 {
-    int64_t until_ns = clock_mono_ns() + OPEN_NS;
+    int64_t until_ns = clock_mono_ns() + UNBLOCK_NS;
     enum fs_status status = ST_AGAIN;
     while (status == ST_AGAIN) {
         struct json_span made;
         status = plan(drill, words, until_ns, &made, err);
         if (status == ST_OK) {
-            take_loss(&drill->report->messages, made);
+            record_loss(&drill->report->messages, made);
             status = run(drill, phase, words, made, err);
         }
         if (status == ST_AGAIN && clock_mono_ns() > until_ns) {
@@ -284,10 +284,10 @@ enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
     return status;
 }
 
-/* ---- what the lab says ---- */
+/* ---- write gaps from `lab status` ---- */
 
-/* Times of the worker are wall time, as the kill's. */
-static int64_t from_kill(const struct drill *drill, int64_t at_ms)
+/* Convert a worker's wall time to the time since the first phase. */
+static int64_t since_start_ns(const struct drill *drill, int64_t at_ms)
 {
     return at_ms * NS_PER_MS - drill->report->at_ns;
 }
@@ -313,10 +313,10 @@ static size_t take_account_gaps(struct drill *drill, const struct drill_phase *p
             return 0;
         }
         struct drill_gap *gap = &drill->report->gaps[at];
-        *gap = (struct drill_gap){.phase = phase->name,
-                                  .until_ns =
-                                      from_kill(drill, (int64_t)json_u64(takers.item, "until_ms")),
-                                  .since_ns = from_kill(drill, taken_ms)};
+        *gap = (struct drill_gap){
+            .phase = phase->name,
+            .until_ns = since_start_ns(drill, (int64_t)json_u64(takers.item, "until_ms")),
+            .since_ns = since_start_ns(drill, taken_ms)};
         (void)json_decode(takers.item, fields, gap);
         count++;
     }

@@ -95,7 +95,7 @@ static void keep_or_remove(const struct drill_session *session, size_t index, bo
 
 /* ---- the two processes ---- */
 
-static int watch_over(const struct drill_session *session, pid_t child)
+static int wait_for_child(const struct drill_session *session, pid_t child)
 {
     int status = 0, forwarded = 0;
     const struct timespec pause = {.tv_nsec = PAUSE_NS};
@@ -132,7 +132,7 @@ bool drill_session_begin(struct drill_session *session, int *code)
     drill_take_signals();
     pid_t child = fork();
     if (child > 0) {
-        *code = watch_over(session, child);
+        *code = wait_for_child(session, child);
         return false;
     }
     if (child == 0) {
@@ -168,7 +168,7 @@ static void skip(struct drill_entry *entry, const char *what, const char *why)
 }
 
 /* Returns false if the lab could not be stopped. */
-static bool play(const struct drill_session *session, size_t index, struct drill *drill)
+static bool run_phases(const struct drill_session *session, size_t index, struct drill *drill)
 {
     struct drill_entry *entry = &session->suite.entries[index];
     struct err err = {.status = ST_OK};
@@ -212,7 +212,7 @@ static bool run_one(const struct drill_session *session, size_t index)
     } else if (kind->check != NULL && kind->check(&drill, &err) != ST_OK) {
         skip(entry, "cannot run here", err.text);
     } else {
-        is_stopped = play(session, index, &drill);
+        is_stopped = run_phases(session, index, &drill);
     }
     free(drill.own);
     return is_stopped;

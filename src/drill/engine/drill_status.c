@@ -5,7 +5,7 @@
 
 #include "drill.h"
 
-#define OBSERVED_NS (12 * NS_PER_S) /* an observer writes everything down each 10 s */
+#define OBSERVED_NS (12 * NS_PER_S) /* an observer saves its full state every 10 s */
 
 struct json_span drill_find_row(struct json_list rows, const char *key, const char *value)
 {

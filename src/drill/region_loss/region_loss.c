@@ -15,10 +15,10 @@
 #include "farshore/base/text.h"
 #include "farshore/lab/lab_programs.h"
 
-#define WELL_NS (120 * NS_PER_S)
+#define HEALTHY_NS (120 * NS_PER_S)
 #define DOWN_NS (120 * NS_PER_S)
 #define RETURN_NS (300 * NS_PER_S)
-#define LEAD_NS (60 * NS_PER_S)
+#define DNS_NS (60 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)
 #define MISSING_NOISE 10 /* messages that were in flight at the kill */
 
@@ -117,7 +117,7 @@ enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phas
     return status;
 }
 
-/* The longest time without an acknowledgement, and the last begin, of a phase's gaps; -1: none. */
+/* A phase's longest write gap, and when writes last resumed; both -1 if it has no gaps. */
 static void find_worst_gap(const struct drill *drill, const char *phase, int64_t *gap_ns,
                            int64_t *since_ns)
 {
@@ -132,7 +132,7 @@ static void find_worst_gap(const struct drill *drill, const char *phase, int64_t
     }
 }
 
-static void say_outages(const struct drill *drill, const struct drill_phase *phase)
+static void log_outages(const struct drill *drill, const struct drill_phase *phase)
 {
     for (size_t i = 0; i < drill->report->outage_count; i++) {
         const struct drill_outage *outage = &drill->report->outages[i];
@@ -165,7 +165,7 @@ static enum fs_status move_streams(struct drill *drill, struct drill_phase *phas
     if (keeps_names(drill)) {
         measure(drill, phase, "clients RTO", drill_longest_pause(drill->report, phase->name),
                 "stream_rto");
-        say_outages(drill, phase);
+        log_outages(drill, phase);
     }
     return status;
 }
@@ -177,21 +177,19 @@ enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *pha
     return status == ST_OK ? measure_pods(drill, phase, drill->report->to, since_ns, err) : status;
 }
 
-/*
- * Streams that take writes are of no use to clients who are still sent to the dead region. The
- * workload queries each DNS server several times a second, and `lab status` has since when its
- * answer is what it is.
- */
+/* The workload queries each DNS server several times a second, and `lab status` reports when each
+ * server's answer last changed. */
 
-/* Moments after the kill at which they began to lead elsewhere; -1: not yet. */
-struct leads {
+/* The times after the kill at which the answers changed; -1: not yet. */
+struct dns_changes {
     int count, moved;
     int64_t primary_ns, zone_ns, resolver_ns; /* zone: the last of the zone's servers */
 };
 
-static void take_leads(const struct drill *drill, struct json_span status, struct leads *out)
+static void read_dns_changes(const struct drill *drill, struct json_span status,
+                             struct dns_changes *out)
 {
-    *out = (struct leads){.primary_ns = -1, .zone_ns = -1, .resolver_ns = -1};
+    *out = (struct dns_changes){.primary_ns = -1, .zone_ns = -1, .resolver_ns = -1};
     for (struct json_list rows = json_list(status, "workload.worker.leads");
          json_list_object(&rows);) {
         int64_t since_ns =
@@ -214,29 +212,31 @@ static void take_leads(const struct drill *drill, struct json_span status, struc
 
 enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    int64_t until_ns = clock_mono_ns() + LEAD_NS;
+    int64_t until_ns = clock_mono_ns() + DNS_NS;
     int64_t gap_ns = -1, since_ns = -1;
     enum fs_status status = ST_OK;
-    struct leads leads = {.count = 0};
+    struct dns_changes dns_changes = {.count = 0};
     do {
         struct json_span json;
-        drill_pause(&drill->hands, leads.count > 0 ? BETWEEN_NS : 0);
+        drill_pause(&drill->hands, dns_changes.count > 0 ? BETWEEN_NS : 0);
         status = drill_lab(drill, "status", &json, err);
-        take_leads(drill, json, &leads);
-        if (status == ST_OK && leads.moved < leads.count && clock_mono_ns() > until_ns) {
+        read_dns_changes(drill, json, &dns_changes);
+        if (status == ST_OK && dns_changes.moved < dns_changes.count &&
+            clock_mono_ns() > until_ns) {
             status = err_set(err, ST_TIMEOUT, "%d of %d DNS servers still point to %s",
-                             leads.count - leads.moved, leads.count, drill->report->from);
+                             dns_changes.count - dns_changes.moved, dns_changes.count,
+                             drill->report->from);
         }
-    } while (status == ST_OK && leads.moved < leads.count);
-    if (status != ST_OK || leads.count == 0) {
+    } while (status == ST_OK && dns_changes.moved < dns_changes.count);
+    if (status != ST_OK || dns_changes.count == 0) {
         (void)snprintf(phase->text, sizeof(phase->text),
                        "the lab has no DNS: its clients know every server");
         return status;
     }
     find_worst_gap(drill, "failover", &gap_ns, &since_ns);
-    measure(drill, phase, "provider", leads.primary_ns, NULL);
-    measure(drill, phase, "AUTH n/n", leads.zone_ns, NULL);
-    measure(drill, phase, "resolver", leads.resolver_ns, NULL);
+    measure(drill, phase, "provider", dns_changes.primary_ns, NULL);
+    measure(drill, phase, "AUTH n/n", dns_changes.zone_ns, NULL);
+    measure(drill, phase, "resolver", dns_changes.resolver_ns, NULL);
     measure(drill, phase, "clients", since_ns, NULL);
     (void)snprintf(phase->text, sizeof(phase->text),
                    "DNS points to %s, and every client writes there", drill->report->to);
@@ -245,10 +245,10 @@ enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, s
 
 struct serving_wait {
     const char *region;
-    char lack[2 * DRILL_TEXT_BYTES]; /* what is not so yet */
+    char unmet[2 * DRILL_TEXT_BYTES]; /* the unmet condition, for the error */
 };
 
-/* The standby is well, its application too, and each subject's writes are taken. */
+/* True if the standby's verdict is OK, and it accepts writes to every subject. */
 static bool is_serving(void *context, struct json_span seen)
 {
     struct write_row {
@@ -269,9 +269,9 @@ static bool is_serving(void *context, struct json_span seen)
         struct write_row row = {.via = ""};
         (void)json_decode(writes.item, fields, &row);
         bool is_through = strcmp(row.via, wait->region) == 0 &&
-                          row.subject[0] != '_'; /* no client's: a restore's own */
+                          row.subject[0] != '_'; /* not a restore's internal subject */
         if (is_through && strcmp(row.result, "taken") != 0) {
-            (void)snprintf(wait->lack, sizeof(wait->lack), "writes to %s through %s: %s %s",
+            (void)snprintf(wait->unmet, sizeof(wait->unmet), "writes to %s through %s: %s %s",
                            row.subject, row.via, row.result, row.detail);
             return false;
         }
@@ -279,7 +279,7 @@ static bool is_serving(void *context, struct json_span seen)
     }
     (void)json_get_text(drill_find_row(json_list(seen, "regions"), "name", wait->region), "verdict",
                         verdict, sizeof(verdict));
-    (void)snprintf(wait->lack, sizeof(wait->lack), "%s is %s, and accepts writes to %zu subjects",
+    (void)snprintf(wait->unmet, sizeof(wait->unmet), "%s is %s, and accepts writes to %zu subjects",
                    wait->region, verdict, taken);
     return taken > 0 && strcmp(verdict, "OK") == 0;
 }
@@ -290,7 +290,7 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
     int64_t gap_ns = -1, since_ns = -1, lost_ns = 0;
     struct drill_messages *messages = &drill->report->messages;
     struct serving_wait wait = {.region = drill->report->to};
-    enum fs_status status = drill_await(&drill->hands, wait.lack, is_serving, &wait, DOWN_NS, err);
+    enum fs_status status = drill_await(&drill->hands, wait.unmet, is_serving, &wait, DOWN_NS, err);
     status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
     if (status != ST_OK) {
         return status;
@@ -318,20 +318,20 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
 
 struct return_wait {
     const char *region;
-    int64_t strays; /* -1: unknown */
+    int64_t split_brain_writes; /* -1: unknown */
 };
 
 static bool is_back(void *context, struct json_span seen)
 {
     struct return_wait *wait = context;
     struct json_span moved = drill_find_row(json_list(seen, "moved"), "region", wait->region);
-    wait->strays = -1;
-    (void)json_get_i64(moved, "strays", &wait->strays);
+    wait->split_brain_writes = -1;
+    (void)json_get_i64(moved, "strays", &wait->split_brain_writes);
     return json_is_text(moved, "state", "FENCED") && drill_has_verdict(seen, wait->region, "OK");
 }
 
-/* The lab owns its servers, so that `run return` starts them as `plan return` tells people to. */
-static enum fs_status bring_back(struct drill *drill, struct err *err)
+/* The lab owns its servers, so `run return` can execute the steps that `plan return` prints. */
+static enum fs_status run_return_command(struct drill *drill, struct err *err)
 {
     const char *const words[] = {"--config", drill->config,       "run",    "return",
                                  "--region", drill->report->from, "--json", NULL};
@@ -348,34 +348,34 @@ static enum fs_status start_all_at_once(struct drill *drill, struct drill_phase 
     const char *region = drill->report->from;
     enum fs_status status = drill_fault(drill, err, "start", region, NULL);
     drill_note(phase, "%s is OK; its servers started all at once", region);
-    return status == ST_OK ? drill_await_verdict(drill, region, "OK", WELL_NS, err) : status;
+    return status == ST_OK ? drill_await_verdict(drill, region, "OK", HEALTHY_NS, err) : status;
 }
 
 static enum fs_status start_old_region(struct drill *drill, struct drill_phase *phase,
                                        struct err *err)
 {
-    struct return_wait wait = {.region = drill->report->from, .strays = -1};
+    struct return_wait wait = {.region = drill->report->from, .split_brain_writes = -1};
     if (keeps_names(drill)) {
         return start_all_at_once(drill, phase, err);
     }
-    enum fs_status status = bring_back(drill, err);
+    enum fs_status status = run_return_command(drill, err);
     status = status == ST_OK ? drill_await(&drill->hands, "the old region is not OK, or not fenced",
-                                           is_back, &wait, WELL_NS, err)
+                                           is_back, &wait, HEALTHY_NS, err)
                              : status;
     if (status != ST_OK) {
         return status;
     }
-    if (wait.strays > 0) {
+    if (wait.split_brain_writes > 0) {
         return err_set(err, ST_CORRUPT, "the old region accepted %lld split-brain writes",
-                       (long long)wait.strays);
+                       (long long)wait.split_brain_writes);
     }
     (void)snprintf(phase->text, sizeof(phase->text), "%s is back and fenced%s", wait.region,
-                   wait.strays == 0 ? ", and accepted no split-brain write" : "");
+                   wait.split_brain_writes == 0 ? ", and accepted no split-brain write" : "");
     return ST_OK;
 }
 
 /* A failback that is planned before the cluster responds would leave its workloads out. */
-static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
+static enum fs_status run_return(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t begin_ns = clock_mono_ns();
     enum fs_status status = start_old_region(drill, phase, err);
@@ -387,14 +387,13 @@ static enum fs_status make_return(struct drill *drill, struct drill_phase *phase
     return status;
 }
 
-static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *phase,
-                                     struct err *err)
+static enum fs_status run_reconcile(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     static const char *const words[] = {"reconcile", NULL};
     return drill_run_plan(drill, phase, words, err);
 }
 
-static enum fs_status make_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+static enum fs_status run_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t since_ns = clock_wall_ns();
     enum fs_status status = move_streams(drill, phase, "failback", since_ns / NS_PER_MS, err);
@@ -402,7 +401,7 @@ static enum fs_status make_failback(struct drill *drill, struct drill_phase *pha
                            : status;
 }
 
-static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
+static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     drill_note(phase,
                "every message is stored; names, regions, subjects and consumers are as before");
@@ -456,10 +455,10 @@ static const struct drill_step phases[] = {
     {"failover", "fail the streams over to the standby", .run = region_loss_failover},
     {"dns", "point DNS to the standby", .run = region_loss_dns},
     {"verify", "verify the standby, and count the missing messages", .run = region_loss_verify},
-    {"return", "start the old region again", .run = make_return},
-    {"reconcile", "copy the messages that only the old region has", .run = make_reconcile},
-    {"failback", "fail the streams back", .run = make_failback},
-    {"count", "verify that every acknowledged message is stored once", .run = make_count},
+    {"return", "start the old region again", .run = run_return},
+    {"reconcile", "copy the messages that only the old region has", .run = run_reconcile},
+    {"failback", "fail the streams back", .run = run_failback},
+    {"count", "verify that every acknowledged message is stored once", .run = run_count},
     {0},
 };
 

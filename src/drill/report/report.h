@@ -107,7 +107,7 @@ struct drill_table {
 
 /* ---- what drills that move streams add ---- */
 
-/* A subject whose writes went from one stream to another: the client's last and first acknowledgement. */
+/* A subject whose writes moved to another stream, with the acknowledgements around the gap. */
 struct drill_gap {
     const char *phase;
     char subject[DRILL_NAME_BYTES], before[DRILL_NAME_BYTES], after[DRILL_NAME_BYTES];
@@ -144,10 +144,10 @@ struct drill_waiver {
 
 struct drill_messages {
     bool is_predicted;
-    int64_t low, high; /* what the plan of the failover said would be lost; high -1: unknown */
-    int64_t missing;   /* what was; -1: not looked */
-    int64_t acked, missing_at_end; /* -1: not looked */
-    int64_t twice;                 /* sent again by the client, because nobody had answered */
+    int64_t low, high;             /* the failover plan's predicted loss; high -1: unknown */
+    int64_t missing;               /* after the failover; -1: not audited */
+    int64_t acked, missing_at_end; /* -1: not audited */
+    int64_t twice;                 /* resent by the client after a timeout */
 };
 
 /* The last audit of the work queue and the buckets. */
@@ -202,7 +202,7 @@ struct drill_report {
     size_t waiver_count;
     struct drill_messages messages;
     struct drill_apps apps;
-    char folder[DRILL_PATH_BYTES]; /* what stays of it; "" nothing */
+    char folder[DRILL_PATH_BYTES]; /* the retained files; "" if none */
 };
 
 void drill_report_init(struct drill_report *report, const char *scenario, const char *title);
@@ -226,7 +226,7 @@ void drill_table_add(struct drill_table *table, const struct drill_cell *cells);
 /* A cell of a DRILL_TEXT column. Other cells are {.value = N}. */
 struct drill_cell drill_text_cell(const char *text);
 
-/* Append a sentence of plain text to the conclusion. */
+/* Append plain text to the conclusion. */
 void drill_conclude(struct drill_report *report, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -263,10 +263,10 @@ int drill_exit_code(enum drill_result result);
 /* The longest pause of any client in a phase; -1 if it was not measured, or a client stayed down. */
 int64_t drill_longest_pause(const struct drill_report *report, const char *phase);
 
-/* One sentence: whether the streams keep their names, and why not. */
+/* Explains whether the streams keep their names, and why not. */
 const char *drill_names_text(enum drill_names names);
 
-/* One sentence of plain text: why the drill did not pass, or "". Returns out. */
+/* Why the drill did not pass, as plain text, or "". Returns out. */
 #define DRILL_REASON_BYTES (2 * DRILL_TEXT_BYTES)
 const char *drill_reason(const struct drill_report *report, char out[DRILL_REASON_BYTES]);
 

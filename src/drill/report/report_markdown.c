@@ -65,7 +65,7 @@ static void add_phase_row(struct grid *grid, const struct drill_phase *phase, bo
 {
     char value[DRILL_VALUE_BYTES], text[DRILL_NAME_BYTES + DRILL_VALUE_BYTES] = "";
     bool has_times = is_first && phase->state != DRILL_NOT_REACHED;
-    bool is_judged = measurement != NULL && measurement->objective.is_set;
+    bool has_objective = measurement != NULL && measurement->objective.is_set;
     grid_add(grid, is_first ? phase->name : "");
     grid_add(grid, has_times ? time_text(value, phase->begin_ns) : "");
     grid_add(grid, has_times ? time_text(value, phase->took_ns) : "");
@@ -74,15 +74,15 @@ static void add_phase_row(struct grid *grid, const struct drill_phase *phase, bo
                        drill_value_text(value, measurement->unit, measurement->value));
     }
     grid_add(grid, text);
-    if (is_judged) {
+    if (has_objective) {
         (void)snprintf(text, sizeof(text), "%s%s", measurement->better == DRILL_HIGHER ? ">= " : "",
                        drill_value_text(value, measurement->unit, measurement->objective.value));
     }
-    grid_add(grid, is_judged ? text : "");
+    grid_add(grid, has_objective ? text : "");
     grid_add(grid, phase->state == DRILL_FAILED        ? "FAIL"
                    : phase->state == DRILL_NOT_REACHED ? "-"
                    : phase->state == DRILL_UNMEASURED  ? "?"
-                   : !is_judged                        ? ""
+                   : !has_objective                    ? ""
                    : drill_is_met(measurement)         ? "yes"
                                                        : "NO");
 }

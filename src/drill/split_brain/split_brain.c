@@ -249,7 +249,7 @@ static void add_count(struct drill *drill, const struct drill_phase *phase, cons
     drill_measure(drill->report, phase, count);
 }
 
-/* The workload goes on, so the newest message may still be on its way: only a lasting gap counts. */
+/* The workload still runs, so the newest message may be in flight: only a lasting gap counts. */
 static enum fs_status audit_mirrors(struct drill *drill, struct json_span *audit, struct err *err)
 {
     const char *const words[] = {"lab", "audit", "--dir", drill->lab, "--mirrors", "--json", NULL};

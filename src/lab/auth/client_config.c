@@ -3,7 +3,7 @@
  *
  * How:   the default lab names its logins in each region. Any other lab names them once, in the
  *        shared `nats` section and as lists, so that both forms of the configuration are in use.
- * Rules: all URLs lead through the proxy, as the place `here`. The configuration holds no secret.
+ * Rules: all URLs go through the proxy, as the site `here`. The configuration holds no secret.
  * See:   docs/CONFIG.md; docs/LAB.md
  */
 #include "client_config.h"

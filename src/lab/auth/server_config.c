@@ -1,15 +1,11 @@
 /*
- * server_config.c - the configurations of a lab's servers.
+ * server_config.c - the configurations of a lab's servers, valid from nats-server 2.9 on.
  *
- * Why:   the lab must be a super-cluster as people run it: cluster routes inside a region,
- *        gateways between regions, a system account, an application account, users with what they
- *        need.
- * How:   one text a node that nats-server 2.9 and the newest both accept.
- * Rules: gateways are advertised and configured by the proxy's ports only, else gossip goes around
- *        the WAN. Every node lists its whole own cluster and each other gateway once: the first
- *        size of the meta group is the larger of known peers and routes plus gateway URLs, so one
- *        URL too many would ask for a quorum of servers that do not exist. Pings stay at
- *        nats-server's defaults, as deployed; what a black hole looks like depends on them.
+ * Rules: gateways are configured and advertised only with the proxy's ports, or gossip would bypass
+ *        the WAN. Each node lists its whole cluster and every other gateway exactly once: the meta
+ *        group's initial size is the larger of the known peers and routes plus gateway URLs, so an
+ *        extra URL would raise the quorum. Pings keep nats-server's defaults, as in production,
+ *        because they decide how a black hole is detected.
  * See:   CONFIG.md and LAB.md; docs.nats.io "Gateway Configuration".
  */
 #include "server_config.h"

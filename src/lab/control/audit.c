@@ -1,13 +1,11 @@
 /*
- * audit.c - what the workload was promised, held against what the streams have.
+ * audit.c - compare the workload's acknowledgements with the messages in the streams.
  *
- * Why:   after a failover, a return and a failback one question is left: is each acknowledged message
- *        there, exactly once?
- * How:   the worker's files tell who was acknowledged (worker_ledger.h); read them first, then every
- *        message of the streams that take those subjects now.
- * Rules: a message that was sent again because nobody answered may stand twice: servers forget the ids
- *        of a mirror when it is promoted.
- * See:   audit_streams.c reads; docs/LAB.md
+ * How:   the worker's ledgers are read first, then every message of the streams that now have those
+ *        subjects.
+ * Rules: a message that was resent after a timeout may be stored twice, because servers forget a
+ *        mirror's message ids when it is promoted.
+ * See:   audit_streams.c; worker_ledger.h; docs/LAB.md
  */
 #include "audit.h"
 
@@ -101,8 +99,8 @@ void audit_see(struct audit_run *runs, size_t count, const char *id)
     }
     size_t length = (size_t)(dash - id);
     for (size_t i = 0; i < count; i++) {
-        bool is_its = strlen(runs[i].name) == length && memcmp(runs[i].name, id, length) == 0;
-        if (is_its && number < runs[i].count && runs[i].seen[number] < UINT8_MAX) {
+        bool is_match = strlen(runs[i].name) == length && memcmp(runs[i].name, id, length) == 0;
+        if (is_match && number < runs[i].count && runs[i].seen[number] < UINT8_MAX) {
             runs[i].seen[number]++;
         }
     }

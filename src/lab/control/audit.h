@@ -1,5 +1,5 @@
 /*
- * audit.h - `lab audit`: does each acknowledged message stand where it belongs, once?
+ * audit.h - `lab audit`: check that each acknowledged message is stored exactly once.
  */
 #ifndef FARSHORE_LAB_AUDIT_H
 #define FARSHORE_LAB_AUDIT_H
@@ -13,22 +13,21 @@
 
 #define AUDIT_RUNS 32
 
-/* One life of the worker: each of its messages, as worker_ledger.h kept it, and how often it was seen. */
+/* The messages of one worker process (worker_ledger.h), and how often the audit found each. */
 struct audit_run {
-    char name[64]; /* before the '-' and the number of its Nats-Msg-Ids */
+    char name[64]; /* the RUN in its Nats-Msg-Ids, "RUN-n" */
     int64_t began_ms;
     size_t count;
     uint32_t *entries;
-    uint8_t *seen; /* stops at 255 */
+    uint8_t *seen; /* saturates at 255 */
 };
 
 struct audit_sum {
     uint64_t acked;
-    uint64_t missing;          /* acknowledged, and in no stream that takes its subject */
-    int64_t oldest_missing_ms; /* when the first of them was acknowledged; 0: none is missing */
-    uint64_t twice;            /* there more than once */
-    uint64_t
-        twice_unexplained; /* of those: no send went without an answer, so nobody sent it again */
+    uint64_t missing;           /* acknowledged, but in no stream with its subject */
+    int64_t oldest_missing_ms;  /* when the first of those was acknowledged; 0: none */
+    uint64_t twice;             /* stored more than once */
+    uint64_t twice_unexplained; /* of those: not resent after a timeout */
 };
 
 struct audit_jobs {
@@ -51,15 +50,13 @@ struct audit_apps {
     struct audit_bucket kv, objects;
 };
 
-/*
- * The runs whose files lie in dir; none where there is no dir. Give them to audit_runs_free(), also
- * behind an error: one that cannot be read is one, for its messages would not be missed.
- */
+/* Read the runs in dir; a missing dir has none. An unreadable run is an error, because its losses
+ * would go unnoticed. Call audit_runs_free() also after an error. */
 enum fs_status audit_runs_read(const char *dir, struct audit_run runs[AUDIT_RUNS], size_t *count,
                                struct err *err);
 void audit_runs_free(struct audit_run *runs, size_t count);
 
-/* A message with this Nats-Msg-Id was found. What is not of these runs is passed over. */
+/* Count a stored message with this Nats-Msg-Id. Ids of other runs are ignored. */
 void audit_see(struct audit_run *runs, size_t count, const char *id);
 
 void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *out);
@@ -67,14 +64,12 @@ void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *
 /* Add the sum of one account to that of the lab. */
 void audit_merge(struct audit_sum *total, const struct audit_sum *part);
 
-/*
- * Ask the lab in dir; json receives docs/LAB.md's object. With in_mirrors, the messages are looked for
- * in the mirrors in rg2 instead of the streams that have their subjects.
- */
+/* Audit the lab in dir; json receives the object of docs/LAB.md. With in_mirrors, search the
+ * mirrors in rg2 instead of the streams that have the subjects. */
 enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum,
                          struct audit_apps *apps, struct strbuf *json, struct err *err);
 
-/* What people read of it. */
+/* Print the sum as text. */
 void audit_print(const struct audit_sum *sum);
 
 #endif

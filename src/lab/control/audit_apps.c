@@ -112,13 +112,11 @@ static enum fs_status audit_jobs(jsCtx *js, const char *apps_dir, struct audit_j
 
 /* ---- buckets ---- */
 
-/*
- * Read an entry until it has at least the wanted version. *patience_ms is how long all entries
- * together may still wait for a replica that lags.
- */
+/* Read an entry until it has at least the wanted version. *lag_budget_ms is how long all entries
+ * together may still wait for a replica that lags. */
 static enum bucket_read read_entry(natsConnection *nc, const struct bucket_client *client,
                                    unsigned entry, uint64_t wanted, uint64_t *version,
-                                   int *patience_ms)
+                                   int *lag_budget_ms)
 {
     int64_t silent_mono_ms = clock_mono_ms() + SILENCE_MS;
     for (bool is_first = true;; is_first = false) {
@@ -127,12 +125,12 @@ static enum bucket_read read_entry(natsConnection *nc, const struct bucket_clien
             return result;
         }
         if (result == BUCKET_NO_RESPONSE ? clock_mono_ms() >= silent_mono_ms
-                                         : *patience_ms <= 0 && !is_first) {
+                                         : *lag_budget_ms <= 0 && !is_first) {
             return result;
         }
-        if (result == BUCKET_NO_RESPONSE || *patience_ms > 0) {
+        if (result == BUCKET_NO_RESPONSE || *lag_budget_ms > 0) {
             nats_Sleep(RETRY_MS);
-            *patience_ms -= result == BUCKET_NO_RESPONSE ? 0 : RETRY_MS;
+            *lag_budget_ms -= result == BUCKET_NO_RESPONSE ? 0 : RETRY_MS;
         }
     }
 }
@@ -142,7 +140,7 @@ static enum fs_status audit_bucket(natsConnection *nc, const struct bucket_clien
 {
     struct bucket_ledger ledger;
     char path[FILE_PATH_BYTES];
-    int patience_ms = BUCKET_SETTLE_MS;
+    int lag_budget_ms = BUCKET_SETTLE_MS;
     if (path_join(path, sizeof path, apps_dir, client->kind, NULL) != ST_OK ||
         !bucket_ledger_read(path, &ledger)) {
         return err_set(err, ST_IO, "cannot read %s/%s", apps_dir, client->kind);
@@ -154,7 +152,7 @@ static enum fs_status audit_bucket(natsConnection *nc, const struct bucket_clien
         if (wanted == 0) {
             continue;
         }
-        enum bucket_read result = read_entry(nc, client, entry, wanted, &version, &patience_ms);
+        enum bucket_read result = read_entry(nc, client, entry, wanted, &version, &lag_budget_ms);
         if (result == BUCKET_NO_RESPONSE) {
             return err_set(err, ST_TIMEOUT, "%s does not respond to reads", client->stream);
         }

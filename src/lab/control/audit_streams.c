@@ -1,11 +1,11 @@
 /*
- * audit_streams.c - the streams of a lab as they are now, and the ids of all their messages.
+ * audit_streams.c - list a lab's streams, and read the ids of all their messages.
  *
- * How:   a consumer of the moment, whose deliveries have no bodies, reads each stream that takes one of
- *        the workload's subjects, up to the last message that it had when it began.
- * Rules: a delivery that is missing between two others is an error. Subscriptions live until the
- *        connection is closed: nats.c 3.4.1 may abort where one ends while messages still come for it.
- *        farshore's own streams are none of the workload's.
+ * How:   an ephemeral headers-only consumer reads each stream that has one of the workload's
+ *        subjects, up to the stream's last message at the start.
+ * Rules: a gap in the deliveries is an error. Subscriptions last until the connection closes,
+ *        because nats.c 3.4.1 may abort if one ends while messages arrive. farshore's own streams
+ *        are skipped.
  */
 #include <stdio.h>
 #include <string.h>
@@ -46,9 +46,9 @@ static enum fs_status fail(struct audit *audit, const char *what, natsStatus sta
 
 /* ---- messages ---- */
 
-/* Take one, the consumer's number so; *is_last when no other is wanted. */
-static natsStatus take_message(struct audit *audit, natsMsg *msg, uint64_t number,
-                               uint64_t last_seq, bool *is_last)
+/* Count a delivery, which must have the consumer sequence `number`, and destroy msg. */
+static natsStatus count_message(struct audit *audit, natsMsg *msg, uint64_t number,
+                                uint64_t last_seq, bool *is_last)
 {
     const char *id = NULL;
     jsMsgMetaData *meta = NULL;
@@ -65,8 +65,8 @@ static natsStatus take_message(struct audit *audit, natsMsg *msg, uint64_t numbe
     return status;
 }
 
-/* Servers would forget it in seconds; one of 2.9 that dies before lists it for ever. */
-static natsStatus end_consumer(struct audit *audit, const char *stream, natsSubscription *sub)
+/* The consumer would expire in seconds, but a 2.9 server that dies first lists it for ever. */
+static natsStatus delete_consumer(struct audit *audit, const char *stream, natsSubscription *sub)
 {
     jsConsumerInfo *info = NULL;
     jsErrCode code = 0;
@@ -103,16 +103,16 @@ static enum fs_status read_stream(struct audit *audit, const char *stream, const
     for (uint64_t number = 1; status == NATS_OK && !is_last; number++) {
         status = natsSubscription_NextMsg(&msg, sub, SILENCE_MS);
         if (status == NATS_OK) {
-            status = take_message(audit, msg, number, last_seq, &is_last);
+            status = count_message(audit, msg, number, last_seq, &is_last);
         }
     }
-    status = status == NATS_OK ? end_consumer(audit, stream, sub) : status;
+    status = status == NATS_OK ? delete_consumer(audit, stream, sub) : status;
     return status == NATS_OK ? ST_OK : fail(audit, stream, status);
 }
 
 /* ---- streams ---- */
 
-static bool takes(const jsStreamConfig *config, const char *subject)
+static bool has_subject(const jsStreamConfig *config, const char *subject)
 {
     for (int i = 0; i < config->SubjectsLen; i++) {
         if (strcmp(config->Subjects[i], subject) == 0) {
@@ -122,7 +122,7 @@ static bool takes(const jsStreamConfig *config, const char *subject)
     return false;
 }
 
-/* A text of a server's in JSON. */
+/* Write a string from a server, cleaned; NULL becomes null. */
 static void put_name(struct json_out *out, const char *key, const char *name)
 {
     char clean[256];
@@ -186,14 +186,14 @@ static bool is_standby_mirror(const jsStreamInfo *info, const char *origin)
            info->Cluster != NULL && text_equal(info->Cluster->Name, "rg2");
 }
 
-static enum fs_status take_stream(struct audit *audit, const jsStreamInfo *info)
+static enum fs_status audit_stream(struct audit *audit, const jsStreamInfo *info)
 {
     enum fs_status status = put_stream(audit, info);
     for (size_t i = 0; i < audit->account->origin_count && status == ST_OK; i++) {
         const char *subject = audit->account->origins[i].subject;
         bool is_wanted = audit->in_mirrors
                              ? is_standby_mirror(info, audit->account->origins[i].stream)
-                             : takes(info->Config, subject);
+                             : has_subject(info->Config, subject);
         if (info->State.Msgs > 0 && is_wanted) {
             status = read_stream(audit, info->Config->Name, subject, info->State.LastSeq);
         }
@@ -201,27 +201,27 @@ static enum fs_status take_stream(struct audit *audit, const jsStreamInfo *info)
     return status;
 }
 
-static bool is_ours(const char *name)
+static bool is_farshore_stream(const char *name)
 {
     return strncmp(name, "FARSHORE_", 9) == 0 || strncmp(name, "KV_FARSHORE_", 12) == 0;
 }
 
-static enum fs_status take_streams(struct audit *audit)
+static enum fs_status audit_streams(struct audit *audit)
 {
     jsStreamInfoList *list = NULL;
     jsErrCode code = 0;
-    natsStatus asked = js_Streams(&list, audit->js, NULL, &code);
-    enum fs_status status = asked == NATS_OK ? ST_OK : fail(audit, "the list of streams", asked);
+    natsStatus listed = js_Streams(&list, audit->js, NULL, &code);
+    enum fs_status status = listed == NATS_OK ? ST_OK : fail(audit, "the list of streams", listed);
     for (int i = 0; status == ST_OK && i < list->Count; i++) {
-        if (!is_ours(list->List[i]->Config->Name)) {
-            status = take_stream(audit, list->List[i]);
+        if (!is_farshore_stream(list->List[i]->Config->Name)) {
+            status = audit_stream(audit, list->List[i]);
         }
     }
     jsStreamInfoList_Destroy(list);
     return status;
 }
 
-/* ---- all of it ---- */
+/* ---- the audit ---- */
 
 static enum fs_status connect_to(struct audit *audit, const struct lab_layout *layout)
 {
@@ -252,7 +252,7 @@ static void disconnect(struct audit *audit)
     natsConnection_Destroy(audit->nc);
 }
 
-/* The last members of an object, and its end. */
+/* Write the sum, and close the object. */
 static void put_sum(struct json_out *out, const struct audit_sum *sum)
 {
     json_uint(out, "acked", sum->acked);
@@ -276,7 +276,7 @@ static enum fs_status audit_account(const struct lab_layout *layout, int account
     (void)snprintf(ledgers, sizeof ledgers, "%s/%s", layout->dir, folder);
     enum fs_status status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
     status = status == ST_OK ? connect_to(&audit, layout) : status;
-    status = status == ST_OK ? take_streams(&audit) : status;
+    status = status == ST_OK ? audit_streams(&audit) : status;
     if (status == ST_OK && account == 0 && layout->keeps_names) {
         status = audit_apps_read(audit.nc, audit.js, layout->dir, apps, err);
     }

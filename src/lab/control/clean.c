@@ -1,9 +1,9 @@
 /*
- * clean.c - remove what a lab wrote, by name, and keep its logs.
+ * clean.c - remove a lab's files, except its logs.
  *
- * Why:   `lab down` must leave nothing behind, and must never remove what somebody else put there.
- * How:   the names are fixed; lab.conf goes last, so that an interrupted removal can be resumed.
- * Rules: only after every process of the lab is gone.
+ * How:   only fixed names are removed, so that a user's own files survive. lab.conf goes last, so
+ *        that an interrupted removal can be resumed.
+ * Rules: call it only after every process of the lab has exited.
  */
 #include "clean.h"
 

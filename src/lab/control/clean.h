@@ -1,5 +1,5 @@
 /*
- * clean.h - what a lab leaves behind: its logs, nothing else.
+ * clean.h - remove a lab's files, except its logs.
  */
 #ifndef FARSHORE_LAB_CLEAN_H
 #define FARSHORE_LAB_CLEAN_H

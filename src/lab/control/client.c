@@ -1,9 +1,8 @@
 /*
- * client.c - one request to a lab's supervisor, with a deadline.
+ * client.c - one request to a lab's supervisor, with a deadline so that the console never hangs.
  *
- * Why:   the console asks from its own loop and must never wait for long.
- * How:   a non-blocking socket and poll() with what is left of the deadline. The socket's path goes
- *        through /proc/self/fd, because a socket's name holds only 107 bytes.
+ * How:   the socket's path goes through /proc/self/fd, because a socket's name holds only 107
+ *        bytes.
  * See:   control.c for the protocol.
  */
 #include "client.h"
@@ -69,12 +68,12 @@ enum fs_status client_connect(const char *dir, int *fd, struct err *err)
 
 bool client_wait(int fd, short events, int64_t until_ms)
 {
-    struct pollfd asked = {.fd = fd, .events = events};
+    struct pollfd polled = {.fd = fd, .events = events};
     int ready;
 
     do {
         int64_t left_ms = until_ms - clock_mono_ms();
-        ready = poll(&asked, 1, left_ms > 0 ? (int)left_ms : 0);
+        ready = poll(&polled, 1, left_ms > 0 ? (int)left_ms : 0);
     } while (ready < 0 && errno == EINTR);
     return ready > 0;
 }

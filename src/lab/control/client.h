@@ -1,5 +1,5 @@
 /*
- * client.h - ask a lab's supervisor something (the protocol stands in control.c).
+ * client.h - requests to a lab's supervisor; control.c describes the protocol.
  */
 #ifndef FARSHORE_LAB_CLIENT_H
 #define FARSHORE_LAB_CLIENT_H
@@ -12,7 +12,7 @@
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 
-/* DIR/control.sock, also where DIR is longer than a socket's name may be. */
+/* The address of DIR/control.sock, also if DIR is too long for a socket's name. */
 struct client_address {
     int dir_fd;
     struct sockaddr_un address;
@@ -24,25 +24,19 @@ void client_address_close(struct client_address *address);
 /* poll() one descriptor until a time of clock_mono_ms(). False when it is not ready by then. */
 bool client_wait(int fd, short events, int64_t until_ms);
 
-/*
- * Connect to the lab in dir. ST_NOT_FOUND when none listens there.
- * fd  the caller closes it.
- */
+/* Connect to the lab in dir; the caller closes *fd. ST_NOT_FOUND if no lab listens there. */
 enum fs_status client_connect(const char *dir, int *fd, struct err *err);
 
 /*
- * Send one request and wait for its answer.
+ * Send one request, given without its newline, and wait at most timeout_ms in total. The caller
+ * initializes answer, which receives the text after "ok ", without the newline.
  *
- * request     without its newline.
- * timeout_ms  for all of it.
- * answer      initialised by the caller; what follows "ok ", without the newline.
- *
- * Returns  ST_OK; what the lab answered; ST_TIMEOUT; ST_IO when the lab went away.
+ * Returns ST_OK; the lab's error; ST_TIMEOUT; ST_IO if the lab closed the connection.
  */
 enum fs_status client_request(int fd, const char *request, int timeout_ms, struct strbuf *answer,
                               struct err *err);
 
-/* Wait for an answer that was not asked for: the supervisor's first word to who started it. */
+/* Read a response without sending a request: the supervisor's first line to `lab up`. */
 enum fs_status client_answer(int fd, int timeout_ms, struct strbuf *answer, struct err *err);
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * command.c - `farshore lab WORD …`: the shell's way to a lab.
+ * command.c - the subcommands of `farshore lab`.
  *
- * Why:   a lab is started, broken and asked from shells, tests and scripts.
- * How:   one descriptor a subcommand; the internal ones are how farshore runs itself.
- * Rules: what a script reads goes to standard output, everything else to standard error. Usage
- *        errors are 64.
+ * How:   each has a descriptor; the internal ones are the entry points of the lab's child
+ *        processes.
+ * Rules: output for scripts goes to standard output, everything else to standard error.
  * See:   docs/LAB.md; FORMATS.md "Status".
  */
 #include <stdarg.h>
@@ -200,7 +199,7 @@ static const struct subcommand status_subcommand = {
     .run = run_status,
 };
 
-/* Have the processes become what the fault told them to be? A DNS server says no region. */
+/* True once the fault's processes have exited or started. DNS servers have no region member. */
 static bool is_settled(struct json_span status, const struct fault *fault, const char *region,
                        const char *node)
 {
@@ -226,7 +225,7 @@ static bool is_settled(struct json_span status, const struct fault *fault, const
     return true;
 }
 
-/* kill, term and start: the answer came at once, the processes take a moment. */
+/* The supervisor responds to kill, term and start at once, so poll for their effect. */
 static int wait_settled(const char *dir, const struct fault *fault, const struct lab_layout *layout)
 {
     const char *node = fault->node >= 0 ? layout->nodes[fault->node].name : NULL;
@@ -498,7 +497,7 @@ static int run_worker(int argc, char **argv)
         (void)printf("%s\n", err.text);
         (void)fflush(stdout);
     }
-    _exit((int)status); /* nats.c's threads may still stand in a call */
+    _exit((int)status); /* nats.c's threads may still be inside a call */
 }
 
 /* ---- the command line ---- */

@@ -1,20 +1,17 @@
 /*
- * control.c - the lab's socket: DIR/control.sock, lines in, lines out.
+ * control.c - the supervisor's socket, DIR/control.sock, for `farshore lab` and the console.
  *
- * Why:   `lab status`, `lab fault`, `lab down` and the console's `:lab` are other processes.
- * How:   a UNIX stream socket, 0600 in a 0700 directory. A request is one line, its answer is one
- *        line:
- *          status            ok JSON
- *          fault WORDS…      ok TEXT
- *          provision         ok, once streams, mirrors and consumers are made
- *          work              ok; the worker is started (at rate 0: nothing)
- *          saved             ok, once the observer has saved the origins' configs
- *          commit            ok; from the starter only: the lab now outlives it
- *          down              ok, once every process of the lab is gone; the supervisor then ends
- *        or: error STATUS TEXT, with enum fs_status as a number.
- *        The first client is the starter, on descriptor 0: when it goes before its commit, the
- *        lab ends, so that a killed `lab up` leaves nothing behind.
- * Rules: answers to one client come in the order of its requests, but one request at a time.
+ * How:   a UNIX stream socket, 0600 in a 0700 directory. Requests and responses are single lines:
+ *          status          ok JSON
+ *          fault WORDS…    ok TEXT
+ *          provision       ok, once streams, mirrors and consumers are created
+ *          work            ok; starts the observer, and the workers unless the rate is 0
+ *          saved           ok, once the observer has saved the origins' configs
+ *          commit          ok; from the starter only: the lab now outlives it
+ *          down            ok, once every child has exited; the supervisor then exits
+ *        A failure is `error STATUS TEXT`, with enum fs_status as a number. The first client is the
+ *        starter (`lab up`), on descriptor 0. If it disconnects before its commit, the lab stops.
+ * Rules: a client's requests are handled one at a time, in order.
  * See:   client.c for the other end.
  */
 #include <errno.h>
@@ -78,7 +75,7 @@ static void client_close(struct control_client *client)
     }
 }
 
-/* Send what is there; false when the client is gone. */
+/* Send the buffered output; false if the client has disconnected. */
 static bool client_flush(struct control_client *client)
 {
     while (client->sent < client->out.length) {
@@ -102,7 +99,7 @@ static bool client_flush(struct control_client *client)
     return true;
 }
 
-static void answer(struct control_client *client, enum fs_status status, const char *text)
+static void put_response(struct control_client *client, enum fs_status status, const char *text)
 {
     char clean[ERR_TEXT_BYTES];
 
@@ -132,7 +129,7 @@ static void handle_fault(struct control_client *client, int count, const char *c
         client->wait = WAIT_DISK;
         client->disk_region = fault.region;
     } else {
-        answer(client, status, status == ST_OK ? reply.text : err.text);
+        put_response(client, status, status == ST_OK ? reply.text : err.text);
     }
     strbuf_destroy(&reply);
 }
@@ -143,8 +140,8 @@ static void handle_status(struct control_client *client)
 
     strbuf_init(&json, alloc_heap());
     report_status(client->supervisor, &json);
-    answer(client, json.has_failed ? ST_NO_MEMORY : ST_OK,
-           json.has_failed ? "out of memory" : json.text);
+    put_response(client, json.has_failed ? ST_NO_MEMORY : ST_OK,
+                 json.has_failed ? "out of memory" : json.text);
     strbuf_destroy(&json);
 }
 
@@ -156,28 +153,28 @@ static void handle_words(struct control_client *client, int count, const char *c
     if (strcmp(words[0], "status") == 0) {
         handle_status(client);
     } else if (supervisor->is_ending && strcmp(words[0], "down") != 0) {
-        answer(client, ST_REFUSED, "the lab is shutting down");
+        put_response(client, ST_REFUSED, "the lab is shutting down");
     } else if (strcmp(words[0], "fault") == 0) {
         handle_fault(client, count - 1, words + 1);
     } else if (strcmp(words[0], "provision") == 0 || strcmp(words[0], "saved") == 0) {
         client->wait = WAIT_PROVISION;
         if (provision_start(supervisor, words[0], &err) != ST_OK) {
-            answer(client, err.status, err.text);
+            put_response(client, err.status, err.text);
         }
     } else if (strcmp(words[0], "work") == 0) {
         if (supervisor->layout.rate_per_s > 0) {
             workload_start(supervisor);
         }
         observer_start(supervisor);
-        answer(client, ST_OK, "");
+        put_response(client, ST_OK, "");
     } else if (strcmp(words[0], "commit") == 0 && client->is_starter) {
         supervisor->is_committed = true;
-        answer(client, ST_OK, "");
+        put_response(client, ST_OK, "");
     } else if (strcmp(words[0], "down") == 0) {
         client->wait = WAIT_DOWN;
         supervisor_end(supervisor);
     } else {
-        answer(client, ST_INVALID, "unknown request");
+        put_response(client, ST_INVALID, "unknown request");
     }
 }
 
@@ -189,13 +186,13 @@ static void handle_line(struct control_client *client, char *line)
 
     for (char *word = strtok_r(line, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
         if (count == WORDS_MAX) {
-            answer(client, ST_INVALID, "too many arguments");
+            put_response(client, ST_INVALID, "too many arguments");
             return;
         }
         words[count++] = word;
     }
     if (count == 0) {
-        answer(client, ST_INVALID, "empty request");
+        put_response(client, ST_INVALID, "empty request");
         return;
     }
     handle_words(client, count, words);
@@ -308,14 +305,14 @@ enum fs_status control_open(struct supervisor *supervisor, int holder_fd, struct
     return ST_OK;
 }
 
-/* A region below 0 is any. */
-static void answer_waiting(struct supervisor *supervisor, enum control_wait wait, int region,
-                           enum fs_status status, const char *text)
+/* A negative region matches every waiting client. */
+static void respond_to_waiting(struct supervisor *supervisor, enum control_wait wait, int region,
+                               enum fs_status status, const char *text)
 {
     for (struct control_client *at = supervisor->clients; at != NULL;) {
         struct control_client *next = at->next;
         if (at->wait == wait && (region < 0 || at->disk_region == region)) {
-            answer(at, status, text);
+            put_response(at, status, text);
             if (!client_flush(at)) {
                 client_close(at);
             }
@@ -326,18 +323,18 @@ static void answer_waiting(struct supervisor *supervisor, enum control_wait wait
 
 void control_provision_done(struct supervisor *supervisor, enum fs_status status, const char *text)
 {
-    answer_waiting(supervisor, WAIT_PROVISION, -1, status, text);
+    respond_to_waiting(supervisor, WAIT_PROVISION, -1, status, text);
 }
 
 void control_disk_done(struct supervisor *supervisor, int region, enum fs_status status,
                        const char *text)
 {
-    answer_waiting(supervisor, WAIT_DISK, region, status, text);
+    respond_to_waiting(supervisor, WAIT_DISK, region, status, text);
 }
 
 void control_ended(struct supervisor *supervisor)
 {
-    answer_waiting(supervisor, WAIT_PROVISION, -1, ST_REFUSED, "the lab has shut down");
-    answer_waiting(supervisor, WAIT_DISK, -1, ST_REFUSED, "the lab has shut down");
-    answer_waiting(supervisor, WAIT_DOWN, -1, ST_OK, "");
+    respond_to_waiting(supervisor, WAIT_PROVISION, -1, ST_REFUSED, "the lab has shut down");
+    respond_to_waiting(supervisor, WAIT_DISK, -1, ST_REFUSED, "the lab has shut down");
+    respond_to_waiting(supervisor, WAIT_DOWN, -1, ST_OK, "");
 }

@@ -1,10 +1,8 @@
 /*
- * inject.c - do what a fault says, and say in one line what was done.
+ * inject.c - apply a fault, and describe in one line what was done.
  *
- * Why:   a drill and an operator both need to know what is broken on purpose, and by which words.
- * How:   each kind acts on the part of the lab that it names and prints what it found.
- * Rules: nothing here waits; a process that is told to end or start is reported by `lab status`,
- *        and a disk answers when its holder has (ST_AGAIN).
+ * Rules: nothing here waits. `lab status` shows when a process has exited or started, and a disk
+ *        fault returns ST_AGAIN until the disk's holder process responds.
  * See:   LAB.md for the meaning of every fault.
  */
 #include <signal.h>
@@ -51,7 +49,7 @@ static bool act_on_node(struct supervisor *supervisor, enum fault_kind kind, int
         return is_alive;
     case FAULT_TERM:
         if (node->state == NODE_FROZEN) {
-            (void)node_signal(supervisor, index, SIGCONT); /* a frozen one cannot say goodbye */
+            (void)node_signal(supervisor, index, SIGCONT); /* a frozen server cannot handle TERM */
         }
         node_end(supervisor, index, SIGTERM);
         return is_alive;
@@ -105,7 +103,7 @@ static const char *done_text(enum fault_kind kind)
     return "";
 }
 
-/* What befalls a whole region befalls its application too. */
+/* A fault on a whole region also applies to the region's application. */
 static void inject_region_app(struct supervisor *supervisor, const struct fault *fault,
                               struct strbuf *reply)
 {
@@ -155,8 +153,8 @@ static enum fs_status inject_nodes(struct supervisor *supervisor, const struct f
     return ST_OK;
 }
 
-static void inject_way(struct supervisor *supervisor, const struct fault *fault,
-                       struct strbuf *reply)
+static void inject_link(struct supervisor *supervisor, const struct fault *fault,
+                        struct strbuf *reply)
 {
     const struct lab_layout *layout = &supervisor->layout;
     struct wan_way *way = wan_way(&supervisor->wan, fault->place_a, fault->place_b);
@@ -270,7 +268,7 @@ enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *f
     case FAULT_HEAL:
     case FAULT_DELAY:
     case FAULT_BANDWIDTH:
-        inject_way(supervisor, fault, reply);
+        inject_link(supervisor, fault, reply);
         return ST_OK;
     case FAULT_APP:
         inject_app(supervisor, fault, reply);

@@ -1,9 +1,8 @@
 /*
- * lab.c - a running lab from outside: stop it, ask it, break it.
+ * lab.c - stop a running lab, query it, or inject a fault, from another process.
  *
- * Why:   these are what the console, the drill and the shell call; none of them owns the lab.
- * How:   each is one request to the supervisor (client.c). `down` also works without one: every
- *        process that the lab ever had stands in DIR/processes with its start time.
+ * How:   each is one request to the supervisor (client.c). lab_down() also works without one,
+ *        because DIR/processes lists the lab's processes with their start times.
  * Rules: a pid is signalled only while its start time is the recorded one.
  */
 #include "farshore/lab/lab.h"
@@ -34,7 +33,7 @@ const char *const *lab_fault_verbs(void)
     return fault_verbs();
 }
 
-/* While others wait before us there is no room for one more. */
+/* Retry while the socket's backlog is full. */
 static enum fs_status connect_in_time(const char *dir, int timeout_ms, int *fd, struct err *err)
 {
     const struct timespec pause = {0, 20000000};
@@ -107,9 +106,9 @@ enum fs_status lab_status(const char *dir, char **json_out, struct err *err)
     return status;
 }
 
-/* Whatever still lives of the recorded processes: ended, waited for. */
-static enum fs_status end_processes(const struct process_id *ids, int count, bool *was_running,
-                                    struct err *err)
+/* Kill the recorded processes that still run, and wait for them. */
+static enum fs_status kill_processes(const struct process_id *ids, int count, bool *was_running,
+                                     struct err *err)
 {
     enum fs_status status = ST_OK;
 
@@ -126,8 +125,8 @@ static enum fs_status end_processes(const struct process_id *ids, int count, boo
     return status;
 }
 
-/* The polite way. Processes are read before and after: one may start meanwhile. */
-static int ask_to_end(const char *dir, struct process_id *ids, bool *was_running)
+/* Request a clean shutdown. The caller reads the processes again, as one may start meanwhile. */
+static int request_shutdown(const char *dir, struct process_id *ids, bool *was_running)
 {
     struct strbuf answer;
     int fd = -1;
@@ -172,14 +171,14 @@ enum fs_status lab_down(const char *wanted_dir, bool *was_running, struct err *e
     enum fs_status status = up_resolve_dir(wanted_dir, dir, sizeof(dir), err);
 
     if (status == ST_OK && dir_has(dir, "lab.conf")) {
-        int count = ask_to_end(dir, ids, &is_any);
-        status = end_processes(ids, count, &is_any, err);
+        int count = request_shutdown(dir, ids, &is_any);
+        status = kill_processes(ids, count, &is_any, err);
         if (status == ST_OK) {
             status = lock_when_free(dir, &lock_fd, err);
         }
         if (status == ST_OK && dir_has(dir, "lab.conf")) {
             count = process_load(dir, ids, PROCESS_MAX);
-            status = end_processes(ids, count, &is_any, err);
+            status = kill_processes(ids, count, &is_any, err);
             status = status == ST_OK ? clean_dir(dir, err) : status;
         }
         if (lock_fd >= 0) {

@@ -1,9 +1,8 @@
 /*
- * monitor.c - the questions that `lab up` asks before it calls a lab usable.
+ * monitor.c - the readiness checks of `lab up`, by plain HTTP/1.0 to /varz and /jsz.
  *
- * Why:   a lab that says "usable" too early makes every test after it flaky.
- * How:   plain HTTP/1.0 to /varz and /jsz of each server.
- * Rules: blocking, in the starter's process only.
+ * Why:   a lab that is reported as usable too early makes every test flaky.
+ * Rules: these calls block, so the supervisor must not make them.
  */
 #include "monitor.h"
 
@@ -21,7 +20,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/json_decode.h"
 
-#define ASK_MS 1000
+#define REQUEST_MS 1000
 #define BODY_BYTES_MAX (64 * 1024 * 1024)
 
 static int dial(int port, long long until_ms)
@@ -83,11 +82,11 @@ bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
     return true;
 }
 
-/* The reply, which is kept in body; a missing value when there is none. */
+/* The response, which points into body; a missing value on failure. */
 static struct json_span get_json(const struct lab_layout *layout, int node, const char *path,
                                  struct strbuf *body)
 {
-    return monitor_get(layout_node_port(layout, node, LAB_PORT_MONITOR), path, ASK_MS, body)
+    return monitor_get(layout_node_port(layout, node, LAB_PORT_MONITOR), path, REQUEST_MS, body)
                ? json_span_buf(body)
                : json_span_text(NULL);
 }
@@ -99,15 +98,16 @@ int monitor_listening(const struct lab_layout *layout)
 
     strbuf_init(&body, alloc_heap());
     for (int i = 0; i < layout->node_count; i++) {
-        count += monitor_get(layout_node_port(layout, i, LAB_PORT_MONITOR), "/varz", ASK_MS, &body)
-                     ? 1
-                     : 0;
+        count +=
+            monitor_get(layout_node_port(layout, i, LAB_PORT_MONITOR), "/varz", REQUEST_MS, &body)
+                ? 1
+                : 0;
     }
     strbuf_destroy(&body);
     return count;
 }
 
-/* The meta group in the leader's own words; false unless this node is the leader. */
+/* Read the meta group as this node reports it. False unless the node is the leader. */
 static bool meta_of(const struct lab_layout *layout, int node, int *size, int *current)
 {
     struct strbuf body;

@@ -1,6 +1,5 @@
 /*
- * monitor.h - is the lab usable? Asked at the servers' own monitoring ports, blocking, with a
- * deadline.
+ * monitor.h - readiness checks at the servers' monitoring ports. They block, with a deadline.
  */
 #ifndef FARSHORE_LAB_MONITOR_H
 #define FARSHORE_LAB_MONITOR_H
@@ -14,14 +13,11 @@
 /* GET http://127.0.0.1:PORT/PATH; the body into out. False without a 200 in timeout_ms. */
 bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out);
 
-/* How many servers answer. */
+/* The number of servers that respond. */
 int monitor_listening(const struct lab_layout *layout);
 
-/*
- * Does a meta leader know all peers as current? What is missing is written into missing.
- * Source: the rule of `nats server report jetstream`: only the reply of the server that names
- * itself as the leader counts.
- */
+/* True if the meta leader reports every server as current; missing receives the state as text. As
+ * in `nats server report jetstream`, only the server that names itself as the leader counts. */
 bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t missing_bytes);
 
 /* Do both mirrors hold a message (or, without a workload, do they exist)? */

@@ -1,9 +1,9 @@
 /*
- * nodes.c - the lab's nats-servers, DNS servers and Kubernetes processes: started, ended, frozen, watched.
+ * nodes.c - start, stop, freeze and watch the lab's NATS, DNS and Kubernetes processes.
  *
- * Why:   an operator's faults and a server's own death must look different in `lab status`.
- * How:   one ev_child a server; who told it to end is remembered until it has ended.
- * Rules: a server belongs to this process and dies with it (process.h).
+ * Why:   `lab status` must distinguish an injected fault from a crash, so is_ending records that an
+ *        exit was requested.
+ * Rules: a server is a child of this process, and dies with it (process.h).
  */
 #include <errno.h>
 #include <signal.h>

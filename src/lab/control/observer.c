@@ -1,11 +1,11 @@
 /*
- * observer.c - the lab's `farshore observe`: started when the streams are there, ended with the lab.
+ * observer.c - the lab's `farshore observe`, which runs from provisioning until the lab stops.
  *
- * Why:   a console that starts in the middle of an outage is shown against an observer as people run
- *        one: always on, a process of its own.
- * How:   the same program by another word, with the lab's own configuration; its home for recordings
- *        is the lab's folder of logs, which `lab down` keeps.
- * Rules: one that ends unasked is started again, unless it never gets anywhere.
+ * Why:   as in production, a console that starts during an outage gets its history from an
+ *        observer.
+ * How:   its state folder is DIR/logs, so its recordings survive `lab down`.
+ * Rules: it is restarted after an unexpected exit, unless it repeatedly exits right after its
+ *        start.
  * See:   docs/SETUP.md "The observer"; docs/LAB.md
  */
 #include <signal.h>
@@ -17,11 +17,11 @@
 #include "supervisor.h"
 
 #define RESTART_S 1.
-#define KILL_S 2. /* it closes its recording within that */
-#define FRUITLESS 5
-#define FRUITLESS_S 5.
+#define KILL_S 2. /* time to close its recording */
+#define EARLY_EXITS_MAX 5
+#define EARLY_EXIT_S 5.
 
-static void start(struct supervisor *supervisor);
+static void start_observer(struct supervisor *supervisor);
 
 static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
@@ -32,7 +32,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     if (supervisor->is_ending) {
         (void)process_signal(&supervisor->observer.process, SIGKILL);
     } else {
-        start(supervisor);
+        start_observer(supervisor);
     }
 }
 
@@ -46,10 +46,10 @@ static void on_ended(struct ev_loop *loop, ev_child *watcher, int events)
     ev_timer_stop(loop, &observer->timer);
     memset(&observer->process, 0, sizeof(observer->process));
     if (!supervisor->is_ending) {
-        bool is_fruitless = ev_now(loop) - observer->began_s < FRUITLESS_S;
-        observer->fruitless = is_fruitless ? observer->fruitless + 1 : 0;
+        bool is_early = ev_now(loop) - observer->began_s < EARLY_EXIT_S;
+        observer->early_exits = is_early ? observer->early_exits + 1 : 0;
         observer->restarts++;
-        bool is_over = observer->fruitless >= FRUITLESS;
+        bool is_over = observer->early_exits >= EARLY_EXITS_MAX;
         log_write(LOG_LEVEL_ERROR, "lab", "the observer exited, wait status %d; %s",
                   watcher->rstatus, is_over ? "it is not restarted again" : "restarting it in 1 s");
         if (!is_over) {
@@ -61,8 +61,8 @@ static void on_ended(struct ev_loop *loop, ev_child *watcher, int events)
     supervisor_child_gone(supervisor);
 }
 
-/* The child takes our environment; we have one thread and need the variable for nothing else. */
-static enum fs_status spawn(struct supervisor *supervisor, struct err *err)
+/* The child inherits our environment. setenv() is safe, because the supervisor has one thread. */
+static enum fs_status spawn_observer(struct supervisor *supervisor, struct err *err)
 {
     const char *dir = supervisor->layout.dir;
     char config[LAB_PATH_BYTES + 32];
@@ -83,13 +83,13 @@ static enum fs_status spawn(struct supervisor *supervisor, struct err *err)
     return process_spawn(&child, "observer", &supervisor->observer.process, err);
 }
 
-static void start(struct supervisor *supervisor)
+static void start_observer(struct supervisor *supervisor)
 {
     struct supervised_observer *observer = &supervisor->observer;
     struct err err = {.status = ST_OK};
 
     observer->began_s = ev_now(supervisor->loop);
-    if (spawn(supervisor, &err) != ST_OK) {
+    if (spawn_observer(supervisor, &err) != ST_OK) {
         log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
         return;
     }
@@ -108,7 +108,7 @@ void observer_start(struct supervisor *supervisor)
     }
     ev_timer_init(&observer->timer, on_timer, 0., 0.);
     observer->timer.data = supervisor;
-    start(supervisor);
+    start_observer(supervisor);
 }
 
 void observer_end(struct supervisor *supervisor)

@@ -1,7 +1,6 @@
 /*
- * report.c - `lab status` as JSON: everything the supervisor knows, in one object.
+ * report.c - `lab status` as one JSON object, for tests, drills and the text output.
  *
- * Why:   tests, drills and people ask the same question; one answer serves all three.
  * Rules: fields are only added, never renamed.
  */
 #include <stdarg.h>
@@ -88,7 +87,7 @@ static void put_apps(struct json_out *out, const struct supervisor *supervisor)
     json_close(out, '}');
 }
 
-static void put_ways(struct json_out *out, const struct supervisor *supervisor)
+static void put_links(struct json_out *out, const struct supervisor *supervisor)
 {
     const struct lab_layout *layout = &supervisor->layout;
 
@@ -111,7 +110,7 @@ static void put_ways(struct json_out *out, const struct supervisor *supervisor)
     json_close(out, ']');
 }
 
-static void put_way_faults(struct json_out *out, const struct supervisor *supervisor)
+static void put_link_faults(struct json_out *out, const struct supervisor *supervisor)
 {
     const struct lab_layout *layout = &supervisor->layout;
 
@@ -133,7 +132,7 @@ static void put_way_faults(struct json_out *out, const struct supervisor *superv
     }
 }
 
-/* What is broken on purpose, in the words that would do it again. */
+/* The active faults, as the arguments of `lab fault` that would inject them again. */
 static void put_faults(struct json_out *out, const struct supervisor *supervisor)
 {
     const struct lab_layout *layout = &supervisor->layout;
@@ -149,7 +148,7 @@ static void put_faults(struct json_out *out, const struct supervisor *supervisor
                        layout->regions[layout->nodes[i].region].name, layout->nodes[i].name);
         }
     }
-    put_way_faults(out, supervisor);
+    put_link_faults(out, supervisor);
     for (int i = 0; i < LAB_ENDPOINTS; i++) {
         if (supervisor->app_wanted[i] != FAULT_MODE_OK || supervisor->is_app_killed[i]) {
             put_printf(out, NULL, "app %s %s",
@@ -311,7 +310,7 @@ void report_status(const struct supervisor *supervisor, struct strbuf *text)
     json_bool(&out, "usable", supervisor->is_committed);
     put_nodes(&out, supervisor);
     put_apps(&out, supervisor);
-    put_ways(&out, supervisor);
+    put_links(&out, supervisor);
     put_disks(&out, supervisor);
     put_faults(&out, supervisor);
     put_workload(&out, supervisor, 0);

@@ -1,8 +1,5 @@
 /*
- * status_text.c - the lab's state as lines.
- *
- * Why:   a person wants to see what is broken on purpose before wondering about the rest.
- * How:   from the same JSON that scripts read, so that both always agree.
+ * status_text.c - `lab status` as text, printed from the JSON so that the two always agree.
  */
 #include "status_text.h"
 
@@ -40,22 +37,22 @@ static void print_servers(struct json_span status)
     }
 }
 
-static void print_ways(struct json_span status)
+static void print_links(struct json_span status)
 {
     (void)printf("\n%-10s %-8s %8s %14s %6s\n", "WAY", "STATE", "DELAY", "BYTES/S", "CONNS");
-    for (struct json_list ways = json_list(status, "ways"); json_list_object(&ways);) {
-        struct json_span way = ways.item;
+    for (struct json_list links = json_list(status, "ways"); json_list_object(&links);) {
+        struct json_span link = links.item;
         char name[64];
-        (void)snprintf(name, sizeof(name), "%.31s-%.31s", text_of(way, "a").text,
-                       text_of(way, "b").text);
-        (void)printf("%-10s %-8s %6" PRIu64 "ms ", name, text_of(way, "state").text,
-                     json_u64(way, "delay_ms"));
-        if (json_u64(way, "bytes_per_s") > 0) {
-            (void)printf("%14" PRIu64, json_u64(way, "bytes_per_s"));
+        (void)snprintf(name, sizeof(name), "%.31s-%.31s", text_of(link, "a").text,
+                       text_of(link, "b").text);
+        (void)printf("%-10s %-8s %6" PRIu64 "ms ", name, text_of(link, "state").text,
+                     json_u64(link, "delay_ms"));
+        if (json_u64(link, "bytes_per_s") > 0) {
+            (void)printf("%14" PRIu64, json_u64(link, "bytes_per_s"));
         } else {
             (void)printf("%14s", "unlimited");
         }
-        (void)printf(" %6" PRIu64 "\n", json_u64(way, "connections"));
+        (void)printf(" %6" PRIu64 "\n", json_u64(link, "connections"));
     }
 }
 
@@ -142,7 +139,7 @@ void status_print(const char *text)
                  text_of(status, "topology").text, json_u64(status, "base_port"),
                  json_u64(status, "supervisor_pid"));
     print_servers(status);
-    print_ways(status);
+    print_links(status);
     print_dns(status, counts.dns);
     print_kubernetes(status);
     if (json_is_true(status, "keep_names")) {

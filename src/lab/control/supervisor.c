@@ -1,13 +1,12 @@
 /*
- * supervisor.c - the life of a lab: from its ports to its end.
+ * supervisor.c - the process that owns a lab, so that its death stops everything.
  *
- * Why:   one process owns everything, so that one death ends everything.
- * How:   started by `lab up` with three descriptors: 0 the starter's connection, 1 and 2 the log,
- *        3 the directory, locked for as long as the lab lives. It listens on every port of its own,
- *        starts the servers, then does what the control socket says.
- * Rules: one thread, libev's default loop (it alone knows children). The end is always the same:
- *        kill every child, wait for each, remove the files, answer, go.
- * See:   docs/LAB.md; control.c for the words.
+ * How:   `lab up` starts it with these descriptors: 0 the connection to `lab up`, 1 and 2 the log,
+ *        3 the locked directory. It opens its ports, starts the servers, and serves the control
+ *        socket.
+ * Rules: it has one thread and uses libev's default loop, the only one that can watch children.
+ *        Every shutdown kills the children, waits for them, removes the files, and then responds.
+ * See:   docs/LAB.md; control.c for the protocol.
  */
 #include "supervisor.h"
 
@@ -57,8 +56,8 @@ void supervisor_save_processes(struct supervisor *supervisor)
     }
 }
 
-/* A gateway's connection comes from the region of the server that holds its other end. */
-static int identify(void *context, int peer_port, int local_port)
+/* A gateway connection comes from the region of the server that owns its other end. */
+static int identify_source(void *context, int peer_port, int local_port)
 {
     const struct supervisor *supervisor = context;
     pid_t pids[LAB_NODES_MAX];
@@ -71,7 +70,7 @@ static int identify(void *context, int peer_port, int local_port)
     return owner < 0 ? -1 : supervisor->layout.nodes[owner].region;
 }
 
-/* What DNS leads to: a region's address, where its servers and its application answer. */
+/* Listen on each region's public address, to which DNS points, for its servers and application. */
 static enum fs_status open_public(struct supervisor *supervisor, struct err *err)
 {
     const struct lab_layout *layout = &supervisor->layout;
@@ -99,7 +98,8 @@ static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
     int here = layout_here(layout);
     enum fs_status status = ST_OK;
 
-    supervisor->proxy = proxy_open(supervisor->loop, &supervisor->wan, identify, supervisor, err);
+    supervisor->proxy =
+        proxy_open(supervisor->loop, &supervisor->wan, identify_source, supervisor, err);
     if (supervisor->proxy == NULL) {
         return ST_NO_MEMORY;
     }
@@ -187,7 +187,7 @@ void supervisor_end(struct supervisor *supervisor)
     for (int i = 0; i < layout_process_count(&supervisor->layout); i++) {
         node_end(supervisor, i, SIGKILL);
     }
-    /* Not from here: the caller may stand in a watcher that the end would free. */
+    /* Deferred, because the caller may be inside a watcher that the shutdown frees. */
     ev_once(supervisor->loop, -1, 0, 0., on_nothing_left, supervisor);
 }
 
@@ -222,8 +222,8 @@ static void raise_limits(void)
     }
 }
 
-/* First word to the starter: "ok" when all of our own ports are ours and the servers run. */
-static void tell_starter(const struct err *err)
+/* Send `lab up` the first response: "ok" if all ports are bound and the servers are started. */
+static void report_startup(const struct err *err)
 {
     char line[ERR_TEXT_BYTES + 32];
     int length = err->status == ST_OK
@@ -280,7 +280,7 @@ static void supervisor_close(struct supervisor *supervisor)
 
 int supervisor_main(const char *dir)
 {
-    static struct supervisor supervisor; /* the process's one; too large for a stack */
+    static struct supervisor supervisor; /* too large for the stack */
     struct err err = {.status = ST_OK};
     char log[LAB_PATH_BYTES + 32];
 
@@ -288,7 +288,7 @@ int supervisor_main(const char *dir)
     (void)log_open(log, LOG_LEVEL_INFO, NULL);
     enum fs_status status = supervisor_open(&supervisor, dir, &err);
     err.status = status; /* ST_REFUSED for any taken port, so that the next block is tried */
-    tell_starter(&err);
+    report_startup(&err);
     if (status == ST_OK) {
         (void)fcntl(STARTER_FD, F_SETFL, O_NONBLOCK);
         status = control_open(&supervisor, STARTER_FD, &err);

@@ -22,7 +22,7 @@
 #define SUPERVISOR_LINE_BYTES 4096
 
 enum node_state {
-    NODE_STOPPED, /* not started, or ended because it was told to */
+    NODE_STOPPED, /* not started, or stopped on request */
     NODE_RUNNING,
     NODE_FROZEN,
     NODE_EXITED, /* ended by itself */
@@ -35,7 +35,7 @@ struct supervised_node {
     struct supervisor *supervisor;
     struct process_id process;
     enum node_state state;
-    bool is_ending;       /* was told to end and has not yet */
+    bool is_ending;       /* was signalled to exit, and still runs */
     bool is_start_wanted; /* start it again when it has ended */
     int exit_status;      /* wait status of the last one that ended by itself */
     ev_child child;
@@ -58,9 +58,9 @@ struct supervised_helper {
 struct supervised_observer {
     struct process_id process;
     ev_child child;
-    ev_timer timer; /* to start it again, or at the end to kill it */
+    ev_timer timer; /* restarts it, or kills it at shutdown */
     ev_tstamp began_s;
-    int restarts, fruitless; /* fruitless: in a row, ended right after their start */
+    int restarts, early_exits; /* consecutive exits right after a start */
 };
 
 struct workload_counts {
@@ -109,7 +109,7 @@ struct supervisor {
     struct control_client *clients;
     ev_signal on_term;
     ev_signal on_int;
-    bool is_committed; /* it outlives whoever started it */
+    bool is_committed; /* the lab now outlives `lab up` */
     bool is_ending;
 };
 
@@ -129,23 +129,23 @@ const char *node_state_text(const struct supervised_node *node);
 /* workload.c: the workers and the provisioner. */
 void workload_start(struct supervisor *supervisor);
 void workload_set_rate(struct supervisor *supervisor, int rate_per_s);
-/* job is "provision" or "saved": a word of `lab worker`. */
+/* job is the subcommand of `lab worker`: "provision" or "saved". */
 enum fs_status provision_start(struct supervisor *supervisor, const char *job, struct err *err);
 void helpers_kill(struct supervisor *supervisor);
 bool helpers_are_gone(const struct supervisor *supervisor);
 
-/* observer.c: once; nothing where the lab has none. Its end takes up to two seconds. */
+/* observer.c. Both do nothing in a lab without an observer. Stopping takes up to two seconds. */
 void observer_start(struct supervisor *supervisor);
 void observer_end(struct supervisor *supervisor);
 
-/* inject.c: do a fault; one clean line into reply. ST_AGAIN: control_disk_done() tells the end. */
+/* inject.c: reply gets one clean line. After ST_AGAIN, control_disk_done() reports the outcome. */
 enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *fault,
                             struct strbuf *reply, struct err *err);
 
-/* report.c: the whole state as JSON, and what is broken on purpose. */
+/* report.c: the whole state as JSON, including the active faults. */
 void report_status(const struct supervisor *supervisor, struct strbuf *text);
 
-/* control.c: the socket that commands come by. */
+/* control.c: the control socket. */
 enum fs_status control_open(struct supervisor *supervisor, int holder_fd, struct err *err);
 void control_provision_done(struct supervisor *supervisor, enum fs_status status, const char *text);
 void control_disk_done(struct supervisor *supervisor, int region, enum fs_status status,

@@ -1,12 +1,11 @@
 /*
- * up.c - `lab up`: from options to a lab that is usable.
+ * up.c - `lab up`: start a lab, and wait until it is usable.
  *
- * Why:   whoever calls it may count on what it made; whoever interrupts it finds nothing left.
- * How:   lock the directory, choose ports, write the description, start the supervisor, then ask
- *        until servers listen, the meta leader sees every peer, streams and mirrors are made, and
- *        the first message has crossed the WAN. Until the supervisor hears "commit" it hangs on
- *        this process's connection: if that goes, so does the lab.
- * Rules: every wait has a deadline and, when it passes, a sentence that names what is missing.
+ * How:   lock the directory, choose ports, write the files and start the supervisor. Then poll
+ *        until the servers listen, the meta leader sees every peer, the streams exist, and a
+ *        message is mirrored. Until "commit", the supervisor stops the lab if this process
+ *        disconnects.
+ * Rules: every wait has a deadline, and its error names what is missing.
  * See:   supervisor.c, monitor.c; docs/LAB.md.
  */
 #include "up.h"
@@ -139,7 +138,7 @@ enum fs_status up_write_files(struct lab_layout *layout, struct err *err)
 
 /* ---- starting it ---- */
 
-static void say(const struct up *up, const char *text)
+static void log_progress(const struct up *up, const char *text)
 {
     long long ms = clock_mono_ms() - up->mono_start_ms;
 
@@ -161,7 +160,7 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
                        "nats-server %s cannot keep stream names (2.10 or later can): starting "
                        "without --keep-names",
                        up->version);
-        say(up, text);
+        log_progress(up, text);
     }
     return status == ST_OK && up->layout.has_kubernetes ? lab_kube_find(&up->layout, err) : status;
 }
@@ -193,8 +192,8 @@ static enum fs_status choose_ports(const struct lab_options *options, int from, 
     return ST_OK;
 }
 
-/* The directory is ours, is a lab's or empty, and no lab lives in it. */
-static enum fs_status take_dir(struct up *up, struct err *err)
+/* Lock the directory, which must be ours, either empty or a lab's, and not in use. */
+static enum fs_status claim_dir(struct up *up, struct err *err)
 {
     const char *dir = up->layout.dir;
     enum fs_status status = dir_make_private(dir, err);
@@ -213,7 +212,7 @@ static enum fs_status take_dir(struct up *up, struct err *err)
         return err_set(err, status, "cannot lock %s", dir);
     }
     if (dir_has(dir, "lab.conf")) {
-        say(up, "removing what an earlier lab left here");
+        log_progress(up, "removing what an earlier lab left here");
         status = clean_dir(dir, err);
     } else if (!dir_is_empty_but(dir, "logs")) {
         status = err_set(err, ST_REFUSED,
@@ -258,7 +257,7 @@ static void daemon_run(const struct up *up, int starter_fd)
     _exit(127);
 }
 
-/* Start the supervisor and hear that its ports are its own. */
+/* Start the supervisor, and wait until it has bound its ports. */
 static enum fs_status start_supervisor(struct up *up, struct err *err)
 {
     int pair[2];
@@ -284,7 +283,7 @@ static enum fs_status start_supervisor(struct up *up, struct err *err)
     return client_answer(up->fd, START_MS, &up->answer, err);
 }
 
-/* After a failure: let the supervisor finish its end, so that nothing runs when we return. */
+/* After a failure, wait for the supervisor's shutdown, so that nothing runs when we return. */
 static void abandon(struct up *up)
 {
     struct process_id ids[PROCESS_MAX];
@@ -316,7 +315,7 @@ static void pause_ms(long ms)
     (void)nanosleep(&wait, NULL);
 }
 
-/* The last words of the server's log, for a message. */
+/* Set err to the cause and the last line of the node's log. */
 static enum fs_status fail_with_log(const struct up *up, int node, enum fs_status status,
                                     const char *cause, struct err *err)
 {
@@ -338,8 +337,8 @@ static enum fs_status fail_with_log(const struct up *up, int node, enum fs_statu
     return err_set(err, status, "%s; %s/%s ends: %s", cause, logs, name, clean);
 }
 
-static enum fs_status fail_late(const struct up *up, int node, const char *missing, int waited_ms,
-                                struct err *err)
+static enum fs_status fail_timeout(const struct up *up, int node, const char *missing,
+                                   int waited_ms, struct err *err)
 {
     char cause[ERR_TEXT_BYTES];
 
@@ -364,14 +363,14 @@ static enum fs_status wait_listening(struct up *up, struct err *err)
                 if (!is_up) {
                     (void)snprintf(text, sizeof(text), "server %s does not listen",
                                    up->layout.nodes[i].name);
-                    return fail_late(up, i, text, START_MS, err);
+                    return fail_timeout(up, i, text, START_MS, err);
                 }
             }
         }
         pause_ms(50);
     }
     (void)snprintf(text, sizeof(text), "%d servers listen", up->layout.node_count);
-    say(up, text);
+    log_progress(up, text);
     return ST_OK;
 }
 
@@ -382,11 +381,11 @@ static enum fs_status wait_meta(struct up *up, struct err *err)
 
     while (!monitor_has_meta(&up->layout, missing, sizeof(missing))) {
         if (clock_mono_ms() >= until_ms) {
-            return fail_late(up, 0, missing, META_MS, err);
+            return fail_timeout(up, 0, missing, META_MS, err);
         }
         pause_ms(100);
     }
-    say(up, missing);
+    log_progress(up, missing);
     return ST_OK;
 }
 
@@ -397,16 +396,16 @@ static enum fs_status wait_mirrors(struct up *up, struct err *err)
 
     while (!monitor_has_mirrors(&up->layout, up->layout.rate_per_s > 0, missing, sizeof(missing))) {
         if (clock_mono_ms() >= until_ms) {
-            return fail_late(up, up->layout.regions[1].first_node, missing, MIRROR_MS, err);
+            return fail_timeout(up, up->layout.regions[1].first_node, missing, MIRROR_MS, err);
         }
         pause_ms(100);
     }
-    say(up, up->layout.rate_per_s > 0 ? "the workload runs and the mirrors hold messages"
-                                      : "the mirrors exist; no workload (--rate 0)");
+    log_progress(up, up->layout.rate_per_s > 0 ? "the workload runs and the mirrors hold messages"
+                                               : "the mirrors exist; no workload (--rate 0)");
     return ST_OK;
 }
 
-/* Until each server has the zone, and the resolver an answer. */
+/* Wait until every DNS server resolves the NATS host name. */
 static enum fs_status wait_dns(struct up *up, struct err *err)
 {
     const struct lab_layout *layout = &up->layout;
@@ -414,7 +413,8 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
     struct resolved found;
 
     if (!layout_has_dns(layout)) {
-        say(up,
+        log_progress(
+            up,
             "no DNS servers (scripts/dns-servers in the source or in share/farshore fetches them): "
             "clients know every server");
         return ST_OK;
@@ -423,13 +423,13 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
         int port = layout_dns_port(layout, (enum lab_dns)i);
         while (!resolve_host(port, LAB_NATS_HOST, 500, &found)) {
             if (clock_mono_ms() >= until_ms) {
-                return fail_late(up, layout->node_count + i, "DNS does not resolve " LAB_NATS_HOST,
-                                 DNS_MS, err);
+                return fail_timeout(up, layout->node_count + i,
+                                    "DNS does not resolve " LAB_NATS_HOST, DNS_MS, err);
             }
             pause_ms(50);
         }
     }
-    say(up, "clients find their region by DNS: " LAB_NATS_HOST);
+    log_progress(up, "clients find their region by DNS: " LAB_NATS_HOST);
     return ST_OK;
 }
 
@@ -495,8 +495,8 @@ static enum fs_status wait_kubernetes(struct up *up, bool is_first_pass, struct 
         lab_kube_site_close(&site);
     }
     if (status == ST_OK) {
-        say(up, is_first_pass ? "the Kubernetes API servers of rg1 and rg2 are ready"
-                              : "the Kubernetes workloads are ready");
+        log_progress(up, is_first_pass ? "the Kubernetes API servers of rg1 and rg2 are ready"
+                                       : "the Kubernetes workloads are ready");
     }
     return status;
 }
@@ -508,7 +508,7 @@ static void wait_observer(struct up *up)
     enum fs_status status =
         client_request(up->fd, "saved", SAVED_STATE_WAIT_MS + META_MS, &up->answer, &late);
 
-    say(up, status == ST_OK ? "the observer has saved the origins' configs" : late.text);
+    log_progress(up, status == ST_OK ? "the observer has saved the origins' configs" : late.text);
 }
 
 static enum fs_status make_usable(struct up *up, struct err *err)
@@ -536,7 +536,7 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     (void)snprintf(text, sizeof(text),
                    "streams, mirrors, consumers and buckets are created (%d additional)",
                    up->layout.extra_streams);
-    say(up, text);
+    log_progress(up, text);
     status = client_request(up->fd, "work", START_MS, &up->answer, err);
     if (status == ST_OK) {
         status = wait_mirrors(up, err);
@@ -553,7 +553,7 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     return status;
 }
 
-static void say_contexts(const struct up *up)
+static void log_contexts(const struct up *up)
 {
     struct strbuf text;
 
@@ -561,21 +561,21 @@ static void say_contexts(const struct up *up)
     strbuf_put(&text, "nats CLI contexts are USER-REGION: XDG_CONFIG_HOME=");
     strbuf_put_shell(&text, up->layout.dir);
     strbuf_put(&text, " nats --context app-rg2 stream ls");
-    say(up, text.text);
+    log_progress(up, text.text);
     if (up->layout.has_kubernetes) {
         strbuf_reset(&text);
         strbuf_put(&text,
                    "kubectl contexts are REGION-view, -operate and -admin: kubectl --kubeconfig ");
         strbuf_put_shell(&text, up->layout.dir);
         strbuf_put(&text, "/" LAB_KUBE_KUBECONFIG " --context rg2-admin get pods -A");
-        say(up, text.text);
+        log_progress(up, text.text);
     }
     strbuf_destroy(&text);
 }
 
-/* Ports can be taken between the look and the start: with no port asked for, try the next block. */
-static enum fs_status start_somewhere(const struct lab_options *options, struct up *up,
-                                      struct err *err)
+/* A port can be taken after it was checked. Without --base-port, try the next block then. */
+static enum fs_status start_on_free_ports(const struct lab_options *options, struct up *up,
+                                          struct err *err)
 {
     int from = LAB_BASE_PORT;
 
@@ -591,7 +591,7 @@ static enum fs_status start_somewhere(const struct lab_options *options, struct 
                 text, sizeof(text), "starting %d servers %s (nats-server %s), ports %d-%d",
                 up->layout.node_count, layout_topology_text(up->layout.topology), up->version,
                 up->layout.base_port, up->layout.base_port + layout_port_count(&up->layout) - 1);
-            say(up, text);
+            log_progress(up, text);
             status = start_supervisor(up, &attempt);
         }
         if (status == ST_OK) {
@@ -626,10 +626,10 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         status = choose_programs(options, up, &own);
     }
     if (status == ST_OK) {
-        status = take_dir(up, &own);
+        status = claim_dir(up, &own);
     }
     if (status == ST_OK) {
-        status = start_somewhere(options, up, &own);
+        status = start_on_free_ports(options, up, &own);
         if (status == ST_OK) {
             status = make_usable(up, &own);
         }
@@ -642,8 +642,8 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         }
     }
     if (status == ST_OK) {
-        say_contexts(up);
-        say(up, "usable");
+        log_contexts(up);
+        log_progress(up, "usable");
     } else {
         status = err_set(err, status, "%s", own.text);
     }

@@ -11,7 +11,7 @@
 #include "farshore/lab/lab.h"
 #include "lab/env/layout.h"
 
-/* The directory a lab lives in: absolute, from an option or the default. */
+/* The lab's directory as an absolute path, from an option or the default. */
 enum fs_status up_resolve_dir(const char *wanted, char *out, size_t out_bytes, struct err *err);
 
 /* Open dir and lock it for as long as the descriptor (and copies of it) lives. ST_AGAIN: locked. */

@@ -1,9 +1,8 @@
 /*
- * up_place.c - where a lab may live: its directory, and a block of ports that nobody else uses.
+ * up_place.c - choose a lab's directory and ports, which labs that run side by side must not share.
  *
- * Why:   several labs run side by side, and two must never share a directory or a port.
- * How:   the directory is locked by flock(2) for as long as the lab lives; a port is free when it
- * can be bound. Between the look and the start a port can still be lost: up.c then tries again.
+ * How:   flock(2) locks the directory while the lab runs. A port is free if it can be bound; up.c
+ *        retries if it is taken between that check and the start.
  */
 #include "up.h"
 
@@ -23,7 +22,7 @@
 #include "farshore/lab/lab.h"
 
 #define BLOCKS_TRIED 64
-#define LAST_PORT 32000 /* above it the kernel hands ports out by itself */
+#define LAST_PORT 32000 /* ephemeral ports start above this */
 
 void lab_default_dir(char *out, size_t out_bytes)
 {

@@ -1,12 +1,10 @@
 /*
- * workload.c - the two helpers of a lab that speak NATS: the provisioner, at the start, and the
- * worker of each account.
+ * workload.c - the lab's NATS clients: the provisioner, and a worker for each account.
  *
- * Why:   nats.c brings threads and blocks; the supervisor has neither. So both run as processes of
- *        their own, the same program by another word.
- * How:   their standard output is a pipe: the worker prints a line of JSON a second, the
- * provisioner its error. The worker's standard input is a pipe too; it ends when that closes.
- * Rules: a worker that ends unasked is started again; the counts go on over all of them.
+ * Why:   nats.c has threads and blocks, which the supervisor must not, so they are child processes.
+ * How:   on a pipe, a worker prints a line of JSON every second, and the provisioner its error. A
+ *        worker exits when its standard input closes.
+ * Rules: a worker that exits unexpectedly is restarted, and its counts continue.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -138,7 +136,7 @@ static void on_provision_exit(struct ev_loop *loop, ev_child *watcher, int event
     while (helper->fd >= 0 && helper->used < sizeof(helper->line) - 1) {
         size_t before = helper->used;
         if (!helper_read(helper) || helper->used == before) {
-            break; /* all that it said */
+            break; /* the pipe is drained */
         }
     }
     if (WIFEXITED(watcher->rstatus) && WEXITSTATUS(watcher->rstatus) <= ST_UNSUPPORTED) {

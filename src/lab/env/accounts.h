@@ -36,7 +36,7 @@ struct lab_origin {
 
 /* A durable pull consumer on an origin. Without --keep-names, its stream is found by subject. */
 struct lab_durable {
-    const char *stream;  /* the origin's name when made */
+    const char *stream;  /* the origin's initial name */
     const char *subject; /* what the stream captures */
     const char *name;
     const char *filter; /* NULL takes all */

@@ -1,13 +1,12 @@
 /*
- * disk.c - a region's store, and the disk that gets full.
+ * disk.c - a region's store, and the fault `disk full`.
  *
- * Why:   "no space left on device" has to come from the kernel, to the real server, without root.
- * How:   a holder process makes a user and a mount namespace of its own and mounts a tmpfs on a
- *        directory that only it sees so; the servers reach it as /proc/HOLDER/root/PATH. Full
- *        means: remounted with the size that is used right now. No byte is wasted to fill it. A
- *        machine that forbids user namespaces gets a plain directory and an honest "unsupported".
- * Rules: the holder is a child as any other and dies with the supervisor; what it holds dies with
- *        it.
+ * Why:   the real server must get ENOSPC from the kernel, without root.
+ * How:   a holder process mounts a tmpfs in its own user and mount namespace, and the servers reach
+ *        it as /proc/HOLDER/root/PATH. To fill the disk, it is remounted with the size now in use.
+ *        Where user namespaces are forbidden, the store is a plain directory and the fault is
+ *        unsupported.
+ * Rules: the holder and its file system die with the supervisor.
  * See:   user_namespaces(7), tmpfs(5).
  */
 #include "disk.h"
@@ -29,10 +28,10 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
-#define DISK_BYTES "4g" /* room while it is not full; tmpfs takes only what is used */
+#define DISK_BYTES "4g" /* the normal size; tmpfs allocates only what is used */
 #define ANSWER_MS 2000
 
-static int holder_say(const char *text)
+static int holder_respond(const char *text)
 {
     return file_write_all(STDOUT_FILENO, text, strlen(text)) ? 0 : 1;
 }
@@ -59,7 +58,7 @@ static const char *holder_enter(const char *path)
     if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0) {
         return "unshare";
     }
-    /* The new namespace's credentials have dropped the promise to die with the parent. */
+    /* The change of credentials has cleared the parent-death signal. */
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
         return "parent";
     }
@@ -82,7 +81,7 @@ static const char *holder_enter(const char *path)
     return NULL;
 }
 
-/* Remount with the bytes that are used now, or with all the room. */
+/* Remount with the size now in use, or with the normal size. */
 static bool holder_resize(const char *path, bool is_full)
 {
     struct statfs now;
@@ -101,37 +100,37 @@ static bool holder_resize(const char *path, bool is_full)
         if (mount("none", path, NULL, MS_REMOUNT | MS_NOSUID | MS_NODEV, options) == 0) {
             return true;
         }
-        /* Written to between the two calls: measure again. */
+        /* A server wrote between the two calls: measure again. */
     }
     return false;
 }
 
 int disk_holder_main(const char *path)
 {
-    char word = '\0';
+    char request = '\0';
     char text[128];
     const char *failed = holder_enter(path);
 
     if (failed != NULL) {
         (void)snprintf(text, sizeof(text), "no %s: %s\n", failed, strerror(errno));
-        (void)holder_say(text);
+        (void)holder_respond(text);
         return 1;
     }
-    if (holder_say("ok\n") != 0) {
+    if (holder_respond("ok\n") != 0) {
         return 1;
     }
-    while (read(STDIN_FILENO, &word, 1) == 1) {
-        if (word == 'f' || word == 'o') {
-            bool is_done = holder_resize(path, word == 'f');
+    while (read(STDIN_FILENO, &request, 1) == 1) {
+        if (request == 'f' || request == 'o') {
+            bool is_done = holder_resize(path, request == 'f');
             (void)snprintf(text, sizeof(text), is_done ? "ok\n" : "no resize: %s\n",
                            strerror(errno));
-            (void)holder_say(text);
+            (void)holder_respond(text);
         }
     }
     return 0;
 }
 
-/* One line from the holder, at once; false when it says no, with its reason. */
+/* Read the holder's response, which must be ready. False, with the reason, if it is an error. */
 static bool read_answer(struct disk *disk, char *reason, size_t reason_bytes)
 {
     char text[128];
@@ -150,12 +149,12 @@ static bool read_answer(struct disk *disk, char *reason, size_t reason_bytes)
     return false;
 }
 
-/* Its first line, before there is a loop. */
-static bool holder_answer(struct disk *disk, char *reason, size_t reason_bytes)
+/* Wait for the holder's first line, before the loop runs. */
+static bool await_holder(struct disk *disk, char *reason, size_t reason_bytes)
 {
-    struct pollfd asked = {.fd = disk->stdout_fd, .events = POLLIN};
+    struct pollfd polled = {.fd = disk->stdout_fd, .events = POLLIN};
 
-    if (poll(&asked, 1, ANSWER_MS) <= 0) {
+    if (poll(&polled, 1, ANSWER_MS) <= 0) {
         text_copy(reason, reason_bytes, "the process that holds the file system does not respond");
         return false;
     }
@@ -211,7 +210,7 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
     if (holder_start(disk, name, path, &cause) != ST_OK) {
         text_copy(disk->reason, sizeof(disk->reason), cause.text);
         disk_close(disk);
-    } else if (!holder_answer(disk, disk->reason, sizeof(disk->reason))) {
+    } else if (!await_holder(disk, disk->reason, sizeof(disk->reason))) {
         disk_close(disk);
     }
     int length = disk->holder.pid > 0 ? snprintf(disk->store, sizeof(disk->store),
@@ -222,8 +221,8 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
                : err_set(err, ST_INVALID, "%.64s…: path is too long", layout->dir);
 }
 
-/* Tell whoever waits, once. */
-static void on_status(struct disk *disk, enum fs_status status, const char *text)
+/* Call the waiter, at most once. */
+static void notify_waiter(struct disk *disk, enum fs_status status, const char *text)
 {
     struct disk_waiter waiter = disk->waiter;
 
@@ -257,16 +256,16 @@ static void on_answer(struct ev_loop *loop, ev_io *readable, int events)
         (void)err_set(&err, ST_IO, "the disk cannot be made %s: %s",
                       disk->is_full_wanted ? "full" : "empty", reason);
     }
-    on_status(disk, err.status, err.text);
+    notify_waiter(disk, err.status, err.text);
 }
 
-/* Its answer still comes, and is heard before another change begins. */
+/* The watcher stays active: the late response must arrive before another change begins. */
 static void on_limit(struct ev_loop *loop, ev_timer *limit, int events)
 {
     (void)loop;
     (void)events;
-    on_status(limit->data, ST_TIMEOUT,
-              "the process that holds the file system has not responded yet");
+    notify_waiter(limit->data, ST_TIMEOUT,
+                  "the process that holds the file system has not responded yet");
 }
 
 enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_waiter *waiter,

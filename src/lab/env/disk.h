@@ -1,5 +1,5 @@
 /*
- * disk.h - a region's store on a file system whose size the lab can change: how a disk gets full.
+ * disk.h - a region's store, on a file system that the lab can shrink to simulate a full disk.
  */
 #ifndef FARSHORE_LAB_DISK_H
 #define FARSHORE_LAB_DISK_H
@@ -15,7 +15,7 @@
 
 struct disk;
 
-/* Who hears how a change of a disk ended; text says why it did not. */
+/* The callback for the outcome of disk_set_full(); text explains a failure. */
 struct disk_waiter {
     struct ev_loop *loop;
     void (*done)(void *context, struct disk *disk, enum fs_status status, const char *text);
@@ -27,11 +27,11 @@ struct disk {
     int stdin_fd;
     int stdout_fd;
     bool is_full;
-    bool is_changing;           /* the holder has not answered yet */
-    bool is_full_wanted;        /* what it was asked for */
-    ev_io readable;             /* its answer */
-    ev_timer limit;             /* of our patience, not of the change */
-    struct disk_waiter waiter;  /* done is NULL when nobody waits any more */
+    bool is_changing;           /* the holder has not responded yet */
+    bool is_full_wanted;        /* the pending request */
+    ev_io readable;             /* for the holder's response */
+    ev_timer limit;             /* fails the waiter; the change continues */
+    struct disk_waiter waiter;  /* done is NULL after it was called */
     char store[LAB_PATH_BYTES]; /* where the region's nodes keep their streams */
     char reason[128];           /* why the store is a plain directory */
 };
@@ -44,18 +44,17 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
                          struct err *err);
 
 /*
- * Shrink the file system to what is used now, or give it its room back. The holder does it; the
- * loop goes on meanwhile.
+ * Shrink the file system to its current usage, or restore its size, without blocking the loop.
  *
- * Returns  ST_AGAIN: begun, waiter->done is called once, at the latest after 2 s with ST_TIMEOUT;
- *          ST_REFUSED while an earlier change goes on; ST_UNSUPPORTED; ST_IO.
+ * Returns ST_AGAIN: waiter->done will be called once, at the latest after 2 s with ST_TIMEOUT;
+ * ST_REFUSED while an earlier change is pending; ST_UNSUPPORTED; ST_IO.
  */
 enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_waiter *waiter,
                              struct err *err);
 
 void disk_close(struct disk *disk);
 
-/* `lab disk PATH`: the process that keeps the namespace; returns an exit code. */
+/* `lab disk PATH`: the holder, the process that owns the namespace. Returns an exit code. */
 int disk_holder_main(const char *path);
 
 #endif

@@ -1,13 +1,13 @@
 /*
- * dns.c - the lab's DNS servers: their files, how each is started, and what the console is told of them.
+ * dns.c - the lab's DNS servers: their files, their commands, and farshore's `dns` configuration.
  *
- * Why:   users find a region by DNS, so an outage lasts for them until DNS leads elsewhere and resolvers have
- *        forgotten. Only real servers show how long that is.
- * How:   two tables: the servers, and the zones with who has them. A shell changes into DIR/dns and becomes the
- *        server, so that no path is too long for a socket's name. A zone is filled once, before its first start.
- * Rules: loopback only. The resolver asks every authority, so that one which lags is seen by users, too; what
- *        it thinks of a dead one is forgotten within seconds. ns3 keeps what it has answered, as PowerDNS is
- *        shipped: who changes the database by ns1 has to tell it.
+ * Why:   an outage lasts until DNS has changed and caches have expired; only real servers show
+ *        that.
+ * How:   a shell changes into DIR/dns and execs the server, so that no socket's path is too long. A
+ *        zone is loaded once, before its server's first start.
+ * Rules: loopback only. The resolver queries every authoritative server, so clients see one that
+ *        lags, and it retries a dead one within seconds. ns3 has PowerDNS's default caches, which
+ *        must be flushed after a change through ns1.
  * See:   docs/LAB.md "DNS"; scripts/dns-servers
  */
 #include "dns.h"
@@ -22,7 +22,7 @@
 static const struct dns_zone {
     const char *name;
     const char *provider; /* as the configuration calls it */
-    const char *file;     /* the zone as it is at first */
+    const char *file;     /* the initial zone file */
     enum lab_dns primary; /* where it is changed */
     bool is_on[LAB_DNS_MAX];
     const char *hosts[HOSTS_MAX];
@@ -140,7 +140,7 @@ static const struct {
         {.kind = "bind",
          .file = "named.conf",
          .put = put_secondary,
-         /* named asks a primary that was not there ten minutes later. */
+         /* Wait for the primary: named would retry only after ten minutes. */
          .script = "cd \"$1/dns\" || exit 1\n"
                    "[ -e updates.db ] || cp dyn.db updates.db\n"
                    "port=$(sed -n 's/.*primaries port \\([0-9]*\\).*/\\1/p' named.conf)\n"
@@ -181,7 +181,7 @@ void dns_put_names(struct json_out *out, enum lab_dns which)
     }
 }
 
-/* The zone as it is at first: users are led to the primary region. */
+/* The initial zone, which points to the primary region. */
 static void put_zone(struct strbuf *out, const struct dns_zone *zone)
 {
     char address[LAB_NAME_BYTES];
@@ -250,7 +250,7 @@ enum fs_status dns_start(const struct lab_layout *layout, enum lab_dns which,
     return status == ST_OK ? process_spawn(&spawn, name, out, err) : status;
 }
 
-/* Where its zone is asked: , servers: ["127.0.0.1:PORT", …], key_file: "DIR/FILE"} */
+/* End a provider's entry: , zone: ZONE, servers: ["127.0.0.1:PORT", …], key_file: "DIR/FILE"} */
 static void put_provider_end(struct strbuf *out, const struct lab_layout *layout,
                              const struct dns_zone *zone, const char *key_file)
 {

@@ -20,10 +20,10 @@
 #define LAB_OFFSET_ENDPOINT (LAB_NODES_MAX * LAB_PORTS_PER_NODE)
 #define LAB_OFFSET_ENDPOINT_WAN (LAB_OFFSET_ENDPOINT + LAB_ENDPOINTS)
 #define LAB_OFFSET_CONTROL (LAB_OFFSET_ENDPOINT_WAN + LAB_ENDPOINTS)
-/* Of the eight ports of a node the last two are free: they are those of DNS, and of the users. */
+/* The last two of a node's eight ports are used for DNS and for the public addresses. */
 #define LAB_OFFSET_DNS 6
 #define LAB_OFFSET_PUBLIC 7
-#define LAB_PUBLIC_API 3 /* behind those of a region's three servers */
+#define LAB_PUBLIC_API 3 /* follows the ports of a region's three servers */
 #define LAB_PORTS_PER_ADDON 8
 
 static const char *const addon_names[LAB_ADDONS] = {

@@ -1,15 +1,14 @@
 /*
- * layout.h - which nodes, places and ports a lab has. Pure: names and numbers only.
+ * layout.h - the nodes, sites and ports of a lab: names and numbers only.
  *
- * A place is where a packet starts or ends as the WAN sees it: a region, or `here`, the console's
- * own site. Places are numbered: regions first, then here.
+ * A site ("place" in identifiers) is an end of a WAN link: a region, or `here`, where the console
+ * runs. Regions are numbered first, then `here`.
  *
- * A lab owns a block of LAB_BLOCK_PORTS ports on 127.0.0.1 from its base port on: eight for each
- * node (enum lab_port), then the application endpoints, their ways through the proxy, the control.
- * A lab with Kubernetes owns the next block too, half of it for each cluster.
+ * A lab owns LAB_BLOCK_PORTS ports on 127.0.0.1 from its base port on: eight for each node (enum
+ * lab_port), then the application endpoints, their proxy ports, and the control. A lab with
+ * Kubernetes owns the next block too, half of it for each cluster.
  *
- * Where DNS servers are there, users of the lab find a region by its address: rg1 is 127.0.1.1, rg2
- * 127.0.2.1, and each has the same ports there.
+ * With DNS, clients find rg1 at 127.0.1.1 and rg2 at 127.0.2.1, with the same ports on both.
  */
 #ifndef FARSHORE_LAB_LAYOUT_H
 #define FARSHORE_LAB_LAYOUT_H
@@ -54,7 +53,7 @@ enum lab_port {
     LAB_PORT_WAN_CLIENT,  /* the proxy's, where `here` reaches the client port */
 };
 
-/* The DNS servers, in the order of their rows behind the nodes. */
+/* The DNS servers, in the order in which they follow the NATS servers in nodes[]. */
 enum lab_dns {
     LAB_DNS_PRIMARY,   /* ns1, PowerDNS */
     LAB_DNS_SECONDARY, /* ns2, BIND */
@@ -78,7 +77,7 @@ enum lab_addon {
     LAB_ADDONS,
 };
 
-/* A region, or behind them "dns": the DNS servers. */
+/* A region, or the group "dns" of the DNS servers, which follows the regions. */
 struct lab_region {
     char name[LAB_NAME_BYTES];
     const char *role; /* as in the configuration */
@@ -111,7 +110,7 @@ struct lab_layout {
     char account_keys[1 + LAB_ACCOUNTS_MAX][LAB_KEY_BYTES];
     int region_count;
     int node_count;
-    int server_count; /* nodes, and DNS servers behind them */
+    int server_count; /* NATS servers, then DNS servers */
     int kube_count;   /* processes of the Kubernetes clusters, which follow the servers */
     struct lab_region regions[LAB_REGIONS_MAX + 1];
     struct lab_node nodes[LAB_SERVERS_MAX];
@@ -120,7 +119,7 @@ struct lab_layout {
 /* Fill regions and nodes for a topology; the other fields stay. */
 void layout_build(struct lab_layout *layout, enum lab_topology topology);
 
-/* Then add the DNS servers, as the region "dns" behind the others. */
+/* Then add the DNS servers, as the region "dns" after the others. */
 void layout_add_dns(struct lab_layout *layout);
 bool layout_has_dns(const struct lab_layout *layout);
 
@@ -156,12 +155,12 @@ int layout_kube_port(const struct lab_layout *layout, int region, enum lab_kube_
 int layout_addon_port(const struct lab_layout *layout, int region, enum lab_addon addon,
                       int number);
 
-/* Where users find a region: its address, and the ports there. Only with DNS. */
+/* A region's public address and ports, to which DNS points. Only with DNS. */
 void layout_address(int region, char out[LAB_NAME_BYTES]);
 int layout_public_port(const struct lab_layout *layout, int node_of_region);
 int layout_public_api_port(const struct lab_layout *layout);
 
-/* Places: 0 … region_count - 1 are regions, region_count is `here`; behind it the users, whose ways no fault names. */
+/* The sites after the regions: `here`, then the clients, whose links no fault can name. */
 int layout_here(const struct lab_layout *layout);
 int layout_users(const struct lab_layout *layout);
 const char *layout_place_name(const struct lab_layout *layout, int place);

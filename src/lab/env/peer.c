@@ -1,11 +1,11 @@
 /*
- * peer.c - from a loopback connection to the process at its other end, by way of /proc.
+ * peer.c - find the process at the other end of a loopback connection, through /proc.
  *
- * Why:   every server dials the same proxy port of a node; only the owner of the socket tells
- *        which region a gateway connection comes from.
- * How:   /proc/net/tcp gives the socket's inode for the pair of ports, /proc/PID/fd its owner.
- *        Done once for each connection, at accept.
- * Rules: only the lab's own pids are looked at; a stranger stays unknown.
+ * Why:   all servers dial the same proxy port of a node, so only the socket's owner shows which
+ *        region a gateway connection comes from.
+ * How:   at accept, /proc/net/tcp gives the inode for the pair of ports, and /proc/PID/fd its
+ *        owner.
+ * Rules: only the lab's own pids are searched.
  * See:   proc(5), proc_net_tcp in the kernel's documentation.
  */
 #include "peer.h"

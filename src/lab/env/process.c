@@ -1,12 +1,11 @@
 /*
- * process.c - processes that cannot outlive their lab and cannot be mistaken for others.
+ * process.c - start and signal the lab's processes safely.
  *
- * Why:   a lab is started and killed all day; one stray nats-server on a port breaks the next one,
- *        and killing a recycled pid breaks something else.
- * How:   base/spawn.h starts them; pid plus start time as the identity; signals through a pidfd that
- *        was opened before the identity was checked, so that the pid cannot change in between.
- * Rules: process_spawn() from the main thread only.
- * See:   pidfd_open(2), proc(5).
+ * Why:   a leftover nats-server blocks the next lab's ports, and a reused pid must not be killed.
+ * How:   a pidfd is opened before the start time is checked, so the pid cannot be reused in
+ *        between.
+ * Rules: call process_spawn() from the main thread only.
+ * See:   base/spawn.h; pidfd_open(2), proc(5).
  */
 #include "process.h"
 
@@ -36,7 +35,7 @@ enum fs_status process_spawn(const struct process_spawn *spawn, const char *name
     return status;
 }
 
-/* Field 22 counted after the command's closing bracket; 0 for a zombie or a dead one. */
+/* Fields are counted from the command's closing bracket, because the command may contain spaces. */
 uint64_t process_start_ticks(pid_t pid)
 {
     char path[64];

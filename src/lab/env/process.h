@@ -1,6 +1,6 @@
 /*
- * process.h - the lab's processes: spawned with a parent that takes them along, known by pid and
- * start time, never confused with a later process of the same number.
+ * process.h - the lab's processes. They die with their parent, and are identified by pid and start
+ * time, so that a reused pid is never mistaken for them.
  */
 #ifndef FARSHORE_LAB_PROCESS_H
 #define FARSHORE_LAB_PROCESS_H
@@ -23,14 +23,14 @@ struct process_id {
     uint64_t start_ticks; /* field 22 of /proc/PID/stat: clock ticks after boot */
 };
 
-/* spawn_process(), and who it is. The same rules hold. */
+/* spawn_process(), under the same rules, which also records the child's identity. */
 enum fs_status process_spawn(const struct process_spawn *spawn, const char *name,
                              struct process_id *out, struct err *err);
 
-/* Start ticks of a pid; 0 when there is none, also for a zombie when is_zombie_gone. */
+/* The start time of a pid; 0 if there is no such process, or it is a zombie. */
 uint64_t process_start_ticks(pid_t pid);
 
-/* Does exactly this process live (a zombie does not)? */
+/* True if exactly this process runs and is not a zombie. */
 bool process_is_alive(const struct process_id *id);
 
 /* Signal exactly this process through a pidfd. False when it is gone. */

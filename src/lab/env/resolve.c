@@ -1,8 +1,8 @@
 /*
- * resolve.c - a client's DNS question: one datagram there, one back.
+ * resolve.c - a minimal DNS client: one UDP query and its response.
  *
- * Why:   the system's resolver cannot be sent to another port, and knows no TTL.
- * See:   include/farshore/net/dns_wire.h for the answer
+ * Why:   the system's resolver cannot use another port, and does not return the TTL.
+ * See:   include/farshore/net/dns_wire.h parses the response
  */
 #include "resolve.h"
 
@@ -20,9 +20,9 @@
 
 #define QUESTION_BYTES 272 /* header, a name of 255, type and class */
 #define ANSWER_BYTES 512   /* without EDNS no server sends more */
-#define LABEL_MOST 63
+#define LABEL_MAX 63
 
-/* Write "recursion wanted, one question, A IN"; 0 for what is no name. */
+/* Write one recursive query for A IN. Returns its length, or 0 if host is not a valid name. */
 static size_t put_question(uint8_t out[QUESTION_BYTES], uint16_t id, const char *host)
 {
     const uint8_t header[WIRE_HEADER_BYTES] = {(uint8_t)(id >> 8), (uint8_t)id, 1, 0, 0, 1};
@@ -32,7 +32,7 @@ static size_t put_question(uint8_t out[QUESTION_BYTES], uint16_t id, const char 
     memcpy(out, header, sizeof(header));
     for (const char *label = host; *label != '\0';) {
         size_t length = strcspn(label, ".");
-        if (length == 0 || length > LABEL_MOST ||
+        if (length == 0 || length > LABEL_MAX ||
             used + 1 + length + sizeof(tail) > QUESTION_BYTES) {
             return 0;
         }
@@ -45,8 +45,8 @@ static size_t put_question(uint8_t out[QUESTION_BYTES], uint16_t id, const char 
     return used + sizeof(tail);
 }
 
-static bool take_answer(const uint8_t *bytes, size_t length, uint16_t id, const char *host,
-                        struct resolved *out)
+static bool parse_answer(const uint8_t *bytes, size_t length, uint16_t id, const char *host,
+                         struct resolved *out)
 {
     struct wire_answer answer;
     struct strbuf values;
@@ -82,13 +82,13 @@ bool resolve_host(int port, const char *host, int timeout_ms, struct resolved *o
     int fd = length > 0 ? socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
     struct pollfd wait = {.fd = fd, .events = POLLIN};
 
-    /* Connected: what others send does not arrive, and a closed port is told at once. */
+    /* A connected socket ignores other senders, and reports a closed port at once. */
     bool is_good = fd >= 0 && connect(fd, (const struct sockaddr *)&server, sizeof(server)) == 0 &&
                    send(fd, question, length, 0) == (ssize_t)length &&
                    poll(&wait, 1, timeout_ms) == 1;
     if (is_good) {
         ssize_t count = recv(fd, answer, sizeof(answer), MSG_DONTWAIT);
-        is_good = count > 0 && take_answer(answer, (size_t)count, id, host, out);
+        is_good = count > 0 && parse_answer(answer, (size_t)count, id, host, out);
     }
     if (fd >= 0) {
         close(fd);

@@ -1,5 +1,5 @@
 /*
- * resolve.h - where a name leads now, as one DNS server on loopback says it.
+ * resolve.h - query one DNS server on loopback for a name's addresses.
  */
 #ifndef FARSHORE_LAB_RESOLVE_H
 #define FARSHORE_LAB_RESOLVE_H
@@ -11,15 +11,11 @@
 
 struct resolved {
     char addresses[RESOLVE_BYTES]; /* "127.0.1.1 127.0.2.1", sorted; never empty */
-    int64_t ttl_ms;                /* for so long it may be kept */
+    int64_t ttl_ms;                /* how long it may be cached */
 };
 
-/*
- * Ask 127.0.0.1:port once for the A records of host. false: no answer within timeout_ms, or none that has an
- * address.
- *
- * Thread  any; blocks.
- */
+/* Query 127.0.0.1:port once for the A records of host, from any thread. It blocks, and returns
+ * false without an address within timeout_ms. */
 bool resolve_host(int port, const char *host, int timeout_ms, struct resolved *out);
 
 /* Is the address one of them? */

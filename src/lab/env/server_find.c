@@ -1,8 +1,7 @@
 /*
- * server_find.c - the nats-server that a lab runs, and its version; the DNS servers.
+ * server_find.c - find the nats-server that a lab runs, its version, and the DNS servers.
  *
- * Why:   Debian has 2.9, people run newer ones; the lab takes any, and says which.
- * How:   an explicit path wins, then the cache that scripts/servers fills, then the path.
+ * How:   an explicit path wins, then the cache that scripts/servers fills, then $PATH.
  */
 #include "server_find.h"
 
@@ -93,7 +92,7 @@ static bool find_in_path(char *out, size_t out_bytes)
 }
 
 /* "nats-server: v2.9.10" */
-static enum fs_status ask_version(const char *path, char *out, size_t out_bytes, struct err *err)
+static enum fs_status read_version(const char *path, char *out, size_t out_bytes, struct err *err)
 {
     int report[2];
     char text[256];
@@ -151,7 +150,7 @@ enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes
         return err_set(err, ST_INVALID, "%.64s…: path is too long", real);
     }
     text_copy(path_out, path_bytes, real);
-    return ask_version(real, version_out, version_bytes, err);
+    return read_version(real, version_out, version_bytes, err);
 }
 
 bool server_find_dns(char *folder_out, size_t folder_bytes)

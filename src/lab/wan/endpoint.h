@@ -1,8 +1,7 @@
 /*
- * endpoint.h - what a region's application and our own link look like from outside, on loopback.
+ * endpoint.h - a simulated application and control target on loopback, which fail on demand.
  *
- * APP answers `GET /healthz` as a region's application does; CONTROL accepts TCP and closes, as the
- * canary of our own link. Both can be made to fail on demand.
+ * APP serves `GET /healthz` for a region. CONTROL tests the console's own network.
  */
 #ifndef FARSHORE_LAB_ENDPOINT_H
 #define FARSHORE_LAB_ENDPOINT_H
@@ -18,22 +17,18 @@ enum lab_endpoint_kind {
 
 enum lab_endpoint_mode {
     LAB_ENDPOINT_OK,     /* 200 "ok\n" */
-    LAB_ENDPOINT_503,    /* 503; a CONTROL goes on as with OK */
+    LAB_ENDPOINT_503,    /* 503; a CONTROL behaves as with OK */
     LAB_ENDPOINT_DOWN,   /* no listener: connects are refused, open connections are closed */
-    LAB_ENDPOINT_FROZEN, /* as a stopped process: connects succeed, nothing is read or said */
+    LAB_ENDPOINT_FROZEN, /* like a stopped process: connects succeed, no response */
 };
 
 struct lab_endpoint;
 
 /*
- * Listen on 127.0.0.1, in mode OK.
+ * Listen on 127.0.0.1, in mode OK. Port 0 takes any free port, which then stays the same. The loop
+ * must outlive the endpoint, and only its thread may call the functions here.
  *
- * loop     outlives the endpoint.
- * port     0 takes any free one; it is then kept over DOWN and back.
- * err      may be NULL.
- *
- * Returns  NULL with err set when the port cannot be had. The caller owns the endpoint.
- * Thread   the loop's thread only, as for every function here.
+ * Returns NULL, and sets err unless that is NULL, if the port cannot be bound.
  */
 struct lab_endpoint *lab_endpoint_open(struct ev_loop *loop, int port, enum lab_endpoint_kind kind,
                                        struct err *err);

@@ -1,11 +1,7 @@
 /*
- * fault.c - the words of `lab fault`.
+ * fault.c - the one parser of faults for the shell, the console's `:lab` and the drills.
  *
- * Why:   the shell, the console's `:lab` and a drill say the same words; one parser names every
- *        mistake.
- * How:   one row a verb with the form of what follows; names are looked up in the lab's own
- *        layout.
- * Rules: pure; an unknown name is answered with the nearest valid one.
+ * Rules: pure. The error for an unknown name suggests the nearest valid one in the lab's layout.
  * See:   LAB.md; tests/unit/lab/wan/test_fault.c
  */
 #include "fault.h"
@@ -21,7 +17,7 @@
 
 enum fault_form {
     FORM_TARGET, /* REGION[/NODE] */
-    FORM_WAY,    /* A-B */
+    FORM_LINK,   /* A-B */
     FORM_DELAY,  /* A-B MS */
     FORM_RATE,   /* A-B BYTES */
     FORM_APP,    /* 503|down|ok REGION */
@@ -42,9 +38,9 @@ static const struct fault_verb fault_table[] = {
     {.name = "stop", .kind = FAULT_STOP, .form = FORM_TARGET},
     {.name = "cont", .kind = FAULT_CONT, .form = FORM_TARGET},
     {.name = "start", .kind = FAULT_START, .form = FORM_TARGET},
-    {.name = "cut", .kind = FAULT_CUT, .form = FORM_WAY},
-    {.name = "stall", .kind = FAULT_STALL, .form = FORM_WAY},
-    {.name = "heal", .kind = FAULT_HEAL, .form = FORM_WAY},
+    {.name = "cut", .kind = FAULT_CUT, .form = FORM_LINK},
+    {.name = "stall", .kind = FAULT_STALL, .form = FORM_LINK},
+    {.name = "heal", .kind = FAULT_HEAL, .form = FORM_LINK},
     {.name = "delay", .kind = FAULT_DELAY, .form = FORM_DELAY},
     {.name = "bandwidth", .kind = FAULT_BANDWIDTH, .form = FORM_RATE},
     {.name = "app", .kind = FAULT_APP, .form = FORM_APP},
@@ -66,8 +62,8 @@ const char *const *fault_verbs(void)
     return verb_names;
 }
 
-static enum fs_status unknown(const char *what, const char *word, const char *const *names,
-                              size_t count, struct err *err)
+static enum fs_status refuse_unknown(const char *what, const char *word, const char *const *names,
+                                     size_t count, struct err *err)
 {
     char shown[64];
     const char *nearest = suggest_nearest(word, names, count);
@@ -99,7 +95,7 @@ static enum fs_status parse_region(const struct lab_layout *layout, const char *
             return ST_OK;
         }
     }
-    return unknown("region", word, names, (size_t)count, err);
+    return refuse_unknown("region", word, names, (size_t)count, err);
 }
 
 /* "rg1", "rg1/rg1-n1", "dns/ns1"; the node alone is understood too. */
@@ -129,7 +125,7 @@ static enum fs_status parse_target(const struct lab_layout *layout, const char *
         for (int i = 0; i < layout_process_count(layout); i++) {
             names[count++] = layout->nodes[i].name;
         }
-        return unknown("region or node", word, names, count, err);
+        return refuse_unknown("region or node", word, names, count, err);
     }
     if (slash == NULL || status != ST_OK) {
         return status;
@@ -142,11 +138,11 @@ static enum fs_status parse_target(const struct lab_layout *layout, const char *
             names[count++] = layout->nodes[i].name;
         }
     }
-    return unknown("node", slash + 1, names, count, err);
+    return refuse_unknown("node", slash + 1, names, count, err);
 }
 
-static enum fs_status parse_place(const struct lab_layout *layout, const char *word, int *out,
-                                  struct err *err)
+static enum fs_status parse_site(const struct lab_layout *layout, const char *word, int *out,
+                                 struct err *err)
 {
     const char *names[LAB_PLACES_MAX];
 
@@ -155,13 +151,13 @@ static enum fs_status parse_place(const struct lab_layout *layout, const char *w
     }
     *out = layout_find_place(layout, word);
     if (*out < 0) {
-        return unknown("site", word, names, (size_t)layout->region_count + 1, err);
+        return refuse_unknown("site", word, names, (size_t)layout->region_count + 1, err);
     }
     return ST_OK;
 }
 
-static enum fs_status parse_way(const struct lab_layout *layout, const char *word,
-                                struct fault *out, struct err *err)
+static enum fs_status parse_link(const struct lab_layout *layout, const char *word,
+                                 struct fault *out, struct err *err)
 {
     char first[64];
     const char *dash = strchr(word, '-');
@@ -172,9 +168,9 @@ static enum fs_status parse_way(const struct lab_layout *layout, const char *wor
     }
     text_copy(first, sizeof(first), word);
     first[dash - word] = '\0';
-    enum fs_status status = parse_place(layout, first, &out->place_a, err);
+    enum fs_status status = parse_site(layout, first, &out->place_a, err);
     if (status == ST_OK) {
-        status = parse_place(layout, dash + 1, &out->place_b, err);
+        status = parse_site(layout, dash + 1, &out->place_b, err);
     }
     if (status == ST_OK && out->place_a == out->place_b) {
         status = err_set(
@@ -203,7 +199,7 @@ static enum fs_status parse_mode(const char *word, const char *const *names, int
             return ST_OK;
         }
     }
-    return unknown("state", word, names, (size_t)count, err);
+    return refuse_unknown("state", word, names, (size_t)count, err);
 }
 
 static enum fs_status parse_state(const struct lab_layout *layout, enum fault_form form,
@@ -234,7 +230,7 @@ static const char *form_usage(enum fault_form form)
     switch (form) {
     case FORM_TARGET:
         return "REGION[/NODE]";
-    case FORM_WAY:
+    case FORM_LINK:
         return "A-B";
     case FORM_DELAY:
         return "A-B MS";
@@ -254,7 +250,7 @@ static const char *form_usage(enum fault_form form)
 
 static int form_words(enum fault_form form)
 {
-    return form == FORM_TARGET || form == FORM_WAY || form == FORM_CONTROL || form == FORM_MESSAGES
+    return form == FORM_TARGET || form == FORM_LINK || form == FORM_CONTROL || form == FORM_MESSAGES
                ? 1
                : 2;
 }
@@ -267,15 +263,15 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
     switch (form) {
     case FORM_TARGET:
         return parse_target(layout, words[0], out, err);
-    case FORM_WAY:
-        return parse_way(layout, words[0], out, err);
+    case FORM_LINK:
+        return parse_link(layout, words[0], out, err);
     case FORM_DELAY:
-        status = parse_way(layout, words[0], out, err);
+        status = parse_link(layout, words[0], out, err);
         return status != ST_OK
                    ? status
                    : parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
     case FORM_RATE:
-        status = parse_way(layout, words[0], out, err);
+        status = parse_link(layout, words[0], out, err);
         return status != ST_OK ? status
                                : parse_value(words[1], 0, WAN_BANDWIDTH_MAX, "bytes per second",
                                              &out->value, err);
@@ -310,5 +306,5 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
         out->kind = fault_table[i].kind;
         return parse_form(layout, fault_table[i].form, words + 1, out, err);
     }
-    return unknown("fault", words[0], verb_names, FAULT_VERBS, err);
+    return refuse_unknown("fault", words[0], verb_names, FAULT_VERBS, err);
 }

@@ -1,5 +1,5 @@
 /*
- * fault.h - the words of `lab fault`, parsed. Pure.
+ * fault.h - parse the arguments of `lab fault`. Pure.
  */
 #ifndef FARSHORE_LAB_FAULT_H
 #define FARSHORE_LAB_FAULT_H

@@ -1,12 +1,8 @@
 /*
- * flow.c - a queue of bytes with times of release.
+ * flow.c - a byte queue with release times, which delays without reordering or extra copies.
  *
- * Why:   a WAN has a delay; its bytes must neither overtake each other nor be copied more than
- *        needed.
- * How:   64 KiB blocks in a list, filled and emptied in place; stamps in a ring, one for each
- *        millisecond in which something was read.
- * Rules: release times in the ring only grow. Without a delay a byte's stamp is its time of
- *        arrival.
+ * How:   64 KiB blocks in a list; stamps in a ring, one for each millisecond with a read.
+ * Rules: release times only grow. Without a delay, a byte's stamp is its time of arrival.
  * See:   tests/unit/lab/wan/test_flow.c
  */
 #include "flow.h"
@@ -160,7 +156,7 @@ bool flow_commit(struct flow *flow, size_t count, int64_t mono_now_ns, int64_t d
     FS_ASSERT(flow->tail != NULL && count <= FLOW_BLOCK_BYTES - flow->tail_used);
     struct flow_stamp *last = flow->stamp_count > 0 ? stamp_at(flow, flow->stamp_count - 1) : NULL;
     if (last != NULL && last->mono_release_ns >= release_ns) {
-        last->end += count; /* never before what came earlier */
+        last->end += count; /* do not overtake earlier bytes */
     } else if (last != NULL && delay_ns == 0 && last->mono_release_ns <= mono_now_ns) {
         last->end += count; /* both may leave at once: one stamp is enough */
     } else {

@@ -1,13 +1,10 @@
 /*
- * flow.h - the bytes on their way in one direction of one connection: what was read, when it may
- * leave, in exact order. Pure but for the heap: time is handed in.
+ * flow.h - the bytes in flight in one direction of one connection. The caller passes in the time.
  *
- * A flow is a list of blocks that are filled by readv and emptied by writev in place, so a byte is
- * copied into the process once and out of it once. Beside the bytes stands a queue of stamps: "up
- * to byte N may leave at T". Stamps never go back in time, so a shorter delay never overtakes bytes
- * that are already on their way.
+ * A flow is a list of blocks that readv fills and writev empties in place, and a queue of stamps:
+ * "up to byte N may leave at T". Stamps never decrease, so a shorter delay cannot reorder bytes.
  *
- * Memory: at most limit_bytes plus one block; empty blocks go back to the pool.
+ * Memory: the caller's limit plus one block; empty blocks return to the pool.
  */
 #ifndef FARSHORE_LAB_FLOW_H
 #define FARSHORE_LAB_FLOW_H
@@ -40,8 +37,8 @@ struct flow {
     struct flow_block *tail;
     size_t head_offset; /* first byte that has not left, in head */
     size_t tail_used;   /* bytes filled in tail */
-    uint64_t in;        /* bytes that ever came */
-    uint64_t out;       /* bytes that ever left */
+    uint64_t in;        /* total bytes read */
+    uint64_t out;       /* total bytes written */
     struct flow_stamp *stamps;
     size_t stamp_first;
     size_t stamp_count;
@@ -52,24 +49,21 @@ void flow_init(struct flow *flow, struct flow_pool *pool);
 void flow_destroy(struct flow *flow);
 void flow_pool_destroy(struct flow_pool *pool);
 
-/* Bytes inside. */
+/* The number of buffered bytes. */
 size_t flow_pending(const struct flow *flow);
 
-/*
- * Room to read into, at most want_bytes in at most FLOW_IOV pieces. Returns the number of pieces,
- * 0 when memory is exhausted. Follow it by flow_commit() before any other call.
- */
+/* Get buffer space for at most want_bytes. Returns the number of iov entries, or 0 if out of
+ * memory. Call flow_commit() before any other function. */
 int flow_space(struct flow *flow, size_t want_bytes, struct iovec iov[FLOW_IOV]);
 
-/* count bytes were read into the room at mono_now_ns and may leave delay_ns later. False: no
- * memory. */
+/* Record count bytes, read at mono_now_ns, that may leave after delay_ns. False: out of memory. */
 bool flow_commit(struct flow *flow, size_t count, int64_t mono_now_ns, int64_t delay_ns);
 
 /* What may leave now, at most want_bytes. Returns the number of pieces. */
 int flow_ready(const struct flow *flow, int64_t mono_now_ns, size_t want_bytes,
                struct iovec iov[FLOW_IOV]);
 
-/* count bytes have left. */
+/* Drop count bytes that were written. */
 void flow_consume(struct flow *flow, size_t count);
 
 /* When the first byte may leave; INT64_MAX when there is none. */

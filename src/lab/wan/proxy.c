@@ -1,18 +1,14 @@
 /*
- * proxy.c - the WAN: carry connections both ways, late, narrow or not at all.
+ * proxy.c - forward TCP connections with a link's delay, bandwidth limit, stall or cut.
  *
- * Why:   LAB.md: gateways and the console's own way go through the lab, so that the lab can
- *        break them. A listener's port tells the destination, the peer's port the source.
- * How:   accept, ask who it is (only where several places share a port), open a connection. That has,
- *        for each side, a flow of what was read there. A readable side fills its flow until the
- *        way's limit, then its watcher stops: the sender's own socket fills up, as on a real line.
- *        What may leave is written at once; what is early waits for one timer; what finds no
- *        bandwidth waits in the direction's queue, served in turn so that no connection starves
- *        another. A stall stops every watcher and keeps the sockets open: a black hole. Ends of
- *        stream travel like bytes, after them and with the same delay.
- * Rules: a cut way refuses by closing at once; a stalled one accepts and carries nothing. A function
- *        that may free the connection is the last thing its caller does with it.
- * See:   wan.h for what is in force; tests/unit/lab/wan/test_proxy.c
+ * How:   a listener's port gives the destination, and the peer's socket the source where sites
+ *        share a port. Each side reads into a flow up to the link's limit, and then stops, so the
+ *        sender gets backpressure. Bytes that are due are written at once, others wait for a timer,
+ *        and those without bandwidth wait in a round-robin queue for their direction. A stall stops
+ *        every watcher and leaves the sockets open. EOF follows the bytes with the same delay.
+ * Rules: a cut link closes new connections at once; a stalled one accepts and forwards nothing. A
+ *        caller must not use a connection after a function that may free it.
+ * See:   wan.h for the faults; tests/unit/lab/wan/test_proxy.c
  */
 #include "proxy.h"
 
@@ -37,7 +33,7 @@
 #define READ_BUDGET_BYTES (4 * FLOW_BLOCK_BYTES)
 #define QUEUE_QUANTUM_BYTES 16384
 
-/* The backlog of a WAN is the sender's, not ours. */
+/* Small, so that a backlog builds up in the sender and not in the proxy. */
 #define PROXY_RECEIVE_BUFFER_BYTES (256 * 1024)
 
 struct proxy_connection;
@@ -52,20 +48,18 @@ struct proxy_queue {
     int count;
 };
 
-/* One of the two ends: side 0 was accepted, side 1 was dialled. Flow i carries from side i to 1 -
- * i. */
+/* Side 0 was accepted, and side 1 was dialled. The flow of side i goes to side 1 - i. */
 struct proxy_side {
     struct proxy_connection *connection;
     int fd;
     ev_io readable;
     ev_io writable;
-    struct flow flow; /* what was read here */
-    bool
-        is_ended; /* nothing more is read here: end of stream, an error, or the other end is deaf */
-    bool is_shut; /* the end was passed on to the other side */
+    struct flow flow;    /* what was read here */
+    bool is_ended;       /* reading stopped: EOF, an error, or the receiver closed */
+    bool is_shut;        /* EOF was forwarded to the other side */
     bool is_blocked;     /* the last write here would have blocked */
     bool is_queued;      /* flow waits in its direction's queue */
-    int64_t mono_end_ns; /* when the end may be passed on */
+    int64_t mono_end_ns; /* when EOF may be forwarded */
     struct proxy_connection *queue_next;
 };
 
@@ -102,16 +96,16 @@ struct proxy {
     struct proxy_listener *listeners;
     struct proxy_connection *connections;
     struct proxy_queue queues[LAB_PLACES_MAX][LAB_PLACES_MAX]; /* [from][to] */
-    ev_timer sweep; /* while something is stalled: who has hung up meanwhile? */
+    ev_timer sweep; /* closes abandoned connections during a stall */
 };
 
 /* ---- one connection ---- */
 
 enum pump_result {
-    PUMP_IDLE,    /* nothing may leave now */
-    PUMP_BLOCKED, /* the receiver takes no more */
-    PUMP_NARROW,  /* the bandwidth is used up */
-    PUMP_DEAF,    /* the receiver is gone */
+    PUMP_IDLE,      /* nothing may leave now */
+    PUMP_BLOCKED,   /* the receiver's buffer is full */
+    PUMP_THROTTLED, /* the bandwidth is used up */
+    PUMP_CLOSED,    /* the receiver is gone */
 };
 
 static struct proxy_queue *side_queue(struct proxy_connection *connection, int side)
@@ -143,7 +137,7 @@ static enum pump_result side_pump(struct proxy_connection *connection, int side,
             return PUMP_IDLE;
         }
         if (allowed <= 0) {
-            return PUMP_NARROW;
+            return PUMP_THROTTLED;
         }
         pieces = flow_ready(&from->flow, now_ns, (size_t)allowed, iov);
         struct msghdr message = {.msg_iov = iov, .msg_iovlen = (size_t)pieces};
@@ -152,14 +146,14 @@ static enum pump_result side_pump(struct proxy_connection *connection, int side,
             continue;
         }
         if (count < 0) {
-            return errno == EAGAIN ? PUMP_BLOCKED : PUMP_DEAF;
+            return errno == EAGAIN ? PUMP_BLOCKED : PUMP_CLOSED;
         }
         flow_consume(&from->flow, (size_t)count);
         wan_bucket_take(bucket, count);
         *side_counter(connection, side) += count;
         budget -= count;
     }
-    return PUMP_NARROW;
+    return PUMP_THROTTLED;
 }
 
 static void queue_add(struct proxy_connection *connection, int side)
@@ -245,8 +239,8 @@ static void connection_close(struct proxy_connection *connection, bool is_reset)
     free(connection);
 }
 
-/* Nobody takes what side reads any more. */
-static void side_deafen(struct proxy_connection *connection, int side)
+/* The receiver has closed: drop this side's flow, and stop reading. */
+static void side_discard(struct proxy_connection *connection, int side)
 {
     struct proxy_side *from = &connection->sides[side];
 
@@ -262,7 +256,7 @@ static void side_end(struct proxy_connection *connection, int side)
     connection->sides[side].mono_end_ns = clock_mono_ns() + wan_one_way_ns(connection->way);
 }
 
-/* Carry what may leave and pass an end on when its time has come. */
+/* Write the bytes that are due, and then EOF once that is due. */
 static void side_forward(struct proxy_connection *connection, int side)
 {
     struct proxy_side *from = &connection->sides[side];
@@ -271,7 +265,7 @@ static void side_forward(struct proxy_connection *connection, int side)
     to->is_blocked = false;
     if (side_queue(connection, side)->first != NULL &&
         flow_next_ns(&from->flow) <= clock_mono_ns()) {
-        queue_add(connection, side); /* others wait already: no overtaking */
+        queue_add(connection, side); /* do not overtake the waiting connections */
         return;
     }
     switch (side_pump(connection, side, INT64_C(1) << 30)) {
@@ -280,11 +274,11 @@ static void side_forward(struct proxy_connection *connection, int side)
     case PUMP_BLOCKED:
         to->is_blocked = true;
         break;
-    case PUMP_NARROW:
+    case PUMP_THROTTLED:
         queue_add(connection, side);
         break;
-    case PUMP_DEAF:
-        side_deafen(connection, side);
+    case PUMP_CLOSED:
+        side_discard(connection, side);
         break;
     }
     if (from->is_ended && !from->is_shut && flow_pending(&from->flow) == 0 &&
@@ -303,7 +297,7 @@ static void watch(struct ev_loop *loop, ev_io *watcher, bool is_wanted)
     }
 }
 
-/* When something that waits for time alone comes due; INT64_MAX for never. */
+/* When this side's timer is due; INT64_MAX if it waits for something else. */
 static int64_t side_due_ns(const struct proxy_connection *connection, int side)
 {
     const struct proxy_side *from = &connection->sides[side];
@@ -320,18 +314,19 @@ static int64_t side_due_ns(const struct proxy_connection *connection, int side)
 static void connection_arm(struct proxy_connection *connection)
 {
     struct ev_loop *loop = connection->proxy->loop;
-    bool is_still = connection->way->is_stalled;
+    bool is_stalled = connection->way->is_stalled;
     size_t limit = wan_flow_limit(connection->way);
     int64_t due_ns = INT64_MAX;
 
     ev_timer_stop(loop, &connection->timer);
     for (int i = 0; i < 2; i++) {
         struct proxy_side *side = &connection->sides[i];
-        bool is_open = side->fd >= 0 && !is_still && !connection->is_connecting;
+        bool is_open = side->fd >= 0 && !is_stalled && !connection->is_connecting;
         watch(loop, &side->readable,
               is_open && !side->is_ended && flow_pending(&side->flow) < limit);
         watch(loop, &side->writable,
-              (is_open && side->is_blocked) || (i == 1 && !is_still && connection->is_connecting));
+              (is_open && side->is_blocked) ||
+                  (i == 1 && !is_stalled && connection->is_connecting));
         if (is_open) {
             int64_t side_ns = side_due_ns(connection, i);
             due_ns = side_ns < due_ns ? side_ns : due_ns;
@@ -364,7 +359,6 @@ static void connection_dial(struct proxy_connection *connection)
     (void)setsockopt(side->fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
     ev_io_set(&side->readable, side->fd, EV_READ);
     ev_io_set(&side->writable, side->fd, EV_WRITE);
-    /* sockaddr_in is one of the forms of sockaddr: the cast is the API. */
     if (connect(side->fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
         if (errno != EINPROGRESS) {
             connection_close(connection, true);
@@ -375,7 +369,7 @@ static void connection_dial(struct proxy_connection *connection)
     connection_arm(connection);
 }
 
-/* Forward both ways, close what is over, and wait for the rest. May free the connection. */
+/* Forward in both directions, then close or rearm the connection. May free it. */
 static void connection_run(struct proxy_connection *connection)
 {
     if (connection->way->is_stalled || connection->is_connecting || connection->sides[1].fd < 0) {
@@ -394,7 +388,7 @@ static void connection_run(struct proxy_connection *connection)
     connection_arm(connection);
 }
 
-/* Read until the sender has no more, the flow is full or the turn is over. */
+/* Read until the socket is empty, the flow is full, or the budget is used up. */
 static void side_read(struct proxy_connection *connection, int side)
 {
     struct proxy_side *from = &connection->sides[side];
@@ -418,7 +412,7 @@ static void side_read(struct proxy_connection *connection, int side)
         }
         budget -= (size_t)count < budget ? (size_t)count : budget;
         if ((size_t)count < iov[0].iov_len) {
-            return; /* the socket is empty; the watcher tells when it is not */
+            return; /* the socket is empty */
         }
         if (wan_is_plain(connection->way)) {
             side_forward(connection, side); /* keeps the block warm and the flow short */
@@ -448,7 +442,7 @@ static void on_writable(struct ev_loop *loop, ev_io *watcher, int events)
     (void)events;
     if (connection->is_connecting && side == &connection->sides[1]) {
         if (getsockopt(side->fd, SOL_SOCKET, SO_ERROR, &cause, &length) != 0 || cause != 0) {
-            connection_close(connection, true); /* nobody listens there: said as a reset */
+            connection_close(connection, true); /* the target refused: send a reset */
             return;
         }
         connection->is_connecting = false;
@@ -463,7 +457,7 @@ static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
     connection_run(timer->data);
 }
 
-/* Take fd over. Dials at once unless the way is stalled. */
+/* Takes ownership of fd. Dials at once unless the link is stalled. */
 static void connection_open(struct proxy *proxy, int fd, int from, int to, int target_port)
 {
     struct proxy_connection *connection = calloc(1, sizeof(*connection));
@@ -501,7 +495,7 @@ static void connection_open(struct proxy *proxy, int fd, int from, int to, int t
     }
 }
 
-/* Look at the way's state again: carry on, or hold still. May free it. */
+/* Apply the link's current faults. May free the connection. */
 static void connection_refresh(struct proxy_connection *connection)
 {
     if (connection->way->is_cut) {
@@ -520,12 +514,12 @@ static void connection_refresh(struct proxy_connection *connection)
 
 static bool has_hung_up(int fd)
 {
-    struct pollfd asked = {.fd = fd, .events = POLLRDHUP};
+    struct pollfd polled = {.fd = fd, .events = POLLRDHUP};
 
-    return poll(&asked, 1, 0) > 0;
+    return poll(&polled, 1, 0) > 0;
 }
 
-/* While stalled: close it when nobody can ever hear from it again. May free it. */
+/* During a stall, close a connection whose peers have all hung up. May free it. */
 static void connection_sweep(struct proxy_connection *connection)
 {
     if (!connection->way->is_stalled || !has_hung_up(connection->sides[0].fd)) {
@@ -541,21 +535,21 @@ static void queue_serve(struct proxy_queue *queue)
 {
     int turns = queue->count;
 
-    /* Each in turn takes a share; who still has bytes goes to the end for the next time. */
+    /* Each connection gets a share, and goes to the back of the queue if it has more to send. */
     while (turns-- > 0 && queue->first != NULL) {
         struct proxy_connection *connection = queue->first;
         int side = side_queue(connection, 0) == queue ? 0 : 1;
         int64_t now_ns = clock_mono_ns();
         int64_t share = wan_bucket_allow(queue->bucket, INT64_MAX / 2, now_ns) / (turns + 1);
         if (wan_bucket_wait_ns(queue->bucket) > 0) {
-            break; /* crumbs are no turn: who is first stays first for the next time */
+            break; /* too few tokens: the first connection stays first */
         }
         queue_remove(connection, side);
         if (share < QUEUE_QUANTUM_BYTES) {
             share = QUEUE_QUANTUM_BYTES; /* whole packets; the turn order evens it out */
         }
         enum pump_result result = side_pump(connection, side, share);
-        if (result == PUMP_NARROW) {
+        if (result == PUMP_THROTTLED) {
             queue_add(connection, side);
             connection_arm(connection);
         } else {
@@ -569,7 +563,7 @@ static void queue_serve(struct proxy_queue *queue)
     }
 }
 
-/* ---- listeners, and faults on all connections of a way ---- */
+/* ---- listeners, and faults on all connections of a link ---- */
 
 static void refuse(int fd)
 {

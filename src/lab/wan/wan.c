@@ -1,11 +1,10 @@
 /*
- * wan.c - ways between places: what is in force on each, and how fast a direction may carry.
+ * wan.c - the faults of each link, and the token buckets that limit its bandwidth.
  *
- * Why:   "the gateway is up but slow" is the hardest state for an operator; the lab must make it
- *        exactly, for all connections between two regions together.
- * How:   a token bucket for each direction, filled by elapsed time in whole bytes; the remainder of
- *        a byte stays in the time of filling, so that nothing is lost to rounding.
- * Rules: no clock here. A bucket holds at most 20 ms worth of bytes, at least one packet.
+ * How:   a bucket gains whole bytes, and its fill time advances only by those, so that nothing is
+ *        lost to rounding.
+ * Rules: the caller passes in the time. A bucket holds 20 ms worth of bytes, but at least one
+ *        packet.
  * See:   tests/unit/lab/wan/test_wan.c
  */
 #include "wan.h"
@@ -64,10 +63,8 @@ int64_t wan_one_way_ns(const struct wan_way *way)
     return way->delay_ms * NS_PER_MS / 2;
 }
 
-/*
- * A narrow way must not hide its backlog in the proxy: the sender shall feel it. A long one must
- * hold what is on its way.
- */
+/* A narrow link must push its backlog back to the sender; a delayed one must hold what is in
+ * flight. */
 size_t wan_flow_limit(const struct wan_way *way)
 {
     if (way->delay_ms == 0) {
@@ -76,9 +73,9 @@ size_t wan_flow_limit(const struct wan_way *way)
     if (way->bytes_per_s == 0 || way->bytes_per_s >= LIMIT_DELAYED_BYTES) {
         return LIMIT_DELAYED_BYTES;
     }
-    int64_t on_the_way = way->bytes_per_s * way->delay_ms / 2000;
-    on_the_way = on_the_way < LIMIT_DELAYED_BYTES ? on_the_way : LIMIT_DELAYED_BYTES;
-    return (size_t)(LIMIT_BASE_BYTES + on_the_way);
+    int64_t in_flight = way->bytes_per_s * way->delay_ms / 2000;
+    in_flight = in_flight < LIMIT_DELAYED_BYTES ? in_flight : LIMIT_DELAYED_BYTES;
+    return (size_t)(LIMIT_BASE_BYTES + in_flight);
 }
 
 static void bucket_fill(struct wan_bucket *bucket, int64_t mono_now_ns)

@@ -1,9 +1,8 @@
 /*
- * wan.h - the state of the ways between places: cut, stalled, slow or narrow. Pure: time is handed
- * in.
+ * wan.h - the faults of the links between sites: cut, stall, delay and bandwidth. Pure.
  *
- * A way is an unordered pair of places; each has two directions with a token bucket of their own.
- * Rates hold for all connections of a direction together.
+ * A link joins an unordered pair of sites. Each direction has a token bucket, which all its
+ * connections share.
  */
 #ifndef FARSHORE_LAB_WAN_H
 #define FARSHORE_LAB_WAN_H
@@ -17,7 +16,7 @@
 #define WAN_DELAY_MAX_MS 60000
 #define WAN_BANDWIDTH_MAX INT64_C(100000000000)
 
-/* Bytes a second. A bucket of rate 0 gives everything. */
+/* A token bucket of bytes; a rate of 0 is unlimited. */
 struct wan_bucket {
     int64_t bytes_per_s;
     int64_t tokens_bytes; /* may leave at once */
@@ -27,9 +26,9 @@ struct wan_bucket {
 struct wan_way {
     bool is_cut;
     bool is_stalled;
-    int64_t delay_ms;             /* added to the round trip; half of it each way */
+    int64_t delay_ms;             /* added to the round trip; half in each direction */
     int64_t bytes_per_s;          /* 0: unlimited */
-    struct wan_bucket buckets[2]; /* [0] from the lower place to the higher one, [1] back */
+    struct wan_bucket buckets[2]; /* [0] from the lower site to the higher, [1] back */
     int64_t bytes[2];             /* carried so far */
 };
 
@@ -39,23 +38,23 @@ struct wan {
 
 struct wan_way *wan_way(struct wan *wan, int place_a, int place_b);
 
-/* Which of a way's directions leads from one place to another: 0 or 1. */
+/* The index of a direction in buckets[] and bytes[]. */
 int wan_direction(int from, int to);
 
 void wan_set_bandwidth(struct wan_way *way, int64_t bytes_per_s, int64_t mono_now_ns);
 
-/* Lift whatever is in force. Returns false when nothing was. */
+/* Remove every fault. Returns false if there was none. */
 bool wan_heal(struct wan_way *way, int64_t mono_now_ns);
 
 bool wan_is_plain(const struct wan_way *way);
 
-/* Half of the round trip that the way adds. */
+/* Half of the link's added round-trip time. */
 int64_t wan_one_way_ns(const struct wan_way *way);
 
-/* How many bytes a connection may hold in one direction of this way before its reader stops. */
+/* How many bytes a connection may buffer in one direction before it stops reading. */
 size_t wan_flow_limit(const struct wan_way *way);
 
-/* Fill up and say how many of want bytes may go now; wan_bucket_take() books what went. */
+/* Refill, and return how many of want bytes may be sent. Pass those sent to wan_bucket_take(). */
 int64_t wan_bucket_allow(struct wan_bucket *bucket, int64_t want, int64_t mono_now_ns);
 void wan_bucket_take(struct wan_bucket *bucket, int64_t count);
 

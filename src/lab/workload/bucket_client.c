@@ -52,7 +52,7 @@ static bool publish(natsConnection *nc, const char *subject, const char *data, s
     return is_acked;
 }
 
-/* The last message of a subject; *out is NULL if it has none. False when no server says either. */
+/* Get a subject's last message; *out is NULL if it has none. False if the request fails. */
 static bool get_direct(natsConnection *nc, const char *stream, const char *subject, natsMsg **out)
 {
     char request[2 * SUBJECT_BYTES];

@@ -1,10 +1,11 @@
 /*
- * bucket_client.h - the lab's KV bucket and object store, used with the requests that nats.go sends.
+ * bucket_client.h - the lab's KV bucket and object store, used with the requests that nats.go
+ * sends.
  *
- * A value or an object carries a version, a number that its writer increases, so that a reader can
- * tell an old one. Every call blocks, for at most two seconds a request.
+ * A value or an object carries a version that its writer increases, so that a reader can detect an
+ * old one. Every call blocks, for at most two seconds a request.
  *
- * Source  nats.go 1.56, jetstream/kv.go and jetstream/object.go; NATS ADR-8 and ADR-20
+ * Source nats.go 1.56, jetstream/kv.go and jetstream/object.go; NATS ADR-8 and ADR-20
  */
 #ifndef FARSHORE_LAB_BUCKET_CLIENT_H
 #define FARSHORE_LAB_BUCKET_CLIENT_H

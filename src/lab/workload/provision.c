@@ -1,13 +1,11 @@
 /*
- * provision.c - what a fresh lab holds, and making it.
+ * provision.c - the streams, mirrors, consumers and buckets of a new lab.
  *
- * Why:   every claim of the console is shown against the same world: two origins in one region,
- * their mirrors in the other, durable consumers, and the places where farshore keeps its state.
- * How:   three rounds, because a mirror and a consumer need their origin: (1) origins, buckets and
+ * How:   mirrors and consumers need their origin, so there are rounds: (1) origins, buckets and
  *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors. The work queue
  *        and the applications' buckets have rounds of their own.
- * Rules: raw JSON over the API (provision_api.c); nothing is changed or deleted, ever.
- * See:   docs/LAB.md; accounts.c for the names
+ * Rules: nothing is ever changed or deleted.
+ * See:   provision_api.c sends the requests; docs/LAB.md; accounts.c for the names
  */
 #include "provision.h"
 
@@ -95,8 +93,8 @@ static struct provision_item state_item(const struct lab_provision *provision, c
     return item;
 }
 
-static enum fs_status make_origins(natsConnection *nc, const struct lab_provision *provision,
-                                   struct err *err)
+static enum fs_status create_origins(natsConnection *nc, const struct lab_provision *provision,
+                                     struct err *err)
 {
     const struct lab_account *account = provision->account;
     struct provision_item items[LAB_ORIGINS_MAX + OWN_STREAMS];
@@ -116,8 +114,8 @@ static enum fs_status make_origins(natsConnection *nc, const struct lab_provisio
     return provision_make(nc, items, count, err);
 }
 
-static enum fs_status make_followers(natsConnection *nc, const struct lab_provision *provision,
-                                     struct err *err)
+static enum fs_status create_followers(natsConnection *nc, const struct lab_provision *provision,
+                                       struct err *err)
 {
     const struct lab_account *account = provision->account;
     struct provision_item items[2 * LAB_ORIGINS_MAX + LAB_DURABLES_MAX];
@@ -138,8 +136,8 @@ static enum fs_status make_followers(natsConnection *nc, const struct lab_provis
 }
 
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
-static enum fs_status make_apps(natsConnection *nc, const struct lab_provision *provision,
-                                struct err *err)
+static enum fs_status create_apps(natsConnection *nc, const struct lab_provision *provision,
+                                  struct err *err)
 {
     const struct lab_durable *worker = &lab_work_queue.durables[0];
     struct provision_item origins[APP_STREAMS] = {
@@ -164,8 +162,8 @@ static enum fs_status make_apps(natsConnection *nc, const struct lab_provision *
                            : status;
 }
 
-static enum fs_status make_extra(natsConnection *nc, const struct lab_provision *provision,
-                                 struct err *err)
+static enum fs_status create_extra(natsConnection *nc, const struct lab_provision *provision,
+                                   struct err *err)
 {
     size_t count = (size_t)provision->extra_streams;
     if (count == 0) {
@@ -208,16 +206,16 @@ enum fs_status lab_provision_run(const struct lab_provision *provision, struct e
     }
     enum fs_status status = connect_bounded(provision, &nc, err);
     if (status == ST_OK) {
-        status = make_origins(nc, provision, err);
+        status = create_origins(nc, provision, err);
     }
     if (status == ST_OK) {
-        status = make_followers(nc, provision, err);
+        status = create_followers(nc, provision, err);
     }
     if (status == ST_OK && provision->has_apps) {
-        status = make_apps(nc, provision, err);
+        status = create_apps(nc, provision, err);
     }
     if (status == ST_OK) {
-        status = make_extra(nc, provision, err);
+        status = create_extra(nc, provision, err);
     }
     natsConnection_Destroy(nc);
     return status;

@@ -1,13 +1,13 @@
 /*
- * provision_api.c - settle a list of JetStream API requests over one connection.
+ * provision_api.c - send a list of JetStream API create requests over one connection.
  *
- * Why:   each replicated stream costs an election of half a second; made one after another a lab
- *        would not be usable in time. And a fresh super-cluster says "not yet" in several ways.
- * How:   a window of calls under way, replies on one inbox as <inbox>.<item>. What says "not yet"
- *        (10005 no suitable peers, 503 such as 10008, no answer) is sent again until CALL_LIMIT_MS.
- *        A create that timed out may have been executed: the same create sent again is then
- * answered as equal, so that repeating is safe. Any success for an item settles it, however late.
- * Rules: every wait is bounded; the first failure ends it all and is named with the item.
+ * Why:   each replicated stream needs an election of half a second, so they are created
+ *        concurrently.
+ * How:   replies arrive on <inbox>.<item>. After a temporary error (10005 no suitable peers, 503
+ *        such as 10008, no response) a request is resent until CALL_LIMIT_MS. That is safe, because
+ *        an identical create succeeds again. Any success completes an item, however late it
+ *        arrives.
+ * Rules: every wait is bounded; the first failure ends the round, and its error names the item.
  * See:   provision.c; tests/unit/lab/workload/test_provision.c
  */
 #include "provision_api.h"
@@ -27,7 +27,7 @@
 #include "farshore/core/tail_mirror.h"
 #include "lab/env/accounts.h"
 
-#define CALLS_UNDER_WAY_MAX 8
+#define CALLS_IN_FLIGHT_MAX 8
 #define CALL_LIMIT_MS 60000 /* from an item's first send to giving it up */
 #define REPLY_LIMIT_MS 6000 /* the servers themselves give up after 5 s */
 #define RETRY_PAUSE_MS 250
@@ -59,9 +59,9 @@ struct round {
     size_t count;
     size_t done;
     size_t first_open; /* every item before it is done */
-    size_t under_way;
+    size_t in_flight;
     char inbox[64];
-    char last_no[256]; /* why the last call was put off, for the message of a time-out */
+    char last_error[256]; /* the last temporary error */
     struct strbuf subject;
     struct strbuf body;
     struct err *err;
@@ -70,9 +70,9 @@ struct round {
 /*
  * ---- requests ----
  *
- * Raw JSON, because nats.c's own structures drop what they do not know and differ by version. Only
- * fields that 2.9 knows (from 2.12 on a server refuses unknown ones); every default that matters is
- * spelt out, so that a request is equal to what the server has kept of the last.
+ * These are raw JSON, because nats.c's structures drop unknown fields and differ by version. They
+ * use only fields that 2.9 knows (from 2.12 on, a server refuses unknown ones), and spell out every
+ * default that matters, so that a repeated request equals the stored configuration.
  */
 
 void provision_print_subject(struct strbuf *out, const struct provision_item *item)
@@ -184,15 +184,15 @@ static enum fs_status item_failed(struct round *round, size_t i, enum fs_status 
                    why);
 }
 
-/* Later, unless the item's time is over. */
-static enum fs_status put_off(struct round *round, size_t i, const char *why)
+/* Schedule a retry, unless the item's time is up. */
+static enum fs_status retry_later(struct round *round, size_t i, const char *why)
 {
     struct call *call = &round->calls[i];
     int64_t now_ms = clock_mono_ms();
     if (call->state == CALL_SENT) {
-        round->under_way--;
+        round->in_flight--;
     }
-    text_copy(round->last_no, sizeof round->last_no, why);
+    text_copy(round->last_error, sizeof round->last_error, why);
     if (now_ms - call->first_mono_ms >= CALL_LIMIT_MS) {
         char text[320];
         snprintf(text, sizeof text, "not created within 60 s; last error: %s", why);
@@ -219,24 +219,24 @@ static enum fs_status send_call(struct round *round, size_t i)
         return item_failed(round, i, ST_NO_MEMORY, "out of memory");
     }
     if (natsConnection_Status(round->nc) != NATS_CONN_STATUS_CONNECTED) {
-        return put_off(round, i, "not connected");
+        return retry_later(round, i, "not connected");
     }
     snprintf(reply, sizeof reply, "%s.%zu", round->inbox, i);
     natsStatus sent = natsConnection_PublishRequest(round->nc, round->subject.text, reply,
                                                     round->body.text, (int)round->body.length);
     if (sent != NATS_OK) {
-        return put_off(round, i, natsStatus_GetText(sent));
+        return retry_later(round, i, natsStatus_GetText(sent));
     }
     call->state = CALL_SENT;
     call->due_mono_ms = now_ms + REPLY_LIMIT_MS;
-    round->under_way++;
+    round->in_flight++;
     return ST_OK;
 }
 
-static void settle(struct round *round, size_t i)
+static void mark_done(struct round *round, size_t i)
 {
     if (round->calls[i].state == CALL_SENT) {
-        round->under_way--;
+        round->in_flight--;
     }
     round->calls[i].state = CALL_DONE;
     round->done++;
@@ -245,14 +245,14 @@ static void settle(struct round *round, size_t i)
     }
 }
 
-/* Does the server mean "not yet"? A consumer's stream may not have reached every server. */
-static bool is_not_yet(const struct provision_item *item, uint64_t code, uint64_t err_code)
+/* True for a temporary error. A consumer's stream may not have reached every server yet. */
+static bool is_temporary(const struct provision_item *item, uint64_t code, uint64_t err_code)
 {
     return code == 503 || err_code == CODE_NO_SUITABLE_PEERS || err_code == CODE_NOT_LEADER ||
            (item->durable != NULL && err_code == CODE_STREAM_NOT_FOUND);
 }
 
-static enum fs_status take_error(struct round *round, size_t i, struct json_span error)
+static enum fs_status handle_error(struct round *round, size_t i, struct json_span error)
 {
     uint64_t code = json_u64(error, "code");
     uint64_t err_code = json_u64(error, "err_code");
@@ -260,8 +260,8 @@ static enum fs_status take_error(struct round *round, size_t i, struct json_span
     char why[256];
     (void)json_get_text(error, "description", description, sizeof description);
     snprintf(why, sizeof why, "%" PRIu64 "/%" PRIu64 " %s", code, err_code, description);
-    return is_not_yet(&round->items[i], code, err_code) ? put_off(round, i, why)
-                                                        : item_failed(round, i, ST_REFUSED, why);
+    return is_temporary(&round->items[i], code, err_code) ? retry_later(round, i, why)
+                                                          : item_failed(round, i, ST_REFUSED, why);
 }
 
 /* Which item a reply is for: the last token of its subject. */
@@ -278,23 +278,23 @@ static bool reply_item(const struct round *round, natsMsg *msg, size_t *out)
     return true;
 }
 
-static enum fs_status take_reply(struct round *round, natsMsg *msg)
+static enum fs_status handle_reply(struct round *round, natsMsg *msg)
 {
     size_t i = 0;
     if (!reply_item(round, msg, &i) || round->calls[i].state == CALL_DONE) {
         return ST_OK;
     }
     if (natsMsg_IsNoResponders(msg)) {
-        return put_off(round, i, "no server answers the JetStream API");
+        return retry_later(round, i, "no server answers the JetStream API");
     }
     struct json_span reply = json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
     if (!json_is_valid(reply) || json_type(reply, "") != JSON_OBJECT) {
         return item_failed(round, i, ST_INVALID, "the server's reply is not a JSON object");
     }
     if (json_has(reply, "error")) {
-        return take_error(round, i, json_get(reply, "error"));
+        return handle_error(round, i, json_get(reply, "error"));
     }
-    settle(round, i);
+    mark_done(round, i);
     return ST_OK;
 }
 
@@ -306,18 +306,18 @@ static enum fs_status advance_calls(struct round *round)
         struct call *call = &round->calls[i];
         enum fs_status status = ST_OK;
         if (call->state == CALL_SENT && now_ms >= call->due_mono_ms) {
-            status = put_off(round, i, "no answer");
+            status = retry_later(round, i, "no answer");
         }
         bool is_due =
             call->state == CALL_NEW || (call->state == CALL_PAUSED && now_ms >= call->due_mono_ms);
-        if (status == ST_OK && is_due && round->under_way < CALLS_UNDER_WAY_MAX) {
+        if (status == ST_OK && is_due && round->in_flight < CALLS_IN_FLIGHT_MAX) {
             status = send_call(round, i);
         }
         if (status != ST_OK) {
             return status;
         }
         if (call->state == CALL_NEW) {
-            break; /* the window is full, and everything behind is new as well */
+            break; /* the window is full, and all later items are new too */
         }
     }
     return ST_OK;
@@ -334,11 +334,11 @@ static enum fs_status run_round(struct round *round)
         }
         natsStatus got = natsSubscription_NextMsg(&msg, round->replies, IDLE_WAIT_MS);
         if (got == NATS_OK) {
-            status = take_reply(round, msg);
+            status = handle_reply(round, msg);
             natsMsg_Destroy(msg);
         } else if (got != NATS_TIMEOUT) {
             status = err_set(round->err, ST_IO, "lab provision: %s%s%s", natsStatus_GetText(got),
-                             round->last_no[0] != '\0' ? "; last: " : "", round->last_no);
+                             round->last_error[0] != '\0' ? "; last: " : "", round->last_error);
         }
     }
     return status;

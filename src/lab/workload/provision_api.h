@@ -1,5 +1,5 @@
 /*
- * provision_api.h - JetStream API requests, many under way at once, each tried until it is settled.
+ * provision_api.h - concurrent JetStream API create requests, with retries.
  */
 #ifndef FARSHORE_LAB_PROVISION_API_H
 #define FARSHORE_LAB_PROVISION_API_H
@@ -21,7 +21,7 @@ enum provision_kind {
     PROVISION_TAIL,    /* the tail mirror of the origin in `mirror` */
 };
 
-/* What to make. Pointers are borrowed. */
+/* A stream or consumer to create. Pointers are borrowed. */
 struct provision_item {
     const char *durable; /* NULL: a stream */
     char stream[64];
@@ -32,14 +32,12 @@ struct provision_item {
     enum provision_kind kind;
 };
 
-/* The request's subject and body, as every server from 2.9 to the strict ones takes them. */
+/* The request's subject and body, valid from 2.9 up to servers that refuse unknown fields. */
 void provision_print_subject(struct strbuf *out, const struct provision_item *item);
 void provision_print_body(struct strbuf *out, const struct provision_item *item);
 
-/*
- * Make all items, several at once and in no order; returns when each is made or one has failed.
- * An item that exists with another configuration fails, one with the same is fine.
- */
+/* Create all items, several at once and in any order, until one fails. An item that already exists
+ * fails only if its configuration differs. */
 enum fs_status provision_make(natsConnection *nc, const struct provision_item *items, size_t count,
                               struct err *err);
 

@@ -1,12 +1,10 @@
 /*
- * worker.c - the main loop of the workload process.
+ * worker.c - the main loop of the workload, a client that counts exactly and survives every fault.
  *
- * Why:   the lab's claims about loss and duplicates need a client that counts exactly and that no
- *        fault can end.
- * How:   this thread paces the publisher, prints a line a second and watches standard input and the
- *        signals; each connection and each durable has a thread of its own that may block.
- * Rules: nothing here waits for a server. The end takes at most STOP_LIMIT_MS: what does not come
- *        back by then is left behind by _exit(2), after the last line is out.
+ * How:   this thread paces the publisher, prints the counts, and watches standard input and
+ *        signals. Each connection and each durable has its own thread, which may block.
+ * Rules: nothing here waits for a server. After the last line, threads get STOP_LIMIT_MS to stop;
+ *        then the process calls _exit().
  * See:   worker.h; docs/LAB.md "Workload"
  */
 #include "worker.h"
@@ -151,10 +149,8 @@ static void put_clients(struct json_out *line, struct workload *workload,
     json_close(line, ']');
 }
 
-/*
- * Print the counts. A line is one write and only when the reader has room, so that a stopped reader
- * cannot stop the workload. Returns false when there is no reader any more.
- */
+/* Print the counts in one write, and only if the pipe has space, so that a stopped reader cannot
+ * block the workload. Returns false if the reader has closed the pipe. */
 static bool print_line(struct workload *workload, int wait_ms)
 {
     struct worker_published published;
@@ -291,7 +287,7 @@ static bool open_workload(struct workload *workload, const struct lab_worker *wo
            (worker->apps_dir[0] == '\0' || open_apps(workload, worker->apps_dir));
 }
 
-/* Give everything back; false when a library call holds a thread too long. */
+/* Free everything; false if a thread is stuck in a library call. */
 static bool close_workload(struct workload *workload)
 {
     int64_t limit_ms = clock_mono_ms() + STOP_LIMIT_MS;
@@ -323,7 +319,7 @@ static bool close_workload(struct workload *workload)
                                                                       : 1) == NATS_OK;
 }
 
-/* The servers of whichever region the name leads to. */
+/* The URLs by host name, which DNS points to one of the regions. */
 static void put_public_urls(const struct lab_layout *layout, char out[LOGIN_URLS_BYTES])
 {
     size_t used = 0;

@@ -1,15 +1,14 @@
 /*
- * worker_consume.c - the consuming half of the workload, one thread a durable.
+ * worker_consume.c - the consuming half of the workload, with one thread for each durable.
  *
- * Why:   real applications name their stream and consumer. After a failover that does not keep names,
- *        only a client that looks its stream up by subject still gets messages. The lab has both.
+ * Why:   real applications name their stream and consumer. After a failover that does not keep
+ *        names, only a client that looks its stream up by subject still gets messages. The lab has
+ *        both.
  * How:   bind with CONSUMER.INFO, or query STREAM.NAMES for the subject; then pull in batches and
- *        acknowledge. Any failure ends the session, and the next one starts over. When STREAM.NAMES
- *        gets no response, the last known stream is tried again.
- * Rules: no wait is longer than NEXT_WAIT_MS but the question; ids are remembered over sessions and
- *        streams, so that a message delivered again from the promoted stream counts as a duplicate.
- * See:   worker.h for the counters; nats-server's pull protocol: an expired pull ends with 408, a
- *        lost one with nothing
+ *        acknowledge. Any failure ends the session, and the next one starts over.
+ * Rules: only that first request waits longer than NEXT_WAIT_MS. Ids are remembered across sessions
+ *        and streams, so that a redelivery from the promoted stream counts as a duplicate.
+ * See:   worker.h for the counters. An expired pull ends with 408; a lost one gets no response.
  */
 #include "worker_consume.h"
 
@@ -27,12 +26,12 @@
 #include "farshore/core/json_decode.h"
 #include "worker_seen.h"
 
-#define QUESTION_LIMIT_MS 2000
+#define REQUEST_MS 2000
 #define BATCH 100
 #define PULL_EXPIRES_MS 2000
-#define PULL_GRACE_MS 2000 /* past its end without a word: the pull was lost */
+#define PULL_GRACE_MS 2000 /* no response this long after expiry: the pull was lost */
 #define NEXT_WAIT_MS 200
-#define REST_MS 500
+#define RETRY_MS 500
 
 struct worker_consumer {
     struct worker_link *link;
@@ -81,9 +80,9 @@ static bool is_stopping(struct worker_consumer *consumer)
 }
 
 /* Sleep for REST_MS or until stopped. */
-static void rest(struct worker_consumer *consumer)
+static void wait_before_retry(struct worker_consumer *consumer)
 {
-    const struct timespec until = clock_after_ns(REST_MS * NS_PER_MS);
+    const struct timespec until = clock_after_ns(RETRY_MS * NS_PER_MS);
     pthread_mutex_lock(&consumer->mutex);
     if (!consumer->should_stop) {
         pthread_cond_timedwait(&consumer->stopping, &consumer->mutex, &until);
@@ -101,14 +100,14 @@ static void set_stream(struct worker_consumer *consumer, const char *stream)
     pthread_mutex_unlock(&consumer->mutex);
 }
 
-/* Which stream captures the subject now? The last known one when nobody answers. */
+/* Find the stream that captures the subject now; without a response, use the last known one. */
 static bool find_stream(struct worker_consumer *consumer, natsConnection *nc, char *stream)
 {
     natsMsg *msg = NULL;
-    char question[128];
-    snprintf(question, sizeof question, "{\"subject\":\"%s\"}", consumer->options.durable->subject);
+    char request[128];
+    snprintf(request, sizeof request, "{\"subject\":\"%s\"}", consumer->options.durable->subject);
     natsStatus status =
-        natsConnection_RequestString(&msg, nc, "$JS.API.STREAM.NAMES", question, QUESTION_LIMIT_MS);
+        natsConnection_RequestString(&msg, nc, "$JS.API.STREAM.NAMES", request, REQUEST_MS);
     bool is_found =
         status == NATS_OK &&
         worker_names_parse(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg), stream);
@@ -130,7 +129,7 @@ static bool bind_by_name(struct worker_consumer *consumer, natsConnection *nc, c
     snprintf(subject, sizeof subject, "$JS.API.CONSUMER.INFO.%s.%s", durable->stream,
              durable->name);
     bool is_bound =
-        natsConnection_RequestString(&msg, nc, subject, "", QUESTION_LIMIT_MS) == NATS_OK &&
+        natsConnection_RequestString(&msg, nc, subject, "", REQUEST_MS) == NATS_OK &&
         json_has(json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg)), "config");
     natsMsg_Destroy(msg);
     text_copy(stream, WORKER_NAME_BYTES, durable->stream);
@@ -138,7 +137,7 @@ static bool bind_by_name(struct worker_consumer *consumer, natsConnection *nc, c
     return is_bound;
 }
 
-static void take_message(struct worker_consumer *consumer, natsConnection *nc, natsMsg *msg)
+static void ack_message(struct worker_consumer *consumer, natsConnection *nc, natsMsg *msg)
 {
     uint64_t seq = 0;
     const char *id = NULL;
@@ -164,26 +163,26 @@ static void take_message(struct worker_consumer *consumer, natsConnection *nc, n
 
 /* What the server says about a pull, as an empty message with a status header. */
 enum pull_end {
-    PULL_GOES_ON,
-    PULL_OVER, /* expired or nothing there: ask again */
-    PULL_LOST, /* consumer or leader gone: find the stream anew */
+    PULL_ACTIVE,
+    PULL_OVER, /* expired or empty: pull again */
+    PULL_LOST, /* consumer or leader gone: find the stream again */
 };
 
 static enum pull_end read_status(natsMsg *msg)
 {
     const char *status = NULL;
     if (natsMsg_GetDataLength(msg) > 0 || natsMsgHeader_Get(msg, "Status", &status) != NATS_OK) {
-        return PULL_GOES_ON;
+        return PULL_ACTIVE;
     }
     if (strcmp(status, "404") == 0 || strcmp(status, "408") == 0) {
         return PULL_OVER;
     }
-    return strcmp(status, "100") == 0 ? PULL_GOES_ON : PULL_LOST;
+    return strcmp(status, "100") == 0 ? PULL_ACTIVE : PULL_LOST;
 }
 
-/* Take what one pull brings. */
-static enum pull_end take_batch(struct worker_consumer *consumer, natsConnection *nc,
-                                natsSubscription *inbox)
+/* Receive the messages of one pull. */
+static enum pull_end receive_batch(struct worker_consumer *consumer, natsConnection *nc,
+                                   natsSubscription *inbox)
 {
     int64_t limit_ms = clock_mono_ms() + PULL_EXPIRES_MS + PULL_GRACE_MS;
     int taken = 0;
@@ -197,12 +196,12 @@ static enum pull_end take_batch(struct worker_consumer *consumer, natsConnection
             return PULL_LOST;
         }
         enum pull_end end = natsMsg_IsNoResponders(msg) ? PULL_LOST : read_status(msg);
-        if (end == PULL_GOES_ON && natsMsg_GetReply(msg) != NULL) {
-            take_message(consumer, nc, msg);
+        if (end == PULL_ACTIVE && natsMsg_GetReply(msg) != NULL) {
+            ack_message(consumer, nc, msg);
             taken++;
         }
         natsMsg_Destroy(msg);
-        if (end != PULL_GOES_ON) {
+        if (end != PULL_ACTIVE) {
             return end;
         }
     }
@@ -228,7 +227,7 @@ static void run_session(struct worker_consumer *consumer, natsConnection *nc, co
         while (end == PULL_OVER && !is_stopping(consumer) &&
                natsConnection_Status(nc) == NATS_CONN_STATUS_CONNECTED &&
                natsConnection_PublishRequestString(nc, subject, inbox, request) == NATS_OK) {
-            end = take_batch(consumer, nc, sub);
+            end = receive_batch(consumer, nc, sub);
         }
     }
     natsSubscription_Destroy(sub);
@@ -250,7 +249,7 @@ static void *run_consumer(void *argument)
             }
             worker_link_return(consumer->link);
         }
-        rest(consumer);
+        wait_before_retry(consumer);
     }
     nats_ReleaseThreadMemory();
     return NULL;

@@ -17,7 +17,7 @@ struct worker_consumed {
     char stream[WORKER_NAME_BYTES]; /* "" until found */
     uint64_t consumed;
     uint64_t duplicates;
-    uint64_t highest_seq; /* of the present stream */
+    uint64_t highest_seq; /* of the current stream */
     struct worker_pauses pauses;
 };
 
@@ -36,10 +36,10 @@ struct worker_consumer *worker_consumer_open(struct worker_link *link,
 
 void worker_consumer_read(struct worker_consumer *consumer, struct worker_consumed *out);
 
-/* Ask the thread to end; it notices when its present wait ends or the link's connection closes. */
+/* Request a stop; the thread notices when its current wait ends or the connection closes. */
 void worker_consumer_stop(struct worker_consumer *consumer);
 
-/* Wait until limit_mono_ms and free it; false when the thread does not end, it is then leaked. */
+/* Join the thread until limit_mono_ms, and free it. False if it does not exit: it is leaked. */
 bool worker_consumer_close(struct worker_consumer *consumer, int64_t limit_mono_ms);
 
 /* The stream sequence in `$JS.ACK…`, the reply subject of a delivery. Exposed for tests. */

@@ -1,10 +1,9 @@
 /*
- * worker_leads.c - a thread that watches where each DNS server leads.
+ * worker_leads.c - a thread that records when each DNS server's answer changes.
  *
- * Why:   a flip is over for the provider, for the zone's servers, for resolvers and for clients at four moments; a
- *        drill has to tell them apart.
- * How:   one question after the other, and the wall time of the first answer that was another one than before.
- * Rules: who does not answer still leads where it did.
+ * Why:   a drill reports separately when a flip reached the provider, the zone's servers, the
+ *        resolver and the clients.
+ * Rules: a server that does not respond retains its last address.
  */
 #include "worker_leads.h"
 
@@ -18,11 +17,11 @@
 #include "farshore/base/thread.h"
 #include "lab/env/resolve.h"
 
-#define ASK_EVERY_MS 200
+#define QUERY_EVERY_MS 200
 #define ANSWER_MS 100
 
-struct lead {
-    char address[RESOLVE_BYTES]; /* "" never answered */
+struct dns_answer {
+    char address[RESOLVE_BYTES]; /* "" before the first response */
     int64_t since_ms;            /* wall time */
 };
 
@@ -32,20 +31,20 @@ struct worker_leads {
     pthread_mutex_t mutex; /* over everything below */
     pthread_cond_t stopping;
     bool should_stop;
-    struct lead leads[LAB_DNS_MAX];
+    struct dns_answer leads[LAB_DNS_MAX];
 };
 
-/* Under the mutex, which is free while a server is waited for. */
-static void ask(struct worker_leads *leads, int which)
+/* Call with the mutex held; it is released during the query. */
+static void query_server(struct worker_leads *leads, int which)
 {
     struct resolved found;
-    struct lead *lead = &leads->leads[which];
+    struct dns_answer *dns_answer = &leads->leads[which];
     pthread_mutex_unlock(&leads->mutex);
     bool is_answer = resolve_host(leads->ports[which], LAB_NATS_HOST, ANSWER_MS, &found);
     pthread_mutex_lock(&leads->mutex);
-    if (is_answer && strcmp(lead->address, found.addresses) != 0) {
-        text_copy(lead->address, sizeof lead->address, found.addresses);
-        lead->since_ms = clock_wall_ns() / NS_PER_MS;
+    if (is_answer && strcmp(dns_answer->address, found.addresses) != 0) {
+        text_copy(dns_answer->address, sizeof dns_answer->address, found.addresses);
+        dns_answer->since_ms = clock_wall_ns() / NS_PER_MS;
     }
 }
 
@@ -55,9 +54,9 @@ static void *run_leads(void *argument)
     pthread_mutex_lock(&leads->mutex);
     while (!leads->should_stop) {
         for (int i = 0; i < LAB_DNS_MAX && !leads->should_stop; i++) {
-            ask(leads, i);
+            query_server(leads, i);
         }
-        struct timespec until = clock_after_ns(ASK_EVERY_MS * NS_PER_MS);
+        struct timespec until = clock_after_ns(QUERY_EVERY_MS * NS_PER_MS);
         while (!leads->should_stop &&
                pthread_cond_timedwait(&leads->stopping, &leads->mutex, &until) == 0) {
         }
@@ -98,12 +97,12 @@ void worker_leads_put(struct worker_leads *leads, struct json_out *out)
     json_open(out, "leads", '[');
     for (int i = 0; leads != NULL && i < LAB_DNS_MAX; i++) {
         pthread_mutex_lock(&leads->mutex);
-        struct lead lead = leads->leads[i];
+        struct dns_answer dns_answer = leads->leads[i];
         pthread_mutex_unlock(&leads->mutex);
         json_open(out, NULL, '{');
         json_text(out, "server", layout_dns_name((enum lab_dns)i));
-        json_text(out, "address", lead.address);
-        json_int(out, "since_ms", lead.since_ms);
+        json_text(out, "address", dns_answer.address);
+        json_int(out, "since_ms", dns_answer.since_ms);
         json_close(out, '}');
     }
     json_close(out, ']');

@@ -1,5 +1,5 @@
 /*
- * worker_leads.h - since when does each DNS server lead users where it does?
+ * worker_leads.h - the address that each DNS server returns, and since when.
  */
 #ifndef FARSHORE_LAB_WORKER_LEADS_H
 #define FARSHORE_LAB_WORKER_LEADS_H
@@ -12,18 +12,16 @@
 
 struct worker_leads;
 
-/*
- * Start a thread that asks each of them for LAB_NATS_HOST several times a second.
- *
- * ports  of each DNS server.
- * Returns NULL when out of resources.
- */
+/* Start a thread that queries each server for LAB_NATS_HOST several times a second. NULL on
+ * failure. */
 struct worker_leads *worker_leads_open(const int ports[LAB_DNS_MAX]);
 
 /* Write "leads":[{"server":"ns1","address":"127.0.1.1","since_ms":…}, …]; empty for NULL. */
 void worker_leads_put(struct worker_leads *leads, struct json_out *out);
 
-/* Wait until limit_mono_ms and free it; false when the thread does not end, it is then leaked. NULL is fine. */
+/*
+ * Join the thread until limit_mono_ms, and free it (NULL is fine). False if it hangs: it is leaked.
+ */
 bool worker_leads_close(struct worker_leads *leads, int64_t limit_mono_ms);
 
 #endif

@@ -1,9 +1,8 @@
 /*
- * worker_ledger.c - what clients were promised, message by message, and who takes which subject.
+ * worker_ledger.c - the record of every acknowledged message, and of each subject's stream.
  *
- * Why:   counts cannot tell a message that is lost from one that stands twice.
- * How:   one small write an acknowledgement, in place, so that a worker that is killed has told all
- *        that it knew.
+ * Why:   with counts alone, a duplicate would hide a lost message.
+ * How:   each acknowledgement is one small write in place, so a killed worker loses no record.
  * See:   audit.c
  */
 #include "worker_ledger.h"
@@ -48,7 +47,7 @@ int worker_ledger_open(const char *dir, const char *run)
                : -1;
 }
 
-/* The lowest bit, then the time plus one, so that 0 is nobody's word. */
+/* Bit 0 is was_unanswered. The other bits are the time plus one, so that 0 means no ack. */
 void worker_ledger_put(int fd, uint64_t number, bool was_unanswered, int64_t after_ms)
 {
     int64_t after = after_ms < 0 ? 0 : after_ms < INT32_MAX - 1 ? after_ms : INT32_MAX - 1;

@@ -1,15 +1,14 @@
 /*
  * worker_link.c - one thread that owns one connection to a list of servers.
  *
- * Why:   natsConnection_Connect() blocks for seconds a server, and a connection that is refused
- *        twice for its credentials is closed for good; the workload must outlive both.
- * How:   the thread connects, publishes the connection under a mutex, sleeps until it is closed or
- *        the link is stopped, waits until nobody borrows it, destroys it, and begins again.
- * Rules: nats.c is never called with the mutex held, because its callbacks take the mutex.
- *        The first server is home: who had to leave it returns, so that a fault of the WAN after an
- *        outage meets writes where they were before. With a resolver the name says where home is.
- *        The reconnect buffer is 8 MB unless it is made small; the default ping interval of 2
- *        minutes would keep a connection to a frozen server for 4.
+ * Why:   natsConnection_Connect() blocks for seconds a server, and a connection whose credentials
+ *        are refused twice is closed for good; the workload must survive both.
+ * How:   the thread connects, shares the connection until it closes or the link stops, waits for
+ *        the borrowers, destroys it, and starts again.
+ * Rules: nats.c is never called with the mutex held, because its callbacks take the mutex. The
+ *        first URL is "home": the link returns to it when it can, so that writes enter at the same
+ *        server after an outage. With a resolver, DNS decides home's address. The default ping
+ *        interval of 2 minutes would hold a connection to a frozen server for 4.
  */
 #include "worker_link.h"
 
@@ -34,7 +33,7 @@
 #define WRITE_DEADLINE_MS 500
 #define CONNECT_PAUSE_MS 250
 #define HOME_CHECK_MS 3000
-#define NAME_CHECK_MS 250 /* is it still connected, is the answer still fresh? */
+#define NAME_CHECK_MS 250 /* how often to check the connection and the TTL */
 #define RESOLVE_MS 1000
 #define URLS_BYTES 1024
 #define URL_BYTES 256
@@ -44,8 +43,8 @@ struct worker_link {
     const char *urls;
     const struct lab_login *login;
     int resolver_port; /* 0: urls hold addresses */
-    /* The thread's own: urls with the address in place of the name; how long its answer holds; when it is worth a
-     * look whether the first server is back. */
+    /* Only the thread uses these: urls with the resolved address, its expiry, and the next home
+     * check. */
     char urls_now[URLS_BYTES];
     int64_t fresh_mono_ms;
     int64_t home_mono_ms;
@@ -55,8 +54,8 @@ struct worker_link {
     natsConnection *nc; /* NULL while there is none to borrow */
     uint64_t generation;
     int borrowers;
-    char address[WORKER_ADDRESS_BYTES]; /* that the name led to */
-    bool is_closed;                     /* nats.c gave the present connection up */
+    char address[WORKER_ADDRESS_BYTES]; /* the last resolved one */
+    bool is_closed;                     /* nats.c has closed the current connection */
     bool should_stop;
 };
 
@@ -141,7 +140,7 @@ static void on_closed(natsConnection *nc, void *closure)
     pthread_mutex_unlock(&link->mutex);
 }
 
-/* Is it connected to another server than the first of urls, and would that one take it again? */
+/* True if nc is connected to another server than the first, and the first accepts connections. */
 static bool should_go_home(const struct worker_link *link, natsConnection *nc)
 {
     char at[URL_BYTES] = "";
@@ -174,8 +173,8 @@ static bool host_of(const char *urls, char *out, size_t out_bytes)
     return true;
 }
 
-/* Ask where the name leads; false: nobody knows now. */
-static bool ask_name(struct worker_link *link, struct resolved *found)
+/* Resolve the host name of urls; false without an answer. */
+static bool resolve_name(struct worker_link *link, struct resolved *found)
 {
     char host[URL_BYTES];
     if (!host_of(link->urls, host, sizeof host) ||
@@ -186,14 +185,14 @@ static bool ask_name(struct worker_link *link, struct resolved *found)
     return true;
 }
 
-/* Is the connection lost, or does the name lead elsewhere by now? */
+/* True if the connection is lost, or the name no longer resolves to its address. */
 static bool should_follow_name(struct worker_link *link, natsConnection *nc)
 {
     struct resolved found;
     if (natsConnection_Status(nc) != NATS_CONN_STATUS_CONNECTED) {
         return true;
     }
-    return clock_mono_ms() >= link->fresh_mono_ms && ask_name(link, &found) &&
+    return clock_mono_ms() >= link->fresh_mono_ms && resolve_name(link, &found) &&
            !resolved_has(&found, link->address);
 }
 
@@ -210,24 +209,24 @@ static bool should_leave(struct worker_link *link, natsConnection *nc)
     return should_go_home(link, nc);
 }
 
-/* Until it is closed, or should be: stopped, or it belongs elsewhere. */
+/* Wait until the connection closes, the link stops, or it should move to another server. */
 static void wait_for_close(struct worker_link *link, natsConnection *nc)
 {
-    bool is_going = false;
+    bool is_leaving = false;
     int64_t pause_ns = (link->resolver_port > 0 ? NAME_CHECK_MS : HOME_CHECK_MS) * NS_PER_MS;
     struct timespec check = clock_after_ns(pause_ns);
-    while (!link->is_closed && !link->should_stop && !is_going) {
+    while (!link->is_closed && !link->should_stop && !is_leaving) {
         if (pthread_cond_timedwait(&link->changed, &link->mutex, &check) == 0) {
-            continue; /* somebody gave it back */
+            continue; /* a borrower returned it, or a flag changed */
         }
         pthread_mutex_unlock(&link->mutex);
-        is_going = should_leave(link, nc);
+        is_leaving = should_leave(link, nc);
         pthread_mutex_lock(&link->mutex);
         check = clock_after_ns(pause_ns);
     }
 }
 
-/* Hand nc out until it is closed, then take it back from everyone and destroy it. */
+/* Lend nc out until it closes; then wait for the borrowers, and destroy it. */
 static void serve_connection(struct worker_link *link, natsConnection *nc)
 {
     pthread_mutex_lock(&link->mutex);
@@ -245,14 +244,14 @@ static void serve_connection(struct worker_link *link, natsConnection *nc)
     natsConnection_Destroy(nc);
 }
 
-/* Put the name's first address into urls_now; false: it leads nowhere now. */
+/* Put the name's first address into urls_now; false if the name does not resolve. */
 static bool put_address(struct worker_link *link)
 {
     char *out = link->urls_now;
     char host[URL_BYTES];
     struct resolved found;
     size_t used = 0;
-    if (!host_of(link->urls, host, sizeof host) || !ask_name(link, &found)) {
+    if (!host_of(link->urls, host, sizeof host) || !resolve_name(link, &found)) {
         return false;
     }
     found.addresses[strcspn(found.addresses, " ")] = '\0';

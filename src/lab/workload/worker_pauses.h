@@ -13,7 +13,7 @@
 #include "farshore/core/json_out.h"
 
 #define WORKER_PAUSES_MAX 6       /* the oldest is dropped first */
-#define WORKER_PAUSE_LEAST_MS 500 /* a success that is less late than this ends no pause */
+#define WORKER_PAUSE_LEAST_MS 500 /* a shorter delay is not a pause */
 
 /* Times are milliseconds since 1970. A zeroed struct is a client that has never worked. */
 struct worker_pauses {

@@ -1,16 +1,13 @@
 /*
  * worker_publish.c - the publishing half of the workload.
  *
- * Why:   a failover is judged by what a client was promised: a message that was acknowledged must
- *        be in the stream afterwards, so acks are counted exactly, per stream.
- * How:   a table of slots, one a message without an ack. Acks come to <inbox>.<slot>.<number> on a
- *        thread of nats.c; the number must be the slot's own, so that a late ack of an earlier
- *        send settles the message and one that comes twice counts once. A message keeps its
- *        Nats-Msg-Id over all sends; the stream stores it once as long as it remembers ids (2
- *        minutes). States of a slot: FREE, then SENT (until its limit), WAITING (for the next
- *        send), FREE.
- * Rules: nothing is sent while not connected. What is under way is bounded by two seconds of the
- *        rate; with the table full nothing new begins. nats.c is never called under the mutex.
+ * Why:   an acknowledged message must survive a failover, so acks are counted exactly, by stream.
+ * How:   each unacknowledged message has a slot, which is SENT until its ack times out, and WAITING
+ *        until it is resent. Acks arrive on <inbox>.<slot>.<number> on a thread of nats.c. The
+ *        number must match the slot's, so a late ack completes the message and a repeated one
+ *        counts once. A resend has the same Nats-Msg-Id, which streams deduplicate for 2 minutes.
+ * Rules: nothing is sent while disconnected. At most two seconds' worth of messages are in flight.
+ *        nats.c is never called under the mutex.
  * See:   worker.h for the counters; tests/unit/lab/workload/test_worker.c
  */
 #include "worker_publish.h"
@@ -32,8 +29,8 @@
 #define SLOTS_MAX 8192
 #define ACK_LIMIT_MS 2000
 #define RETRY_FIRST_MS 250
-#define RETRY_MOST_MS 1000
-#define SWEEP_MS 50 /* how often slots are looked at for sending again */
+#define RETRY_MAX_MS 1000
+#define SWEEP_MS 50 /* how often slots are checked for a resend */
 #define PAYLOAD_BYTES 256
 /* Subjects repeat after so many messages, so that no server's subject table grows for ever. */
 #define SUBJECT_NUMBERS 512
@@ -55,7 +52,7 @@ struct slot {
 struct worker_publisher {
     struct worker_link *link;
     const struct lab_origin *origins;
-    size_t families; /* one for each origin; slot % families says whose a slot is */
+    size_t origin_count; /* a slot belongs to origin slot % origin_count */
     int rate_per_s;
     char run[WORKER_RUN_BYTES]; /* prefix of every Nats-Msg-Id */
     int64_t began_ms;
@@ -67,9 +64,9 @@ struct worker_publisher {
     int64_t swept_mono_ms;
     int64_t credit; /* thousandths of a message that may begin */
     uint64_t next_number;
-    size_t next_family;
-    pthread_mutex_t mutex; /* over everything below, and inbox */
-    pthread_cond_t silent; /* no callback of replies runs any more */
+    size_t next_origin;
+    pthread_mutex_t mutex;       /* over everything below, and inbox */
+    pthread_cond_t unsubscribed; /* signalled when no callback of replies can run */
     bool is_listening;
     size_t slot_count;
     size_t next_free[LAB_ORIGINS_MAX]; /* where to look for a free slot first */
@@ -93,7 +90,7 @@ bool worker_ack_parse(const char *json, size_t count, struct worker_ack *out)
     return is_ack;
 }
 
-/* One more ack of a stream; with the table full it is counted under its last name, "other". */
+/* Count a stream's ack. The table's last row, "other", collects the streams that do not fit. */
 static void count_ack(struct worker_published *counts, const struct worker_ack *ack)
 {
     size_t i = 0;
@@ -116,10 +113,10 @@ static void slot_wait(struct slot *slot, int64_t now_mono_ms)
 {
     slot->state = SLOT_WAITING;
     slot->due_mono_ms = now_mono_ms + slot->pause_ms;
-    slot->pause_ms = slot->pause_ms * 2 > RETRY_MOST_MS ? RETRY_MOST_MS : slot->pause_ms * 2;
+    slot->pause_ms = slot->pause_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : slot->pause_ms * 2;
 }
 
-/* The slot that a reply's subject <inbox>.<slot>.<number> names; NULL when it is settled. */
+/* The slot that the subject <inbox>.<slot>.<number> names; NULL if that message is complete. */
 static struct slot *find_slot(struct worker_publisher *publisher, const char *subject)
 {
     uint64_t index = 0;
@@ -137,14 +134,14 @@ static struct slot *find_slot(struct worker_publisher *publisher, const char *su
 }
 
 /* Under the mutex. */
-static void keep_ack(struct worker_publisher *publisher, const struct slot *slot,
-                     const char *stream)
+static void record_ack(struct worker_publisher *publisher, const struct slot *slot,
+                       const char *stream)
 {
     int64_t now_ms = clock_wall_ns() / NS_PER_MS;
-    size_t family = (size_t)(slot - publisher->slots) % publisher->families;
-    worker_taker_put(&publisher->counts.takers[family], stream, now_ms);
-    worker_pauses_add(&publisher->counts.pauses[family], now_ms,
-                      1000 * (int64_t)publisher->families / publisher->rate_per_s);
+    size_t origin = (size_t)(slot - publisher->slots) % publisher->origin_count;
+    worker_taker_put(&publisher->counts.takers[origin], stream, now_ms);
+    worker_pauses_add(&publisher->counts.pauses[origin], now_ms,
+                      1000 * (int64_t)publisher->origin_count / publisher->rate_per_s);
     worker_ledger_put(publisher->ledger_fd, slot->number, slot->is_unknown,
                       now_ms - publisher->began_ms);
 }
@@ -165,7 +162,7 @@ static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, vo
         publisher->counts.unknown -= slot->is_unknown ? 1 : 0;
         publisher->counts.lost_acks += ack.is_duplicate ? 1 : 0;
         count_ack(&publisher->counts, &ack);
-        keep_ack(publisher, slot, ack.stream);
+        record_ack(publisher, slot, ack.stream);
         slot->state = SLOT_FREE;
     } else if (slot != NULL) {
         publisher->counts.errors++;
@@ -202,22 +199,22 @@ struct worker_publisher *worker_publisher_open(struct worker_link *link,
     publisher->ledger_fd = worker_ledger_open(ledger_dir, publisher->run);
     publisher->link = link;
     publisher->origins = account->origins;
-    publisher->families = account->origin_count;
+    publisher->origin_count = account->origin_count;
     publisher->rate_per_s = rate_per_s;
     publisher->next_number = 1;
     publisher->paced_mono_ms = clock_mono_ms();
     pthread_mutex_init(&publisher->mutex, NULL);
-    pthread_cond_init(&publisher->silent, NULL);
+    pthread_cond_init(&publisher->unsubscribed, NULL);
     return publisher;
 }
 
 /* nats.c calls this once the last callback of a subscription has returned. */
-static void on_silent(void *closure)
+static void on_unsubscribed(void *closure)
 {
     struct worker_publisher *publisher = closure;
     pthread_mutex_lock(&publisher->mutex);
     publisher->is_listening = false;
-    pthread_cond_broadcast(&publisher->silent);
+    pthread_cond_broadcast(&publisher->unsubscribed);
     pthread_mutex_unlock(&publisher->mutex);
 }
 
@@ -232,7 +229,7 @@ static void unsubscribe(struct worker_publisher *publisher)
     publisher->replies = NULL;
     pthread_mutex_lock(&publisher->mutex);
     while (publisher->is_listening) {
-        pthread_cond_wait(&publisher->silent, &publisher->mutex);
+        pthread_cond_wait(&publisher->unsubscribed, &publisher->mutex);
     }
     pthread_mutex_unlock(&publisher->mutex);
 }
@@ -260,7 +257,7 @@ static bool subscribe(struct worker_publisher *publisher, natsConnection *nc, ui
         return false;
     }
     publisher->is_listening =
-        natsSubscription_SetOnCompleteCB(publisher->replies, on_silent, publisher) == NATS_OK;
+        natsSubscription_SetOnCompleteCB(publisher->replies, on_unsubscribed, publisher) == NATS_OK;
     return true;
 }
 
@@ -272,8 +269,8 @@ static natsMsg *make_message(struct worker_publisher *publisher, size_t index, u
     char payload[PAYLOAD_BYTES + 1];
     natsMsg *msg = NULL;
     snprintf(subject, sizeof subject, "%s.%" PRIu64,
-             publisher->origins[index % publisher->families].published,
-             number / publisher->families % SUBJECT_NUMBERS);
+             publisher->origins[index % publisher->origin_count].published,
+             number / publisher->origin_count % SUBJECT_NUMBERS);
     snprintf(reply, sizeof reply, "%s.%zu.%" PRIu64, publisher->inbox, index, number);
     snprintf(id, sizeof id, "%s-%" PRIu64, publisher->run, number);
     int used = snprintf(payload, sizeof payload, "{\"id\":\"%s\",\"fill\":\"", id);
@@ -343,19 +340,20 @@ static void send_again(struct worker_publisher *publisher, natsConnection *nc, i
     }
 }
 
-/* Take a free slot of this family for a new message; false when all of its own are under way. */
-static bool begin_message(struct worker_publisher *publisher, size_t family, int64_t now_mono_ms,
+/* Take a free slot of this origin for a new message; false if all its slots are in use. */
+static bool begin_message(struct worker_publisher *publisher, size_t origin, int64_t now_mono_ms,
                           size_t *index)
 {
-    size_t places = publisher->slot_count / publisher->families;
+    size_t slots_per_origin = publisher->slot_count / publisher->origin_count;
     bool has_slot = false;
     pthread_mutex_lock(&publisher->mutex);
-    for (size_t i = 0; i < places && !has_slot; i++) {
-        *index = (publisher->next_free[family] + i) % places * publisher->families + family;
+    for (size_t i = 0; i < slots_per_origin && !has_slot; i++) {
+        *index = (publisher->next_free[origin] + i) % slots_per_origin * publisher->origin_count +
+                 origin;
         has_slot = publisher->slots[*index].state == SLOT_FREE;
     }
     if (has_slot) {
-        publisher->next_free[family] = (*index / publisher->families + 1) % places;
+        publisher->next_free[origin] = (*index / publisher->origin_count + 1) % slots_per_origin;
         publisher->slots[*index] = (struct slot){.state = SLOT_SENT,
                                                  .pause_ms = RETRY_FIRST_MS,
                                                  .number = publisher->next_number,
@@ -367,14 +365,14 @@ static bool begin_message(struct worker_publisher *publisher, size_t family, int
     return has_slot;
 }
 
-/* The families take turns; one that is stuck misses its turns and does not hold up the other. */
+/* The origins take turns; a stuck one misses its turns, and does not delay the other. */
 static void send_new(struct worker_publisher *publisher, natsConnection *nc, int64_t now_mono_ms)
 {
     for (; publisher->credit >= 1000; publisher->credit -= 1000) {
         size_t index = 0;
-        size_t family = publisher->next_family;
-        publisher->next_family = (family + 1) % publisher->families;
-        if (begin_message(publisher, family, now_mono_ms, &index)) {
+        size_t origin = publisher->next_origin;
+        publisher->next_origin = (origin + 1) % publisher->origin_count;
+        if (begin_message(publisher, origin, now_mono_ms, &index)) {
             send_slot(publisher, nc, index, publisher->next_number++);
         }
     }
@@ -393,7 +391,7 @@ void worker_publisher_set_rate(struct worker_publisher *publisher, int rate_per_
 void worker_publisher_tick(struct worker_publisher *publisher, int64_t now_mono_ms)
 {
     uint64_t generation = 0;
-    int64_t most = (int64_t)publisher->rate_per_s * 100 + 1000; /* what was missed is not made up */
+    int64_t most = (int64_t)publisher->rate_per_s * 100 + 1000; /* caps the burst after a pause */
     publisher->credit += (now_mono_ms - publisher->paced_mono_ms) * publisher->rate_per_s;
     publisher->credit = publisher->credit > most ? most : publisher->credit;
     publisher->paced_mono_ms = now_mono_ms;
@@ -428,7 +426,7 @@ void worker_publisher_close(struct worker_publisher *publisher)
     if (publisher->ledger_fd >= 0) {
         close(publisher->ledger_fd);
     }
-    pthread_cond_destroy(&publisher->silent);
+    pthread_cond_destroy(&publisher->unsubscribed);
     pthread_mutex_destroy(&publisher->mutex);
     free(publisher->slots);
     free(publisher);

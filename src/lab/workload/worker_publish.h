@@ -21,7 +21,7 @@ struct worker_stream_acks {
     uint64_t last_seq; /* the highest sequence that was acknowledged */
 };
 
-/* All counts are of this process's life; see worker.h for what each means. */
+/* Counts since this process started; worker.h explains each. */
 struct worker_published {
     uint64_t published;
     uint64_t acked;
@@ -59,11 +59,11 @@ void worker_publisher_close(struct worker_publisher *publisher);
 
 struct worker_ack {
     char stream[WORKER_STREAM_BYTES]; /* cleaned; "" when the reply is an error or no ack */
-    uint64_t seq;                     /* 0 when it is not said */
+    uint64_t seq;                     /* 0 if absent */
     bool is_duplicate;
 };
 
-/* What an ack says; false when the reply is none. Exposed for tests. */
+/* Parse a publish ack; false if the reply is not one. Exposed for tests. */
 bool worker_ack_parse(const char *json, size_t count, struct worker_ack *out);
 
 #endif

@@ -7,16 +7,16 @@
 
 #include "farshore/base/hash.h"
 
-#define PLACES ((size_t)2 * WORKER_SEEN_GENERATION)
+#define SLOTS ((size_t)2 * WORKER_SEEN_GENERATION)
 
-/* The place of hash in table: where it is, or the empty one where it belongs. */
-static size_t find_place(const uint64_t *table, uint64_t hash)
+/* The slot that holds hash, or the empty slot where it belongs. */
+static size_t find_slot(const uint64_t *table, uint64_t hash)
 {
-    size_t place = (size_t)hash % PLACES;
-    while (table[place] != 0 && table[place] != hash) {
-        place = (place + 1) % PLACES;
+    size_t slot = (size_t)hash % SLOTS;
+    while (table[slot] != 0 && table[slot] != hash) {
+        slot = (slot + 1) % SLOTS;
     }
-    return place;
+    return slot;
 }
 
 bool worker_seen_before(struct worker_seen *seen, const char *id)
@@ -25,8 +25,8 @@ bool worker_seen_before(struct worker_seen *seen, const char *id)
     hash = hash == 0 ? 1 : hash;
     uint64_t *younger = seen->tables[seen->younger];
     const uint64_t *older = seen->tables[1 - seen->younger];
-    size_t place = find_place(younger, hash);
-    if (younger[place] == hash || older[find_place(older, hash)] == hash) {
+    size_t slot = find_slot(younger, hash);
+    if (younger[slot] == hash || older[find_slot(older, hash)] == hash) {
         return true;
     }
     if (seen->used == WORKER_SEEN_GENERATION) {
@@ -34,9 +34,9 @@ bool worker_seen_before(struct worker_seen *seen, const char *id)
         seen->used = 0;
         younger = seen->tables[seen->younger];
         memset(younger, 0, sizeof seen->tables[0]);
-        place = find_place(younger, hash);
+        slot = find_slot(younger, hash);
     }
-    younger[place] = hash;
+    younger[slot] = hash;
     seen->used++;
     return false;
 }

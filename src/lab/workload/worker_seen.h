@@ -16,7 +16,7 @@
  * empty.
  */
 struct worker_seen {
-    uint64_t tables[2][2 * WORKER_SEEN_GENERATION]; /* 0 is an empty place */
+    uint64_t tables[2][2 * WORKER_SEEN_GENERATION]; /* 0 is an empty slot */
     size_t used;                                    /* of the younger */
     size_t younger;
 };
