@@ -125,11 +125,11 @@ static bool is_over(void *context)
     return return_ctx->live.is_interrupted;
 }
 
-static void on_progress(void *context, const struct lab_return_news *news)
+static void on_progress(void *context, const struct lab_return_progress *progress)
 {
     const struct return_ctx *return_ctx = context;
-    return_print_step(return_ctx->options->json, news->step, news->is_done, news->took_ns,
-                      news->text);
+    return_print_step(return_ctx->options->json, progress->step, progress->is_done,
+                      progress->took_ns, progress->text);
 }
 
 /* Returns the exit code. */

@@ -15,7 +15,7 @@
 #include "farshore/base/err.h"
 #include "farshore/core/return_shown.h"
 
-struct lab_return_news {
+struct lab_return_progress {
     const char *step; /* "alone:rg1-n1" */
     bool is_done;     /* false: the step failed, and is the last */
     int64_t took_ns;
@@ -28,7 +28,7 @@ struct lab_return_options {
     size_t stream_count;
     int64_t wait_ns;                /* for one server to catch up, or to exit */
     bool (*is_over)(void *context); /* polled several times a second; true stops */
-    void (*on_progress)(void *context, const struct lab_return_news *news);
+    void (*on_progress)(void *context, const struct lab_return_progress *progress);
     void *context;
 };
 

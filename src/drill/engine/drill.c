@@ -78,8 +78,7 @@ enum fs_status drill_cannot_measure(struct drill *drill, struct err *err, const 
     return err_set(err, ST_TIMEOUT, "%s", text);
 }
 
-static bool play_phase(struct drill *drill, const struct drill_step *step,
-                       struct drill_phase *phase)
+static bool run_phase(struct drill *drill, const struct drill_step *step, struct drill_phase *phase)
 {
     struct err err = {.status = ST_OK};
     int64_t begin_ns = phase == drill->report->phases ? 0 : drill_elapsed_ns(drill);
@@ -99,11 +98,11 @@ static bool play_phase(struct drill *drill, const struct drill_step *step,
     return is_done;
 }
 
-void drill_play(struct drill *drill)
+void drill_run_phases(struct drill *drill)
 {
     const struct drill_step *steps = drill->kind->phases;
     struct drill_report *report = drill->report;
-    bool goes_on = true;
+    bool is_ok = true;
     for (; steps[report->phase_count].name != NULL; report->phase_count++) {
         FS_ASSERT(report->phase_count < DRILL_PHASES);
         report->phases[report->phase_count].name = steps[report->phase_count].name;
@@ -111,8 +110,8 @@ void drill_play(struct drill *drill)
     report->at_ns = clock_wall_ns();
     drill->began_mono_ns = clock_mono_ns();
     for (size_t i = 0; i < report->phase_count; i++) {
-        if (goes_on || steps[i].is_cleanup) {
-            goes_on = play_phase(drill, &steps[i], &report->phases[i]) && goes_on;
+        if (is_ok || steps[i].is_cleanup) {
+            is_ok = run_phase(drill, &steps[i], &report->phases[i]) && is_ok;
         }
     }
     if (drill->kind->finish != NULL) {

@@ -97,14 +97,14 @@ struct drill {
     const struct drill_settings *settings;
     void *own;
     struct drill_report *report;
-    struct drill_hands hands;
+    struct drill_runner runner;
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     const char *lab_options[2 * DRILL_LAB_OPTIONS];
     size_t lab_option_count;
-    int64_t began_mono_ns;       /* the start of the first phase */
-    bool is_unmeasured;          /* see drill_cannot_measure() */
-    int64_t keepers[DRILL_RUNS]; /* pids of fence watchdogs; they exit with the lab */
-    size_t keeper_count;
+    int64_t began_mono_ns;         /* the start of the first phase */
+    bool is_unmeasured;            /* see drill_cannot_measure() */
+    int64_t watchdogs[DRILL_RUNS]; /* pids of fence watchdogs; they exit with the lab */
+    size_t watchdog_count;
     struct strbuf before; /* the output of `lab audit --json` before the first phase */
 };
 
@@ -132,7 +132,7 @@ enum fs_status drill_cannot_measure(struct drill *drill, struct err *err, const 
     __attribute__((format(printf, 3, 4)));
 
 /* Run the phases and finish(). The report has the outcome. */
-void drill_play(struct drill *drill);
+void drill_run_phases(struct drill *drill);
 
 /* ---- drill_lab.c ---- */
 
@@ -215,7 +215,7 @@ enum fs_status drill_await_clients(struct drill *drill, const struct drill_phase
  * Add a phase's outages and write gaps from `lab status --json`. A client without a success after
  * done_ms is down. Both times are milliseconds since 1970. Exposed for tests.
  */
-void drill_take_clients(struct drill_report *report, const char *phase, struct json_span status,
-                        int64_t since_ms, int64_t done_ms);
+void drill_record_clients(struct drill_report *report, const char *phase, struct json_span status,
+                          int64_t since_ms, int64_t done_ms);
 
 #endif

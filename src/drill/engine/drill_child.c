@@ -45,7 +45,7 @@ void drill_mask_signals(bool is_masked)
     are_signals_masked = is_masked;
 }
 
-void drill_take_signals(void)
+void drill_catch_signals(void)
 {
     static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
     struct sigaction action = {.sa_handler = on_signal};
@@ -54,12 +54,12 @@ void drill_take_signals(void)
     }
 }
 
-void drill_hands_begin(struct drill_hands *hands)
+void drill_runner_begin(struct drill_runner *runner)
 {
-    *hands = (struct drill_hands){.log_fd = -1, .watch = {.out_fd = -1}};
-    strbuf_init(&hands->watch.out, alloc_heap());
-    strbuf_init(&hands->seen, alloc_heap());
-    strbuf_init(&hands->output, alloc_heap());
+    *runner = (struct drill_runner){.log_fd = -1, .watch = {.out_fd = -1}};
+    strbuf_init(&runner->watch.out, alloc_heap());
+    strbuf_init(&runner->seen, alloc_heap());
+    strbuf_init(&runner->output, alloc_heap());
 }
 
 /* ---- one child ---- */
@@ -102,9 +102,9 @@ static void child_read(struct drill_child *child)
 /* ---- the watch ---- */
 
 /* Pass each whole line to the hook, and keep the last one and any incomplete rest. */
-static void take_lines(struct drill_hands *hands)
+static void take_lines(struct drill_runner *runner)
 {
-    struct strbuf *out = &hands->watch.out;
+    struct strbuf *out = &runner->watch.out;
     char *end = out->length > 0 ? memrchr(out->text, '\n', out->length) : NULL;
     if (end == NULL) {
         return;
@@ -115,11 +115,11 @@ static void take_lines(struct drill_hands *hands)
         if (!json_is_valid(json_span_text(line))) {
             continue;
         }
-        strbuf_reset(&hands->seen);
-        strbuf_put(&hands->seen, line);
-        hands->lines++;
-        if (hands->on_line != NULL) {
-            hands->on_line(hands->context, json_span_buf(&hands->seen));
+        strbuf_reset(&runner->seen);
+        strbuf_put(&runner->seen, line);
+        runner->lines++;
+        if (runner->on_line != NULL) {
+            runner->on_line(runner->context, json_span_buf(&runner->seen));
         }
     }
     size_t rest = out->length - (size_t)(end + 1 - out->text);
@@ -128,42 +128,42 @@ static void take_lines(struct drill_hands *hands)
 }
 
 /* Wait up to POLL_MS for output of the watch or of child, which may be NULL. */
-static void read_both(struct drill_hands *hands, struct drill_child *child)
+static void read_both(struct drill_runner *runner, struct drill_child *child)
 {
-    if (hands->on_wait != NULL) {
-        hands->on_wait(hands->context);
+    if (runner->on_wait != NULL) {
+        runner->on_wait(runner->context);
     }
-    struct pollfd fds[2] = {{.fd = hands->watch.out_fd, .events = POLLIN},
+    struct pollfd fds[2] = {{.fd = runner->watch.out_fd, .events = POLLIN},
                             {.fd = child != NULL ? child->out_fd : -1, .events = POLLIN}};
     if (poll(fds, 2, POLL_MS) <= 0) {
         return;
     }
     if (fds[0].revents != 0) {
-        child_read(&hands->watch);
-        take_lines(hands);
+        child_read(&runner->watch);
+        take_lines(runner);
     }
     if (child != NULL && fds[1].revents != 0) {
         child_read(child);
     }
 }
 
-enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct err *err)
+enum fs_status drill_watch(struct drill_runner *runner, const char *config, struct err *err)
 {
     const char *const words[] = {"--config", config, "status", "--watch", "--json", NULL};
-    return child_start(&hands->watch, words, hands->log_fd, err);
+    return child_start(&runner->watch, words, runner->log_fd, err);
 }
 
-enum fs_status drill_await(struct drill_hands *hands, const char *what,
+enum fs_status drill_await(struct drill_runner *runner, const char *what,
                            bool (*is_met)(void *context, struct json_span seen), void *context,
                            int64_t limit_ns, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + limit_ns;
     uint64_t checked_lines = 0;
     while (true) {
-        if (hands->lines != checked_lines && is_met(context, json_span_buf(&hands->seen))) {
+        if (runner->lines != checked_lines && is_met(context, json_span_buf(&runner->seen))) {
             return ST_OK;
         }
-        checked_lines = hands->lines;
+        checked_lines = runner->lines;
         if (drill_signal() != 0) {
             return err_set(err, ST_END, "interrupted: %s", what);
         }
@@ -171,18 +171,18 @@ enum fs_status drill_await(struct drill_hands *hands, const char *what,
             return err_set(err, ST_TIMEOUT, "timed out after %lld s: %s",
                            (long long)(limit_ns / NS_PER_S), what);
         }
-        if (hands->watch.out_fd < 0) {
+        if (runner->watch.out_fd < 0) {
             return err_set(err, ST_IO, "`farshore status --watch` exited unexpectedly");
         }
-        read_both(hands, NULL);
+        read_both(runner, NULL);
     }
 }
 
-void drill_pause(struct drill_hands *hands, int64_t ns)
+void drill_pause(struct drill_runner *runner, int64_t ns)
 {
     int64_t until_ns = clock_mono_ns() + ns;
     while (clock_mono_ns() < until_ns && drill_signal() == 0) {
-        read_both(hands, NULL);
+        read_both(runner, NULL);
     }
 }
 
@@ -200,7 +200,7 @@ static bool child_ended(const struct drill_child *child, int *code)
 }
 
 /* Send SIGTERM, and SIGKILL after END_NS. */
-static void child_end(struct drill_hands *hands, struct drill_child *child)
+static void child_end(struct drill_runner *runner, struct drill_child *child)
 {
     int code = 0;
     int64_t until_ns = clock_mono_ns() + END_NS;
@@ -211,20 +211,20 @@ static void child_end(struct drill_hands *hands, struct drill_child *child)
             (void)waitpid(child->pid, NULL, 0);
             return;
         }
-        read_both(hands, child);
+        read_both(runner, child);
     }
 }
 
-enum fs_status drill_command(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                             int *code, struct err *err)
+enum fs_status drill_command(struct drill_runner *runner, const char *const *words,
+                             int64_t limit_ns, int *code, struct err *err)
 {
     struct drill_child child = {.out_fd = -1};
     strbuf_init(&child.out, alloc_heap());
     int64_t until_ns = clock_mono_ns() + limit_ns;
-    enum fs_status status = child_start(&child, words, hands->log_fd, err);
+    enum fs_status status = child_start(&child, words, runner->log_fd, err);
     bool has_ended = status != ST_OK;
     while (!has_ended && status == ST_OK) {
-        read_both(hands, &child);
+        read_both(runner, &child);
         if (drill_signal() != 0) {
             status = err_set(err, ST_END, "interrupted");
         } else if (clock_mono_ns() > until_ns) {
@@ -234,7 +234,7 @@ enum fs_status drill_command(struct drill_hands *hands, const char *const *words
         has_ended = child_ended(&child, code);
     }
     if (!has_ended) {
-        child_end(hands, &child);
+        child_end(runner, &child);
     }
     for (size_t before = SIZE_MAX; child.out_fd >= 0 && before != child.out.length;) {
         before = child.out.length;
@@ -243,36 +243,37 @@ enum fs_status drill_command(struct drill_hands *hands, const char *const *words
     if (child.out_fd >= 0) {
         (void)close(child.out_fd);
     }
-    strbuf_destroy(&hands->output);
-    hands->output = child.out;
+    strbuf_destroy(&runner->output);
+    runner->output = child.out;
     return status;
 }
 
-enum fs_status drill_ask(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                         struct json_span *json, int *code, struct err *err)
+enum fs_status drill_command_json(struct drill_runner *runner, const char *const *words,
+                                  int64_t limit_ns, struct json_span *json, int *code,
+                                  struct err *err)
 {
-    struct strbuf *out = &hands->output;
+    struct strbuf *out = &runner->output;
     char last[256];
-    enum fs_status status = drill_command(hands, words, limit_ns, code, err);
+    enum fs_status status = drill_command(runner, words, limit_ns, code, err);
     while (out->length > 0 && out->text[out->length - 1] == '\n') {
         out->text[--out->length] = '\0';
     }
     const char *line = strrchr(out->text, '\n');
     line = line != NULL ? line + 1 : out->text;
     if (status == ST_OK && !json_is_valid(json_span_text(line))) {
-        drill_last_words(hands, last, sizeof(last));
+        drill_last_error_line(runner, last, sizeof(last));
         status = err_set(err, ST_IO, "exit %d: %s", *code, last);
     }
     *json = json_span_text(status == ST_OK ? line : NULL);
     return status;
 }
 
-void drill_last_words(const struct drill_hands *hands, char *out, size_t out_bytes)
+void drill_last_error_line(const struct drill_runner *runner, char *out, size_t out_bytes)
 {
     char tail[512];
-    off_t size = lseek(hands->log_fd, 0, SEEK_END);
+    off_t size = lseek(runner->log_fd, 0, SEEK_END);
     off_t from = size > (off_t)sizeof(tail) ? size - (off_t)sizeof(tail) : 0;
-    ssize_t count = pread(hands->log_fd, tail, sizeof(tail), from);
+    ssize_t count = pread(runner->log_fd, tail, sizeof(tail), from);
     while (count > 0 && tail[count - 1] == '\n') {
         count--;
     }
@@ -281,16 +282,16 @@ void drill_last_words(const struct drill_hands *hands, char *out, size_t out_byt
     (void)text_clean(out, out_bytes, line, count > 0 ? (size_t)(tail + count - line) : 0);
 }
 
-void drill_hands_end(struct drill_hands *hands)
+void drill_runner_end(struct drill_runner *runner)
 {
-    hands->on_line = NULL;
-    hands->on_wait = NULL;
-    if (hands->watch.pid > 0) {
-        child_end(hands, &hands->watch);
+    runner->on_line = NULL;
+    runner->on_wait = NULL;
+    if (runner->watch.pid > 0) {
+        child_end(runner, &runner->watch);
     }
-    file_close(hands->watch.out_fd);
-    file_close(hands->log_fd);
-    strbuf_destroy(&hands->watch.out);
-    strbuf_destroy(&hands->seen);
-    strbuf_destroy(&hands->output);
+    file_close(runner->watch.out_fd);
+    file_close(runner->log_fd);
+    strbuf_destroy(&runner->watch.out);
+    strbuf_destroy(&runner->seen);
+    strbuf_destroy(&runner->output);
 }

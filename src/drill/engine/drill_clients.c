@@ -70,8 +70,8 @@ static void add_client(struct drill_outage *outage, struct json_span client, str
     }
 }
 
-void drill_take_clients(struct drill_report *report, const char *phase, struct json_span status,
-                        int64_t since_ms, int64_t done_ms)
+void drill_record_clients(struct drill_report *report, const char *phase, struct json_span status,
+                          int64_t since_ms, int64_t done_ms)
 {
     if (report->outage_count + DRILL_CLIENT_KINDS > DRILL_OUTAGES) {
         return;
@@ -132,14 +132,14 @@ enum fs_status drill_await_clients(struct drill *drill, const struct drill_phase
     struct json_span json;
     enum fs_status status = drill_lab(drill, "status", &json, err);
     while (status == ST_OK && !are_all_working(json, done_ms, NULL) && clock_mono_ns() < until_ns) {
-        drill_pause(&drill->hands, BETWEEN_NS);
+        drill_pause(&drill->runner, BETWEEN_NS);
         status = drill_lab(drill, "status", &json, err);
     }
     if (status != ST_OK) {
         return status;
     }
     if (phase != NULL) {
-        drill_take_clients(drill->report, phase->name, json, since_ms, done_ms);
+        drill_record_clients(drill->report, phase->name, json, since_ms, done_ms);
     }
     return are_all_working(json, done_ms, err) ? ST_OK : ST_TIMEOUT;
 }

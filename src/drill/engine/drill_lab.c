@@ -44,9 +44,9 @@ enum fs_status drill_succeed(struct drill *drill, const char *const *words, int6
 {
     char last[DRILL_TEXT_BYTES];
     int code = 0;
-    enum fs_status status = drill_command(&drill->hands, words, limit_ns, &code, err);
+    enum fs_status status = drill_command(&drill->runner, words, limit_ns, &code, err);
     if (status == ST_OK && code != 0) {
-        drill_last_words(&drill->hands, last, sizeof(last));
+        drill_last_error_line(&drill->runner, last, sizeof(last));
         status = err_set(err, ST_REFUSED, "%s", last);
     }
     return status;
@@ -70,7 +70,7 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
 {
     const char *const words[] = {"lab", word, "--dir", drill->lab, "--json", NULL};
     int code = 0;
-    return drill_ask(&drill->hands, words, QUERY_NS, json, &code, err);
+    return drill_command_json(&drill->runner, words, QUERY_NS, json, &code, err);
 }
 
 /* ---- the start ---- */
@@ -151,14 +151,14 @@ enum fs_status drill_start_lab(struct drill *drill, struct err *err)
     if (status == ST_OK && drill->kind->lab.keeps_names) {
         status = read_names(drill, err);
     }
-    status = status == ST_OK ? drill_watch(&drill->hands, drill->config, err) : status;
+    status = status == ST_OK ? drill_watch(&drill->runner, drill->config, err) : status;
     status = status == ST_OK ? drill_await_healthy(drill, HEALTHY_NS, err) : status;
     if (status == ST_OK && drill->report->names == DRILL_NAMES_KEPT) {
         status = drill_await_clients(drill, NULL, 0, err);
     }
     status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
     if (status == ST_OK) {
-        struct json_list servers = json_list(json_span_buf(&drill->hands.seen), "servers");
+        struct json_list servers = json_list(json_span_buf(&drill->runner.seen), "servers");
         if (json_list_object(&servers)) {
             (void)json_get_text(servers.item, "version", drill->report->server,
                                 sizeof(drill->report->server));

@@ -91,7 +91,7 @@ enum fs_status drill_query(struct drill *drill, const char *command, const char 
 {
     struct words line;
     begin_words(&line, drill, command, words);
-    return drill_ask(&drill->hands, line.rows, PLAN_NS, json, code, err);
+    return drill_command_json(&drill->runner, line.rows, PLAN_NS, json, code, err);
 }
 
 /* ---- the plan ---- */
@@ -187,8 +187,8 @@ static void record_run(struct drill *drill, const struct drill_phase *phase,
                        const struct run_end *end)
 {
     struct drill_report *report = drill->report;
-    if (end->keeper > 0 && drill->keeper_count < DRILL_RUNS) {
-        drill->keepers[drill->keeper_count++] = end->keeper;
+    if (end->keeper > 0 && drill->watchdog_count < DRILL_RUNS) {
+        drill->watchdogs[drill->watchdog_count++] = end->keeper;
     }
     if (report->run_count < DRILL_RUNS) {
         struct drill_run *row = &report->runs[report->run_count++];
@@ -209,7 +209,7 @@ static enum fs_status resume(struct drill *drill, struct json_span *end, int *co
         const char *const words[] = {"--config", drill->config, "run",    "--resume", stopped.run,
                                      "--reason", "drill",       "--json", NULL};
         drill_log(drill, "%-9s resuming after: %s", "", stopped.text);
-        status = drill_ask(&drill->hands, words, RUN_NS, end, code, err);
+        status = drill_command_json(&drill->runner, words, RUN_NS, end, code, err);
         (*resumes)++;
     }
     return status;
@@ -230,7 +230,7 @@ static enum fs_status run_once(struct drill *drill, const struct drill_phase *ph
         add(&line, phrase);
     }
     waive(drill->report, phase, plan, &line);
-    return drill_ask(&drill->hands, line.rows, RUN_NS, end, code, err);
+    return drill_command_json(&drill->runner, line.rows, RUN_NS, end, code, err);
 }
 
 enum fs_status drill_try_run(struct drill *drill, const char *const *words, struct json_span plan,
@@ -352,7 +352,7 @@ enum fs_status drill_await_writes(struct drill *drill, struct drill_phase *phase
             status = err_set(err, ST_TIMEOUT, "clients still cannot write to every subject");
         }
         if (status == ST_OK && count == 0) {
-            drill_pause(&drill->hands, BETWEEN_NS);
+            drill_pause(&drill->runner, BETWEEN_NS);
         }
     }
     drill->report->gap_count += count;

@@ -23,7 +23,7 @@
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
 
-#define KEEPER_NS (10 * NS_PER_S) /* a fence watchdog checks each second whether its lab exists */
+#define WATCHDOG_NS (10 * NS_PER_S) /* a fence watchdog checks each second whether its lab exists */
 #define PAUSE_NS 50000000
 
 /* ---- folders ---- */
@@ -63,8 +63,8 @@ static enum fs_status open_files(const struct drill_session *session, size_t ind
     path_in(session, index, "", path);
     (void)dir_make(path);
     path_in(session, index, "/commands.log", path);
-    drill->hands.log_fd = file_create(path, O_RDWR | O_APPEND | O_NOFOLLOW);
-    if (drill->hands.log_fd < 0) {
+    drill->runner.log_fd = file_create(path, O_RDWR | O_APPEND | O_NOFOLLOW);
+    if (drill->runner.log_fd < 0) {
         return err_set_errno(err, ST_IO, errno, "%s", path);
     }
     if (drill->kind->is_live) {
@@ -129,7 +129,7 @@ bool drill_session_begin(struct drill_session *session, int *code)
         *code = drill_exit_code(DRILL_RESULT_INCONCLUSIVE);
         return false;
     }
-    drill_take_signals();
+    drill_catch_signals();
     pid_t child = fork();
     if (child > 0) {
         *code = wait_for_child(session, child);
@@ -151,9 +151,9 @@ static enum fs_status stop_lab(const struct drill *drill, struct err *err)
     const struct timespec pause = {.tv_nsec = PAUSE_NS};
     drill_log(drill, "stopping the lab");
     enum fs_status status = lab_down(drill->lab, NULL, err);
-    int64_t until_ns = clock_mono_ns() + KEEPER_NS;
-    for (size_t i = 0; i < drill->keeper_count; i++) {
-        while (kill((pid_t)drill->keepers[i], 0) == 0 && clock_mono_ns() < until_ns) {
+    int64_t until_ns = clock_mono_ns() + WATCHDOG_NS;
+    for (size_t i = 0; i < drill->watchdog_count; i++) {
+        while (kill((pid_t)drill->watchdogs[i], 0) == 0 && clock_mono_ns() < until_ns) {
             (void)nanosleep(&pause, NULL);
         }
     }
@@ -172,7 +172,7 @@ static bool run_phases(const struct drill_session *session, size_t index, struct
 {
     struct drill_entry *entry = &session->suite.entries[index];
     struct err err = {.status = ST_OK};
-    drill_hands_begin(&drill->hands);
+    drill_runner_begin(&drill->runner);
     strbuf_init(&drill->before, alloc_heap());
     if (open_files(session, index, drill, &err) != ST_OK) {
         skip(entry, "cannot run", err.text);
@@ -181,16 +181,16 @@ static bool run_phases(const struct drill_session *session, size_t index, struct
     } else if (drill->kind->prepare != NULL && drill->kind->prepare(drill, &err) != ST_OK) {
         skip(entry, drill->kind->is_live ? "not started" : "cannot prepare", err.text);
     } else {
-        drill_play(drill);
+        drill_run_phases(drill);
     }
-    drill_hands_end(&drill->hands);
+    drill_runner_end(&drill->runner);
     strbuf_destroy(&drill->before);
     err_reset(&err);
     bool is_stopped = drill->lab[0] == '\0' || stop_lab(drill, &err) == ST_OK;
     if (!is_stopped) {
         fprintf(stderr, "farshore drill: %s\n", err.text);
     }
-    bool has_passed = entry->skipped[0] == '\0' && drill_trouble(&entry->report) == NULL;
+    bool has_passed = entry->skipped[0] == '\0' && drill_first_problem(&entry->report) == NULL;
     keep_or_remove(session, index, !drill->kind->is_live && (!has_passed || !is_stopped));
     return is_stopped;
 }

@@ -50,7 +50,7 @@ static bool is_healthy(void *context, struct json_span seen)
 enum fs_status drill_await_healthy(struct drill *drill, int64_t limit_ns, struct err *err)
 {
     static const char what[] = "a region is not OK, a mirror lags, or the observer is not running";
-    return drill_await(&drill->hands, what, is_healthy, NULL, limit_ns, err);
+    return drill_await(&drill->runner, what, is_healthy, NULL, limit_ns, err);
 }
 
 struct verdict_wait {
@@ -69,5 +69,5 @@ enum fs_status drill_await_verdict(struct drill *drill, const char *region, cons
     char what[DRILL_TEXT_BYTES];
     struct verdict_wait wait = {.region = region, .verdict = verdict};
     (void)snprintf(what, sizeof(what), "%s is not %s", region, verdict);
-    return drill_await(&drill->hands, what, has_verdict, &wait, limit_ns, err);
+    return drill_await(&drill->runner, what, has_verdict, &wait, limit_ns, err);
 }

@@ -37,7 +37,7 @@ enum fs_status drill_kube_await_pods(struct drill *drill, const char *region, st
     (void)snprintf(what, sizeof(what),
                    "the Kubernetes API server of %s does not respond, or its pods are not Ready",
                    region);
-    return drill_await(&drill->hands, what, are_pods_ready, &wait, PODS_NS, err);
+    return drill_await(&drill->runner, what, are_pods_ready, &wait, PODS_NS, err);
 }
 
 enum fs_status drill_kube_read_ready_time(const struct drill *drill, int64_t *at_ns,

@@ -29,7 +29,7 @@ static bool keeps_names(const struct drill *drill)
 
 static bool has_kubernetes(const struct drill *drill)
 {
-    return json_has(json_span_buf(&drill->hands.seen), "kubernetes");
+    return json_has(json_span_buf(&drill->runner.seen), "kubernetes");
 }
 
 /* Add a time to the report. objective is a key, or NULL. */
@@ -106,7 +106,7 @@ enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phas
     struct verdict_wait wait = {.drill = drill, .suspect_ns = -1, .down_ns = -1};
     char suspect[DURATION_TEXT_BYTES], down[DURATION_TEXT_BYTES];
     enum fs_status status =
-        drill_await(&drill->hands, "the verdict is not DOWN", is_down, &wait, DOWN_NS, err);
+        drill_await(&drill->runner, "the verdict is not DOWN", is_down, &wait, DOWN_NS, err);
     if (status == ST_OK) {
         (void)duration_print_lag(suspect, wait.suspect_ns);
         (void)duration_print_lag(down, wait.down_ns);
@@ -218,7 +218,7 @@ enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, s
     struct dns_changes dns_changes = {.count = 0};
     do {
         struct json_span json;
-        drill_pause(&drill->hands, dns_changes.count > 0 ? BETWEEN_NS : 0);
+        drill_pause(&drill->runner, dns_changes.count > 0 ? BETWEEN_NS : 0);
         status = drill_lab(drill, "status", &json, err);
         read_dns_changes(drill, json, &dns_changes);
         if (status == ST_OK && dns_changes.moved < dns_changes.count &&
@@ -290,7 +290,8 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
     int64_t gap_ns = -1, since_ns = -1, lost_ns = 0;
     struct drill_messages *messages = &drill->report->messages;
     struct serving_wait wait = {.region = drill->report->to};
-    enum fs_status status = drill_await(&drill->hands, wait.unmet, is_serving, &wait, DOWN_NS, err);
+    enum fs_status status =
+        drill_await(&drill->runner, wait.unmet, is_serving, &wait, DOWN_NS, err);
     status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
     if (status != ST_OK) {
         return status;
@@ -337,7 +338,7 @@ static enum fs_status run_return_command(struct drill *drill, struct err *err)
                                  "--region", drill->report->from, "--json", NULL};
     struct json_span end;
     int code = 0;
-    enum fs_status status = drill_ask(&drill->hands, words, RETURN_NS, &end, &code, err);
+    enum fs_status status = drill_command_json(&drill->runner, words, RETURN_NS, &end, &code, err);
     return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
 }
 
@@ -359,9 +360,10 @@ static enum fs_status start_old_region(struct drill *drill, struct drill_phase *
         return start_all_at_once(drill, phase, err);
     }
     enum fs_status status = run_return_command(drill, err);
-    status = status == ST_OK ? drill_await(&drill->hands, "the old region is not OK, or not fenced",
-                                           is_back, &wait, HEALTHY_NS, err)
-                             : status;
+    status = status == ST_OK
+                 ? drill_await(&drill->runner, "the old region is not OK, or not fenced", is_back,
+                               &wait, HEALTHY_NS, err)
+                 : status;
     if (status != ST_OK) {
         return status;
     }

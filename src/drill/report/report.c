@@ -201,7 +201,7 @@ static bool has_failed(const struct drill_report *report, const struct drill_pha
            (phase->state == DRILL_DONE && drill_missed(report, phase) != NULL);
 }
 
-const struct drill_phase *drill_trouble(const struct drill_report *report)
+const struct drill_phase *drill_first_problem(const struct drill_report *report)
 {
     const struct drill_phase *unfinished = NULL;
     for (size_t i = 0; i < report->phase_count; i++) {
@@ -218,16 +218,16 @@ const struct drill_phase *drill_trouble(const struct drill_report *report)
 
 enum drill_result drill_result(const struct drill_report *report)
 {
-    const struct drill_phase *trouble = drill_trouble(report);
-    return trouble == NULL                      ? DRILL_RESULT_PASSED
-           : trouble->state == DRILL_UNMEASURED ? DRILL_RESULT_INCONCLUSIVE
+    const struct drill_phase *problem = drill_first_problem(report);
+    return problem == NULL                      ? DRILL_RESULT_PASSED
+           : problem->state == DRILL_UNMEASURED ? DRILL_RESULT_INCONCLUSIVE
                                                 : DRILL_RESULT_FAILED;
 }
 
 const char *drill_reason(const struct drill_report *report, char out[DRILL_REASON_BYTES])
 {
     char value[DRILL_VALUE_BYTES], limit[DRILL_VALUE_BYTES];
-    const struct drill_phase *phase = drill_trouble(report);
+    const struct drill_phase *phase = drill_first_problem(report);
     const struct drill_measurement *missed =
         phase != NULL && phase->state == DRILL_DONE ? drill_missed(report, phase) : NULL;
     out[0] = '\0';

@@ -249,7 +249,7 @@ const struct drill_measurement *drill_missed(const struct drill_report *report,
                                              const struct drill_phase *phase);
 
 /* The first phase that failed or missed an objective, else the first that is not done, else NULL. */
-const struct drill_phase *drill_trouble(const struct drill_report *report);
+const struct drill_phase *drill_first_problem(const struct drill_report *report);
 
 enum drill_result drill_result(const struct drill_report *report);
 

@@ -182,10 +182,10 @@ static void put_runs(struct json_out *out, const struct drill_report *report)
 void drill_json_members(const struct drill_report *report, struct json_out *out)
 {
     char reason[DRILL_REASON_BYTES];
-    const struct drill_phase *trouble = drill_trouble(report);
+    const struct drill_phase *problem = drill_first_problem(report);
     json_text(out, "scenario", report->scenario);
-    json_bool(out, "passed", trouble == NULL);
-    json_text(out, "trouble", trouble != NULL ? trouble->name : NULL);
+    json_bool(out, "passed", problem == NULL);
+    json_text(out, "trouble", problem != NULL ? problem->name : NULL);
     json_text(out, "from", report->from);
     json_text(out, "to", report->to);
     json_text(out, "nats_server", report->server);
@@ -204,7 +204,7 @@ void drill_json_members(const struct drill_report *report, struct json_out *out)
     put_runs(out, report);
     json_text(out, "folder", report->folder[0] != '\0' ? report->folder : NULL);
     json_text(out, "result", drill_result_name(drill_result(report)));
-    json_text(out, "reason", trouble != NULL ? drill_reason(report, reason) : NULL);
+    json_text(out, "reason", problem != NULL ? drill_reason(report, reason) : NULL);
     json_time(out, "started", report->at_ns);
     json_text(out, "setup", report->setup);
     json_text(out, "conclusion", report->conclusion);

@@ -35,12 +35,12 @@ static void put_count(struct strbuf *out, int64_t count)
 static void put_head(const struct drill_report *report, struct strbuf *out)
 {
     char time[DURATION_TEXT_BYTES], reason[DRILL_REASON_BYTES];
-    const struct drill_phase *trouble = drill_trouble(report);
+    const struct drill_phase *problem = drill_first_problem(report);
     strbuf_printf(out, "# Drill: %s: %s\n", report->title,
                   drill_result_heading(drill_result(report)));
-    if (trouble != NULL) {
-        strbuf_printf(out, "\n**%s**", trouble->name);
-        markdown_text(out, drill_reason(report, reason) + strlen(trouble->name));
+    if (problem != NULL) {
+        strbuf_printf(out, "\n**%s**", problem->name);
+        markdown_text(out, drill_reason(report, reason) + strlen(problem->name));
         strbuf_put(out, "\n");
     }
     if (report->conclusion[0] != '\0') {

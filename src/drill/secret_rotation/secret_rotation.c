@@ -70,7 +70,8 @@ static enum fs_status read_versions(struct drill *drill, const char *rotate, con
                                  rotate,     NULL};
     struct json_span json;
     int code = 0;
-    enum fs_status status = drill_ask(&drill->hands, words, SECRETS_NS, &json, &code, err);
+    enum fs_status status =
+        drill_command_json(&drill->runner, words, SECRETS_NS, &json, &code, err);
     if (status != ST_OK) {
         return status;
     }
@@ -167,7 +168,7 @@ static void watch_run(void *context)
     own->poll_mono_ns = clock_mono_ns() + BETWEEN_NS;
     strbuf_init(&journal, alloc_heap());
     if (find_scaled_run(drill, path, &journal)) {
-        drill->hands.on_wait = NULL;
+        drill->runner.on_wait = NULL;
         own->status = rotate_in_run(drill, path, &journal, &own->err);
     }
     strbuf_destroy(&journal);
@@ -202,10 +203,10 @@ static enum fs_status run_failover(struct drill *drill, struct drill_phase *phas
     if (status != ST_OK) {
         return status;
     }
-    drill->hands.on_wait = watch_run;
-    drill->hands.context = drill;
+    drill->runner.on_wait = watch_run;
+    drill->runner.context = drill;
     status = drill_run_plan(drill, phase, words, err);
-    drill->hands.on_wait = NULL;
+    drill->runner.on_wait = NULL;
     if (own->status != ST_OK) {
         *err = own->err;
         return own->status;

@@ -74,7 +74,7 @@ static enum fs_status await_writes(struct drill *drill, struct err *err)
                            drill->report->from, (long long)(now - first),
                            (int)(WRITES_NS / NS_PER_S));
         }
-        drill_pause(&drill->hands, BETWEEN_NS);
+        drill_pause(&drill->runner, BETWEEN_NS);
         status = count_acks(drill, &now, err);
         own->acked_while_cut = status == ST_OK ? now - own->acked_at_cut : own->acked_while_cut;
     }
@@ -87,8 +87,8 @@ static enum fs_status cut(struct drill *drill, struct drill_phase *phase, struct
 {
     struct split_brain *own = drill->own;
     own->rpo_ns = DRILL_UNKNOWN;
-    drill->hands.on_line = watch_primary;
-    drill->hands.context = drill;
+    drill->runner.on_line = watch_primary;
+    drill->runner.context = drill;
     drill_note(phase, "rg1 reaches neither rg2 nor rg3; its clients and farshore still reach rg1");
     enum fs_status status = fault_links(drill, "cut", err);
     return status == ST_OK ? count_acks(drill, &own->acked_at_cut, err) : status;
@@ -111,7 +111,7 @@ static enum fs_status verdict(struct drill *drill, struct drill_phase *phase, st
 static enum fs_status writes(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     const struct split_brain *own = drill->own;
-    drill_pause(&drill->hands, CUT_NS - drill_elapsed_ns(drill));
+    drill_pause(&drill->runner, CUT_NS - drill_elapsed_ns(drill));
     enum fs_status status = await_writes(drill, err);
     drill_note(phase, "%s has acknowledged %lld writes since the cut", drill->report->from,
                (long long)own->acked_while_cut);
@@ -188,7 +188,7 @@ static enum fs_status try_failover(struct drill *drill, const char *attempt,
     status =
         status == ST_OK ? split_brain_check_plan(drill->report, attempt, plan, code, err) : status;
     status = status == ST_OK ? drill_try_run(drill, words, plan, &end, &code, err) : status;
-    return status == ST_OK ? split_brain_check_run(attempt, drill->hands.output.text, code, err)
+    return status == ST_OK ? split_brain_check_run(attempt, drill->runner.output.text, code, err)
                            : status;
 }
 
@@ -256,11 +256,12 @@ static enum fs_status audit_mirrors(struct drill *drill, struct json_span *audit
     int64_t until_ns = clock_mono_ns() + MIRRORS_NS;
     while (true) {
         int code = 0;
-        enum fs_status status = drill_ask(&drill->hands, words, MIRRORS_NS, audit, &code, err);
+        enum fs_status status =
+            drill_command_json(&drill->runner, words, MIRRORS_NS, audit, &code, err);
         if (status != ST_OK || json_u64(*audit, "missing") == 0 || clock_mono_ns() > until_ns) {
             return status;
         }
-        drill_pause(&drill->hands, BETWEEN_NS);
+        drill_pause(&drill->runner, BETWEEN_NS);
     }
 }
 

@@ -54,8 +54,8 @@ static void on_line(void *context, struct json_span status)
 void level_feed_start(struct drill *drill, struct level_feed *feed)
 {
     window_init(&feed->whole);
-    drill->hands.on_line = on_line;
-    drill->hands.context = feed;
+    drill->runner.on_line = on_line;
+    drill->runner.context = feed;
 }
 
 struct watch_wait {
@@ -83,7 +83,7 @@ enum fs_status level_watch(struct drill *drill, struct level_feed *feed, int64_t
     if (status == ST_OK) {
         struct err cause = {.status = ST_OK};
         strbuf_put_bytes(&before, lab.text, lab.length);
-        status = drill_await(&drill->hands, "a level was being watched", is_long_enough, &wait,
+        status = drill_await(&drill->runner, "a level was being watched", is_long_enough, &wait,
                              WATCH_LIMIT_NS, &cause);
         status = status == ST_OK || status == ST_TIMEOUT ? ST_OK
                                                          : err_set(err, status, "%s", cause.text);
@@ -122,7 +122,7 @@ enum fs_status level_await_recovery(struct drill *drill, int64_t *took_ns, struc
     int64_t began_mono_ns = clock_mono_ns();
     strbuf_init(&wait.mark, alloc_heap());
     enum fs_status status = drill_await(
-        &drill->hands, "a mirror lacks messages, or a region, a link or the quorum is unhealthy",
+        &drill->runner, "a mirror lacks messages, or a region, a link or the quorum is unhealthy",
         has_recovered, &wait, RECOVERY_LIMIT_NS, err);
     if (took_ns != NULL) {
         *took_ns = status == ST_OK ? clock_mono_ns() - began_mono_ns : DRILL_UNKNOWN;

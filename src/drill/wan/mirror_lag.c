@@ -104,7 +104,7 @@ static enum fs_status try_rate(struct drill *drill, const struct link_plan *link
         status = set_load(drill, rate_per_s, link->is_narrow ? narrow_bytes_per_s(drill) : 0, err);
     }
     if (status == ST_OK) {
-        drill_pause(&drill->hands, SETTLE_NS);
+        drill_pause(&drill->runner, SETTLE_NS);
         status = level_watch(drill, &own->feed, WINDOW_NS, &own->level, err);
     }
     if (status == ST_OK) {

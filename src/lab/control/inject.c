@@ -157,31 +157,31 @@ static void inject_link(struct supervisor *supervisor, const struct fault *fault
                         struct strbuf *reply)
 {
     const struct lab_layout *layout = &supervisor->layout;
-    struct wan_way *way = wan_way(&supervisor->wan, fault->place_a, fault->place_b);
+    struct wan_link *link = wan_link(&supervisor->wan, fault->place_a, fault->place_b);
     int before = proxy_count(supervisor->proxy, fault->place_a, fault->place_b);
     int64_t now_ns = clock_mono_ns();
 
     strbuf_printf(reply, "%s-%s ", layout_place_name(layout, fault->place_a),
                   layout_place_name(layout, fault->place_b));
     if (fault->kind == FAULT_CUT) {
-        way->is_cut = true;
-        way->is_stalled = false;
+        link->is_cut = true;
+        link->is_stalled = false;
         strbuf_printf(reply, "cut: %d connections closed, new ones are refused", before);
     } else if (fault->kind == FAULT_STALL) {
-        way->is_stalled = true;
-        way->is_cut = false;
+        link->is_stalled = true;
+        link->is_cut = false;
         strbuf_printf(reply, "stalled: %d connections stay open and carry nothing", before);
     } else if (fault->kind == FAULT_HEAL) {
-        strbuf_put(reply, wan_heal(way, now_ns) ? "healed: no cut, stall, delay or limit"
-                                                : "had no fault");
+        strbuf_put(reply, wan_heal(link, now_ns) ? "healed: no cut, stall, delay or limit"
+                                                 : "had no fault");
     } else if (fault->kind == FAULT_DELAY) {
-        way->delay_ms = fault->value;
+        link->delay_ms = fault->value;
         strbuf_printf(reply, "delay %lld ms on the round trip", (long long)fault->value);
     } else if (fault->value == 0) {
-        wan_set_bandwidth(way, 0, now_ns);
+        wan_set_bandwidth(link, 0, now_ns);
         strbuf_put(reply, "bandwidth unlimited");
     } else {
-        wan_set_bandwidth(way, fault->value, now_ns);
+        wan_set_bandwidth(link, fault->value, now_ns);
         strbuf_printf(reply, "bandwidth %lld bytes per second in each direction",
                       (long long)fault->value);
     }

@@ -94,16 +94,16 @@ static void put_links(struct json_out *out, const struct supervisor *supervisor)
     json_open(out, "ways", '[');
     for (int low = 0; low < layout->region_count; low++) {
         for (int high = low + 1; high <= layout->region_count; high++) {
-            const struct wan_way *way = &supervisor->wan.ways[low][high];
+            const struct wan_link *link = &supervisor->wan.links[low][high];
             json_open(out, NULL, '{');
             json_text(out, "a", layout_place_name(layout, low));
             json_text(out, "b", layout_place_name(layout, high));
-            json_text(out, "state", way->is_cut ? "cut" : way->is_stalled ? "stalled" : "open");
-            json_int(out, "delay_ms", way->delay_ms);
-            json_int(out, "bytes_per_s", way->bytes_per_s);
+            json_text(out, "state", link->is_cut ? "cut" : link->is_stalled ? "stalled" : "open");
+            json_int(out, "delay_ms", link->delay_ms);
+            json_int(out, "bytes_per_s", link->bytes_per_s);
             json_int(out, "connections", proxy_count(supervisor->proxy, low, high));
-            json_int(out, "bytes_ab", way->bytes[0]);
-            json_int(out, "bytes_ba", way->bytes[1]);
+            json_int(out, "bytes_ab", link->bytes[0]);
+            json_int(out, "bytes_ba", link->bytes[1]);
             json_close(out, '}');
         }
     }
@@ -116,17 +116,17 @@ static void put_link_faults(struct json_out *out, const struct supervisor *super
 
     for (int low = 0; low < layout->region_count; low++) {
         for (int high = low + 1; high <= layout->region_count; high++) {
-            const struct wan_way *way = &supervisor->wan.ways[low][high];
+            const struct wan_link *link = &supervisor->wan.links[low][high];
             const char *a = layout_place_name(layout, low);
             const char *b = layout_place_name(layout, high);
-            if (way->is_cut || way->is_stalled) {
-                put_printf(out, NULL, "%s %s-%s", way->is_cut ? "cut" : "stall", a, b);
+            if (link->is_cut || link->is_stalled) {
+                put_printf(out, NULL, "%s %s-%s", link->is_cut ? "cut" : "stall", a, b);
             }
-            if (way->delay_ms > 0) {
-                put_printf(out, NULL, "delay %s-%s %lld", a, b, (long long)way->delay_ms);
+            if (link->delay_ms > 0) {
+                put_printf(out, NULL, "delay %s-%s %lld", a, b, (long long)link->delay_ms);
             }
-            if (way->bytes_per_s > 0) {
-                put_printf(out, NULL, "bandwidth %s-%s %lld", a, b, (long long)way->bytes_per_s);
+            if (link->bytes_per_s > 0) {
+                put_printf(out, NULL, "bandwidth %s-%s %lld", a, b, (long long)link->bytes_per_s);
             }
         }
     }

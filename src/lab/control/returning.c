@@ -55,9 +55,9 @@ static void report_progress(const struct return_ctx *return_ctx, const char *pha
     char step[STEP_BYTES];
     (void)snprintf(step, sizeof(step), "%s:%s", phase,
                    node >= 0 ? return_ctx->layout.nodes[node].name : return_ctx->region->name);
-    const struct lab_return_news news = {
+    const struct lab_return_progress progress = {
         .step = step, .is_done = is_done, .took_ns = clock_mono_ns() - began_ns, .text = text};
-    return_ctx->options->on_progress(return_ctx->options->context, &news);
+    return_ctx->options->on_progress(return_ctx->options->context, &progress);
 }
 
 static enum fs_status check_interrupted(const struct return_ctx *return_ctx)

@@ -106,8 +106,8 @@ static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
     for (int i = 0; i < layout->node_count && status == ST_OK; i++) {
         int region = layout->nodes[i].region;
         status = proxy_listen(supervisor->proxy, LOOPBACK,
-                              layout_node_port(layout, i, LAB_PORT_WAN_GATEWAY), PROXY_ASK, region,
-                              layout_node_port(layout, i, LAB_PORT_GATEWAY), err);
+                              layout_node_port(layout, i, LAB_PORT_WAN_GATEWAY), PROXY_IDENTIFY,
+                              region, layout_node_port(layout, i, LAB_PORT_GATEWAY), err);
         if (status == ST_OK) {
             status = proxy_listen(supervisor->proxy, LOOPBACK,
                                   layout_node_port(layout, i, LAB_PORT_WAN_CLIENT), here, region,

@@ -1,7 +1,7 @@
 /*
  * addon_velero.c - the real Velero server in each region, with one backup store for both.
  *
- * The store is a folder, behind the plugin that scripts/operators builds. The primary has a
+ * The store is a folder, served by the plugin that scripts/operators builds. The primary has a
  * schedule and a first backup; the standby has the same schedule, paused.
  */
 #include <errno.h>

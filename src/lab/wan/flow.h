@@ -35,7 +35,7 @@ struct flow {
     struct flow_pool *pool;
     struct flow_block *head;
     struct flow_block *tail;
-    size_t head_offset; /* first byte that has not left, in head */
+    size_t head_offset; /* first unwritten byte in head */
     size_t tail_used;   /* bytes filled in tail */
     uint64_t in;        /* total bytes read */
     uint64_t out;       /* total bytes written */

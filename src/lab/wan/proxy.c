@@ -71,7 +71,7 @@ struct proxy_connection {
     int to;
     int target_port;
     bool is_connecting;
-    struct wan_way *way;
+    struct wan_link *link;
     struct proxy_side sides[2];
     ev_timer timer;
 };
@@ -118,7 +118,7 @@ static int64_t *side_counter(struct proxy_connection *connection, int side)
 {
     int direction = side == 0 ? wan_direction(connection->from, connection->to)
                               : wan_direction(connection->to, connection->from);
-    return &connection->way->bytes[direction];
+    return &connection->link->bytes[direction];
 }
 
 /* Write at most budget bytes of what may leave. */
@@ -253,7 +253,7 @@ static void side_discard(struct proxy_connection *connection, int side)
 static void side_end(struct proxy_connection *connection, int side)
 {
     connection->sides[side].is_ended = true;
-    connection->sides[side].mono_end_ns = clock_mono_ns() + wan_one_way_ns(connection->way);
+    connection->sides[side].mono_end_ns = clock_mono_ns() + wan_one_way_ns(connection->link);
 }
 
 /* Write the bytes that are due, and then EOF once that is due. */
@@ -314,8 +314,8 @@ static int64_t side_due_ns(const struct proxy_connection *connection, int side)
 static void connection_arm(struct proxy_connection *connection)
 {
     struct ev_loop *loop = connection->proxy->loop;
-    bool is_stalled = connection->way->is_stalled;
-    size_t limit = wan_flow_limit(connection->way);
+    bool is_stalled = connection->link->is_stalled;
+    size_t limit = wan_flow_limit(connection->link);
     int64_t due_ns = INT64_MAX;
 
     ev_timer_stop(loop, &connection->timer);
@@ -372,7 +372,7 @@ static void connection_dial(struct proxy_connection *connection)
 /* Forward in both directions, then close or rearm the connection. May free it. */
 static void connection_run(struct proxy_connection *connection)
 {
-    if (connection->way->is_stalled || connection->is_connecting || connection->sides[1].fd < 0) {
+    if (connection->link->is_stalled || connection->is_connecting || connection->sides[1].fd < 0) {
         connection_arm(connection);
         return;
     }
@@ -392,7 +392,7 @@ static void connection_run(struct proxy_connection *connection)
 static void side_read(struct proxy_connection *connection, int side)
 {
     struct proxy_side *from = &connection->sides[side];
-    size_t limit = wan_flow_limit(connection->way);
+    size_t limit = wan_flow_limit(connection->link);
     size_t budget = READ_BUDGET_BYTES;
 
     while (budget > 0 && flow_pending(&from->flow) < limit && !from->is_ended) {
@@ -406,7 +406,7 @@ static void side_read(struct proxy_connection *connection, int side)
             return;
         }
         if (count <= 0 || !flow_commit(&from->flow, (size_t)count, clock_mono_ns(),
-                                       wan_one_way_ns(connection->way))) {
+                                       wan_one_way_ns(connection->link))) {
             side_end(connection, side);
             return;
         }
@@ -414,7 +414,7 @@ static void side_read(struct proxy_connection *connection, int side)
         if ((size_t)count < iov[0].iov_len) {
             return; /* the socket is empty */
         }
-        if (wan_is_plain(connection->way)) {
+        if (wan_is_plain(connection->link)) {
             side_forward(connection, side); /* keeps the block warm and the flow short */
         }
     }
@@ -472,7 +472,7 @@ static void connection_open(struct proxy *proxy, int fd, int from, int to, int t
     connection->from = from;
     connection->to = to;
     connection->target_port = target_port;
-    connection->way = wan_way(proxy->wan, from, to);
+    connection->link = wan_link(proxy->wan, from, to);
     ev_timer_init(&connection->timer, on_due, 0., 0.);
     connection->timer.data = connection;
     for (int i = 0; i < 2; i++) {
@@ -490,7 +490,7 @@ static void connection_open(struct proxy *proxy, int fd, int from, int to, int t
         connection->next->previous = connection;
     }
     proxy->connections = connection;
-    if (!connection->way->is_stalled) {
+    if (!connection->link->is_stalled) {
         connection_dial(connection);
     }
 }
@@ -498,14 +498,14 @@ static void connection_open(struct proxy *proxy, int fd, int from, int to, int t
 /* Apply the link's current faults. May free the connection. */
 static void connection_refresh(struct proxy_connection *connection)
 {
-    if (connection->way->is_cut) {
+    if (connection->link->is_cut) {
         connection_close(connection, true);
         return;
     }
     for (int i = 0; i < 2; i++) {
         queue_remove(connection, i);
     }
-    if (!connection->way->is_stalled && connection->sides[1].fd < 0) {
+    if (!connection->link->is_stalled && connection->sides[1].fd < 0) {
         connection_dial(connection);
         return;
     }
@@ -522,7 +522,7 @@ static bool has_hung_up(int fd)
 /* During a stall, close a connection whose peers have all hung up. May free it. */
 static void connection_sweep(struct proxy_connection *connection)
 {
-    if (!connection->way->is_stalled || !has_hung_up(connection->sides[0].fd)) {
+    if (!connection->link->is_stalled || !has_hung_up(connection->sides[0].fd)) {
         return;
     }
     if (connection->sides[1].fd < 0 || has_hung_up(connection->sides[1].fd)) {
@@ -578,7 +578,7 @@ static void admit(struct proxy_listener *listener, int fd, int peer_port)
     struct proxy *proxy = listener->proxy;
     int from = listener->from;
 
-    if (from == PROXY_ASK) {
+    if (from == PROXY_IDENTIFY) {
         from = proxy->identify(proxy->context, peer_port, listener->port);
     }
     if (from < 0 || from == listener->to) {
@@ -587,7 +587,7 @@ static void admit(struct proxy_listener *listener, int fd, int peer_port)
         refuse(fd);
         return;
     }
-    if (wan_way(proxy->wan, from, listener->to)->is_cut) {
+    if (wan_link(proxy->wan, from, listener->to)->is_cut) {
         refuse(fd);
         return;
     }
@@ -627,13 +627,13 @@ static void on_sweep(struct ev_loop *loop, ev_timer *timer, int events)
     (void)events;
     for (struct proxy_connection *at = proxy->connections; at != NULL;) {
         struct proxy_connection *next = at->next;
-        is_any_stalled = is_any_stalled || at->way->is_stalled;
+        is_any_stalled = is_any_stalled || at->link->is_stalled;
         connection_sweep(at);
         at = next;
     }
     for (int low = 0; low < LAB_PLACES_MAX; low++) {
         for (int high = low + 1; high < LAB_PLACES_MAX; high++) {
-            is_any_stalled = is_any_stalled || proxy->wan->ways[low][high].is_stalled;
+            is_any_stalled = is_any_stalled || proxy->wan->links[low][high].is_stalled;
         }
     }
     if (!is_any_stalled) {
@@ -659,7 +659,7 @@ struct proxy *proxy_open(struct ev_loop *loop, struct wan *wan, proxy_identify *
             struct proxy_queue *queue = &proxy->queues[from][to];
             queue->proxy = proxy;
             if (from != to) {
-                queue->bucket = &wan_way(wan, from, to)->buckets[wan_direction(from, to)];
+                queue->bucket = &wan_link(wan, from, to)->buckets[wan_direction(from, to)];
             }
             ev_timer_init(&queue->timer, on_queue, 0., 0.);
             queue->timer.data = queue;
@@ -722,27 +722,27 @@ enum fs_status proxy_listen(struct proxy *proxy, const char *address, int port, 
 
 void proxy_apply(struct proxy *proxy, int place_a, int place_b)
 {
-    struct wan_way *way = wan_way(proxy->wan, place_a, place_b);
+    struct wan_link *link = wan_link(proxy->wan, place_a, place_b);
 
     for (struct proxy_connection *at = proxy->connections; at != NULL;) {
         struct proxy_connection *next = at->next;
-        if (at->way == way) {
+        if (at->link == link) {
             connection_refresh(at);
         }
         at = next;
     }
-    if (way->is_stalled && !ev_is_active(&proxy->sweep)) {
+    if (link->is_stalled && !ev_is_active(&proxy->sweep)) {
         ev_timer_again(proxy->loop, &proxy->sweep);
     }
 }
 
 int proxy_count(const struct proxy *proxy, int place_a, int place_b)
 {
-    const struct wan_way *way = wan_way(proxy->wan, place_a, place_b);
+    const struct wan_link *link = wan_link(proxy->wan, place_a, place_b);
     int count = 0;
 
     for (const struct proxy_connection *at = proxy->connections; at != NULL; at = at->next) {
-        count += at->way == way ? 1 : 0;
+        count += at->link == link ? 1 : 0;
     }
     return count;
 }

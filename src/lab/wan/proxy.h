@@ -12,7 +12,7 @@
 #include "farshore/base/err.h"
 #include "wan.h"
 
-#define PROXY_ASK (-1) /* as from_place: call identify for each connection */
+#define PROXY_IDENTIFY (-1) /* as from_place: call identify for each connection */
 
 struct proxy;
 

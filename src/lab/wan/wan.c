@@ -16,9 +16,9 @@
 #define LIMIT_BASE_BYTES (256 * 1024)
 #define LIMIT_DELAYED_BYTES (16 * 1024 * 1024)
 
-struct wan_way *wan_way(struct wan *wan, int place_a, int place_b)
+struct wan_link *wan_link(struct wan *wan, int place_a, int place_b)
 {
-    return place_a < place_b ? &wan->ways[place_a][place_b] : &wan->ways[place_b][place_a];
+    return place_a < place_b ? &wan->links[place_a][place_b] : &wan->links[place_b][place_a];
 }
 
 int wan_direction(int from, int to)
@@ -33,47 +33,47 @@ static int64_t bucket_burst(const struct wan_bucket *bucket)
     return burst > BURST_MIN_BYTES ? burst : BURST_MIN_BYTES;
 }
 
-void wan_set_bandwidth(struct wan_way *way, int64_t bytes_per_s, int64_t mono_now_ns)
+void wan_set_bandwidth(struct wan_link *link, int64_t bytes_per_s, int64_t mono_now_ns)
 {
-    way->bytes_per_s = bytes_per_s;
+    link->bytes_per_s = bytes_per_s;
     for (int i = 0; i < 2; i++) {
-        way->buckets[i] = (struct wan_bucket){
+        link->buckets[i] = (struct wan_bucket){
             .bytes_per_s = bytes_per_s, .tokens_bytes = 0, .mono_filled_ns = mono_now_ns};
     }
 }
 
-bool wan_is_plain(const struct wan_way *way)
+bool wan_is_plain(const struct wan_link *link)
 {
-    return !way->is_cut && !way->is_stalled && way->delay_ms == 0 && way->bytes_per_s == 0;
+    return !link->is_cut && !link->is_stalled && link->delay_ms == 0 && link->bytes_per_s == 0;
 }
 
-bool wan_heal(struct wan_way *way, int64_t mono_now_ns)
+bool wan_heal(struct wan_link *link, int64_t mono_now_ns)
 {
-    bool was_plain = wan_is_plain(way);
+    bool was_plain = wan_is_plain(link);
 
-    way->is_cut = false;
-    way->is_stalled = false;
-    way->delay_ms = 0;
-    wan_set_bandwidth(way, 0, mono_now_ns);
+    link->is_cut = false;
+    link->is_stalled = false;
+    link->delay_ms = 0;
+    wan_set_bandwidth(link, 0, mono_now_ns);
     return !was_plain;
 }
 
-int64_t wan_one_way_ns(const struct wan_way *way)
+int64_t wan_one_way_ns(const struct wan_link *link)
 {
-    return way->delay_ms * NS_PER_MS / 2;
+    return link->delay_ms * NS_PER_MS / 2;
 }
 
 /* A narrow link must push its backlog back to the sender; a delayed one must hold what is in
  * flight. */
-size_t wan_flow_limit(const struct wan_way *way)
+size_t wan_flow_limit(const struct wan_link *link)
 {
-    if (way->delay_ms == 0) {
+    if (link->delay_ms == 0) {
         return LIMIT_BASE_BYTES;
     }
-    if (way->bytes_per_s == 0 || way->bytes_per_s >= LIMIT_DELAYED_BYTES) {
+    if (link->bytes_per_s == 0 || link->bytes_per_s >= LIMIT_DELAYED_BYTES) {
         return LIMIT_DELAYED_BYTES;
     }
-    int64_t in_flight = way->bytes_per_s * way->delay_ms / 2000;
+    int64_t in_flight = link->bytes_per_s * link->delay_ms / 2000;
     in_flight = in_flight < LIMIT_DELAYED_BYTES ? in_flight : LIMIT_DELAYED_BYTES;
     return (size_t)(LIMIT_BASE_BYTES + in_flight);
 }

@@ -23,7 +23,7 @@ struct wan_bucket {
     int64_t mono_filled_ns;
 };
 
-struct wan_way {
+struct wan_link {
     bool is_cut;
     bool is_stalled;
     int64_t delay_ms;             /* added to the round trip; half in each direction */
@@ -33,26 +33,26 @@ struct wan_way {
 };
 
 struct wan {
-    struct wan_way ways[LAB_PLACES_MAX][LAB_PLACES_MAX]; /* only [low][high] is used */
+    struct wan_link links[LAB_PLACES_MAX][LAB_PLACES_MAX]; /* only [low][high] is used */
 };
 
-struct wan_way *wan_way(struct wan *wan, int place_a, int place_b);
+struct wan_link *wan_link(struct wan *wan, int place_a, int place_b);
 
 /* The index of a direction in buckets[] and bytes[]. */
 int wan_direction(int from, int to);
 
-void wan_set_bandwidth(struct wan_way *way, int64_t bytes_per_s, int64_t mono_now_ns);
+void wan_set_bandwidth(struct wan_link *link, int64_t bytes_per_s, int64_t mono_now_ns);
 
 /* Remove every fault. Returns false if there was none. */
-bool wan_heal(struct wan_way *way, int64_t mono_now_ns);
+bool wan_heal(struct wan_link *link, int64_t mono_now_ns);
 
-bool wan_is_plain(const struct wan_way *way);
+bool wan_is_plain(const struct wan_link *link);
 
 /* Half of the link's added round-trip time. */
-int64_t wan_one_way_ns(const struct wan_way *way);
+int64_t wan_one_way_ns(const struct wan_link *link);
 
 /* How many bytes a connection may buffer in one direction before it stops reading. */
-size_t wan_flow_limit(const struct wan_way *way);
+size_t wan_flow_limit(const struct wan_link *link);
 
 /* Refill, and return how many of want bytes may be sent. Pass those sent to wan_bucket_take(). */
 int64_t wan_bucket_allow(struct wan_bucket *bucket, int64_t want, int64_t mono_now_ns);

@@ -111,7 +111,7 @@ static enum fs_status create_origins(natsConnection *nc, const struct lab_provis
         items[count++] =
             state_item(provision, "FARSHORE_JOURNAL", "farshore.journal.>", PROVISION_JOURNAL);
     }
-    return provision_make(nc, items, count, err);
+    return provision_create(nc, items, count, err);
 }
 
 static enum fs_status create_followers(natsConnection *nc, const struct lab_provision *provision,
@@ -132,7 +132,7 @@ static enum fs_status create_followers(natsConnection *nc, const struct lab_prov
             stream_item(provision, durable->stream, durable->filter == NULL ? "" : durable->filter);
         items[count++].durable = durable->name;
     }
-    return provision_make(nc, items, count, err);
+    return provision_create(nc, items, count, err);
 }
 
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
@@ -156,9 +156,9 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
         copies[2 * i].kind = origins[i].kind == PROVISION_QUEUE ? PROVISION_LOG : origins[i].kind;
         copies[2 * i + 1] = tail_item(provision, origins[i].stream);
     }
-    enum fs_status status = provision_make(nc, origins, APP_STREAMS, err);
-    status = status == ST_OK ? provision_make(nc, &consumer, 1, err) : status;
-    return status == ST_OK ? provision_make(nc, copies, sizeof copies / sizeof copies[0], err)
+    enum fs_status status = provision_create(nc, origins, APP_STREAMS, err);
+    status = status == ST_OK ? provision_create(nc, &consumer, 1, err) : status;
+    return status == ST_OK ? provision_create(nc, copies, sizeof copies / sizeof copies[0], err)
                            : status;
 }
 
@@ -181,7 +181,7 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
         items[i] = stream_item(provision, name, subject);
         items[i].replicas = EXTRA_REPLICAS;
     }
-    enum fs_status status = provision_make(nc, items, count, err);
+    enum fs_status status = provision_create(nc, items, count, err);
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         char origin[sizeof items[i].stream];
         memcpy(origin, items[i].stream, sizeof origin);
@@ -190,7 +190,7 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
         items[i].replicas = EXTRA_REPLICAS;
     }
     if (status == ST_OK) {
-        status = provision_make(nc, items, provision->has_tail_mirrors ? 2 * count : count, err);
+        status = provision_create(nc, items, provision->has_tail_mirrors ? 2 * count : count, err);
     }
     free(items);
     return status;

@@ -344,8 +344,8 @@ static enum fs_status run_round(struct round *round)
     return status;
 }
 
-enum fs_status provision_make(natsConnection *nc, const struct provision_item *items, size_t count,
-                              struct err *err)
+enum fs_status provision_create(natsConnection *nc, const struct provision_item *items,
+                                size_t count, struct err *err)
 {
     enum fs_status status = ST_OK;
     natsInbox *inbox = NULL;

@@ -38,7 +38,7 @@ void provision_print_body(struct strbuf *out, const struct provision_item *item)
 
 /* Create all items, several at once and in any order, until one fails. An item that already exists
  * fails only if its configuration differs. */
-enum fs_status provision_make(natsConnection *nc, const struct provision_item *items, size_t count,
-                              struct err *err);
+enum fs_status provision_create(natsConnection *nc, const struct provision_item *items,
+                                size_t count, struct err *err);
 
 #endif

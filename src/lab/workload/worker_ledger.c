@@ -52,7 +52,7 @@ void worker_ledger_put(int fd, uint64_t number, bool was_unanswered, int64_t aft
 {
     int64_t after = after_ms < 0 ? 0 : after_ms < INT32_MAX - 1 ? after_ms : INT32_MAX - 1;
     uint32_t entry = ((uint32_t)after + 1) << 1 | (was_unanswered ? 1 : 0);
-    if (fd >= 0 && number < WORKER_LEDGER_MOST) {
+    if (fd >= 0 && number < WORKER_LEDGER_MAX) {
         (void)file_write_at(fd, (int64_t)(number * sizeof entry), &entry, sizeof entry);
     }
 }

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #define WORKER_LEDGER_NAME_BYTES 32
-#define WORKER_LEDGER_MOST ((uint64_t)4 << 20) /* messages recorded for a run: 16 MiB */
+#define WORKER_LEDGER_MAX ((uint64_t)4 << 20) /* messages recorded for a run: 16 MiB */
 #define WORKER_STREAM_BYTES 64
 #define WORKER_RUN_BYTES 40
 

@@ -116,7 +116,7 @@ static void a_drill_that_passed_says_so_first(void **state)
               "every consumer | goes on: *audit* was not seen");
     report.waivers[0].phase = "failover";
     report.waiver_count = 1;
-    assert_null(drill_trouble(&report));
+    assert_null(drill_first_problem(&report));
     compare("passed", &report);
 }
 
@@ -131,7 +131,7 @@ static void a_drill_that_failed_names_the_phase(void **state)
         ->state = DRILL_FAILED;
     report.phases[report.phase_count++] = (struct drill_phase){.name = "verify"};
     text_copy(report.folder, sizeof(report.folder), "/tmp/farshore-drill-x");
-    assert_string_equal(drill_trouble(&report)->name, "failover");
+    assert_string_equal(drill_first_problem(&report)->name, "failover");
     compare("failed", &report);
 }
 
@@ -178,11 +178,11 @@ static void a_missed_objective_fails_a_drill(void **state)
     static struct drill_report report;
     (void)state;
     begin(&report);
-    assert_null(drill_trouble(&report));
+    assert_null(drill_first_problem(&report));
     report.measurements[0].objective = DRILL_LIMIT(10 * NS_PER_S);
-    assert_string_equal(drill_trouble(&report)->name, "verdict");
+    assert_string_equal(drill_first_problem(&report)->name, "verdict");
     report.measurements[0].value = DRILL_UNKNOWN; /* unknown is not met */
-    assert_string_equal(drill_trouble(&report)->name, "verdict");
+    assert_string_equal(drill_first_problem(&report)->name, "verdict");
 }
 
 static void a_time_below_a_second_is_in_milliseconds(void **state)

@@ -24,7 +24,7 @@ static const struct drill_report *take(int64_t done_ms)
 {
     static struct drill_report report;
     report = (struct drill_report){.at_ns = KILLED_MS * NS_PER_MS};
-    drill_take_clients(&report, "failover", json_span_text(lab_status), KILLED_MS, done_ms);
+    drill_record_clients(&report, "failover", json_span_text(lab_status), KILLED_MS, done_ms);
     assert_int_equal(report.outage_count, DRILL_CLIENT_KINDS);
     return &report;
 }

@@ -50,7 +50,8 @@ static int play(PHASE(first), PHASE(second), PHASE(cleanup))
                                        {"cleanup", "", .run = cleanup, .is_cleanup = true},
                                        {0}};
     drill_report_init(&report, "test", "a test");
-    drill_play(&(struct drill){.kind = &(struct drill_kind){.phases = steps}, .report = &report});
+    drill_run_phases(
+        &(struct drill){.kind = &(struct drill_kind){.phases = steps}, .report = &report});
     return drill_exit_code(drill_result(&report));
 }
 
@@ -81,7 +82,7 @@ static void a_phase_that_cannot_measure_is_inconclusive_unless_another_fails(voi
     assert_int_equal(play(be_slow, succeed, succeed), 3);
     assert_int_equal(play(miss, be_slow, succeed), 2);
     assert_int_equal(play(be_slow, succeed, go_wrong), 2);
-    assert_string_equal(drill_trouble(&report)->name, "cleanup");
+    assert_string_equal(drill_first_problem(&report)->name, "cleanup");
 }
 
 static void all_is_every_drill_that_has_a_lab(void **state)
@@ -121,7 +122,7 @@ static void the_command_line_overrides_an_objective(void **state)
 static void a_cleanup_runs_after_a_signal(void **state)
 {
     (void)state;
-    drill_take_signals();
+    drill_catch_signals();
     assert_int_equal(raise(SIGTERM), 0);
     assert_int_equal(play(succeed, succeed, succeed), 2);
     assert_int_equal(report.phases[2].state, DRILL_DONE);

@@ -51,7 +51,7 @@ static void each_promise_is_looked_for(void **state)
     for (uint64_t number = 1; number <= 4; number++) {
         worker_ledger_put(fd, number, number == 3, (int64_t)number * 10);
     }
-    worker_ledger_put(fd, WORKER_LEDGER_MOST, false, 0); /* beyond what is kept */
+    worker_ledger_put(fd, WORKER_LEDGER_MAX, false, 0); /* beyond what is kept */
     (void)close(fd);
     size_t count = 0;
     struct err err = {.status = ST_OK};

@@ -159,12 +159,12 @@ static bool is_over(void *context)
     return world.over_ns > 0 && world.now_ns >= world.over_ns;
 }
 
-static void told(void *context, const struct lab_return_news *news)
+static void told(void *context, const struct lab_return_progress *progress)
 {
     size_t used = strlen(world.said);
     (void)context;
-    (void)snprintf(world.said + used, sizeof(world.said) - used, "%s%s ", news->step,
-                   news->is_done ? "" : "!");
+    (void)snprintf(world.said + used, sizeof(world.said) - used, "%s%s ", progress->step,
+                   progress->is_done ? "" : "!");
 }
 
 static enum fs_status come_back(uint32_t replicas, struct err *err)

@@ -64,7 +64,7 @@ static int set_up(void **state)
     fixture->proxy = proxy_open(fixture->loop, &fixture->wan, identify, fixture, NULL);
     int spare = open_listener(&fixture->port); /* a port that was free a moment ago */
     close(spare);
-    assert_int_equal(proxy_listen(fixture->proxy, "127.0.0.1", fixture->port, PROXY_ASK, 1,
+    assert_int_equal(proxy_listen(fixture->proxy, "127.0.0.1", fixture->port, PROXY_IDENTIFY, 1,
                                   fixture->target_port, NULL),
                      ST_OK);
     *state = fixture;
@@ -170,7 +170,7 @@ static void bytes_pass_both_ways_and_ends_are_passed_on(void **state)
     (void)carry(fixture, a, b, 8 * 1024 * 1024);
     (void)carry(fixture, b, a, 8 * 1024 * 1024);
     assert_int_equal(proxy_count(fixture->proxy, 0, 1), 1);
-    assert_int_equal(fixture->wan.ways[0][1].bytes[0], 8 * 1024 * 1024);
+    assert_int_equal(fixture->wan.links[0][1].bytes[0], 8 * 1024 * 1024);
     (void)shutdown(a, SHUT_WR);
     await_end(fixture, b);
     (void)carry(fixture, b, a, 1000); /* half closed: the other way still carries */
@@ -186,11 +186,11 @@ static void a_delay_holds_every_byte_back(void **state)
     int a = dial(fixture);
     int b = await_peer(fixture);
 
-    fixture->wan.ways[0][1].delay_ms = 100;
+    fixture->wan.links[0][1].delay_ms = 100;
     proxy_apply(fixture->proxy, 1, 0);
     assert_true(carry(fixture, a, b, 10) >= 50 * NS_PER_MS);
     assert_true(carry(fixture, b, a, 3 * 1024 * 1024) >= 50 * NS_PER_MS);
-    fixture->wan.ways[0][1].delay_ms = 0;
+    fixture->wan.links[0][1].delay_ms = 0;
     proxy_apply(fixture->proxy, 0, 1);
     (void)carry(fixture, a, b, 1024 * 1024);
     close(a);
@@ -204,11 +204,11 @@ static void a_narrow_way_carries_no_more_than_its_rate(void **state)
     int a = dial(fixture);
     int b = await_peer(fixture);
 
-    wan_set_bandwidth(&fixture->wan.ways[0][1], 2000000, clock_mono_ns());
+    wan_set_bandwidth(&fixture->wan.links[0][1], 2000000, clock_mono_ns());
     proxy_apply(fixture->proxy, 0, 1);
     /* The first burst of 20 ms is saved up; the rest takes its time. */
     assert_true(carry(fixture, a, b, 1000000) >= 470 * NS_PER_MS);
-    (void)wan_heal(&fixture->wan.ways[0][1], clock_mono_ns());
+    (void)wan_heal(&fixture->wan.links[0][1], clock_mono_ns());
     proxy_apply(fixture->proxy, 0, 1);
     (void)carry(fixture, a, b, 1000000);
     close(a);
@@ -239,7 +239,7 @@ static void connections_of_a_narrow_way_share_it(void **state)
         a[i] = dial(fixture);
         b[i] = await_peer(fixture);
     }
-    wan_set_bandwidth(&fixture->wan.ways[0][1], 3000000, clock_mono_ns());
+    wan_set_bandwidth(&fixture->wan.links[0][1], 3000000, clock_mono_ns());
     proxy_apply(fixture->proxy, 0, 1);
     int64_t start_ns = clock_mono_ns();
     while (got[0] + got[1] + got[2] < 1500000) {
@@ -266,7 +266,7 @@ static void a_stall_keeps_everything_and_carries_nothing(void **state)
     int b = await_peer(fixture);
 
     (void)carry(fixture, a, b, 1000);
-    fixture->wan.ways[0][1].is_stalled = true;
+    fixture->wan.links[0][1].is_stalled = true;
     proxy_apply(fixture->proxy, 0, 1);
     assert_int_equal(send(a, "hello", 5, MSG_NOSIGNAL), 5);
     int late = dial(fixture); /* accepted, but goes nowhere */
@@ -278,7 +278,7 @@ static void a_stall_keeps_everything_and_carries_nothing(void **state)
     assert_int_equal(proxy_count(fixture->proxy, 0, 1), 2);
     assert_int_equal(recv(a, (char[1]){0}, 1, 0), -1);
     assert_int_equal(errno, EAGAIN);
-    fixture->wan.ways[0][1].is_stalled = false;
+    fixture->wan.links[0][1].is_stalled = false;
     proxy_apply(fixture->proxy, 0, 1);
     int late_peer = await_peer(fixture);
     size_t got = 0;
@@ -300,7 +300,7 @@ static void a_cut_closes_and_refuses(void **state)
     int a = dial(fixture);
     int b = await_peer(fixture);
 
-    fixture->wan.ways[0][1].is_cut = true;
+    fixture->wan.links[0][1].is_cut = true;
     proxy_apply(fixture->proxy, 0, 1);
     await_end(fixture, a);
     await_end(fixture, b);

@@ -13,39 +13,39 @@ static void a_way_is_the_same_from_both_ends(void **state)
 
     (void)state;
     memset(&wan, 0, sizeof(wan));
-    assert_ptr_equal(wan_way(&wan, 0, 2), wan_way(&wan, 2, 0));
-    assert_ptr_not_equal(wan_way(&wan, 0, 2), wan_way(&wan, 0, 1));
+    assert_ptr_equal(wan_link(&wan, 0, 2), wan_link(&wan, 2, 0));
+    assert_ptr_not_equal(wan_link(&wan, 0, 2), wan_link(&wan, 0, 1));
     assert_int_equal(wan_direction(0, 2), 0);
     assert_int_equal(wan_direction(2, 0), 1);
 }
 
 static void heal_lifts_everything_and_says_whether(void **state)
 {
-    struct wan_way way;
+    struct wan_link link;
 
     (void)state;
-    memset(&way, 0, sizeof(way));
-    assert_false(wan_heal(&way, 0));
-    way.is_cut = true;
-    way.delay_ms = 7;
-    wan_set_bandwidth(&way, 1000, 0);
-    assert_false(wan_is_plain(&way));
-    assert_true(wan_heal(&way, 0));
-    assert_true(wan_is_plain(&way));
-    assert_int_equal(way.buckets[0].bytes_per_s, 0);
+    memset(&link, 0, sizeof(link));
+    assert_false(wan_heal(&link, 0));
+    link.is_cut = true;
+    link.delay_ms = 7;
+    wan_set_bandwidth(&link, 1000, 0);
+    assert_false(wan_is_plain(&link));
+    assert_true(wan_heal(&link, 0));
+    assert_true(wan_is_plain(&link));
+    assert_int_equal(link.buckets[0].bytes_per_s, 0);
 }
 
 /* Take as much as possible in steps; what went must be rate × time to the byte, after the burst. */
 static int64_t drain(int64_t rate, int64_t step_ns, int64_t span_ns)
 {
-    struct wan_way way;
+    struct wan_link link;
     int64_t total = 0;
 
-    memset(&way, 0, sizeof(way));
-    wan_set_bandwidth(&way, rate, 0);
+    memset(&link, 0, sizeof(link));
+    wan_set_bandwidth(&link, rate, 0);
     for (int64_t now_ns = 0; now_ns <= span_ns; now_ns += step_ns) {
-        int64_t allowed = wan_bucket_allow(&way.buckets[0], INT64_C(1) << 40, now_ns);
-        wan_bucket_take(&way.buckets[0], allowed);
+        int64_t allowed = wan_bucket_allow(&link.buckets[0], INT64_C(1) << 40, now_ns);
+        wan_bucket_take(&link.buckets[0], allowed);
         total += allowed;
     }
     return total;
@@ -62,12 +62,12 @@ static void a_bucket_gives_the_rate_exactly(void **state)
 
 static void a_bucket_saves_no_more_than_a_burst(void **state)
 {
-    struct wan_way way;
+    struct wan_link link;
 
     (void)state;
-    memset(&way, 0, sizeof(way));
-    wan_set_bandwidth(&way, 1000000, 0);
-    assert_int_equal(wan_bucket_allow(&way.buckets[0], 1 << 30, 3600 * NS_PER_S), 20000);
+    memset(&link, 0, sizeof(link));
+    wan_set_bandwidth(&link, 1000000, 0);
+    assert_int_equal(wan_bucket_allow(&link.buckets[0], 1 << 30, 3600 * NS_PER_S), 20000);
 }
 
 static void an_unlimited_bucket_never_waits(void **state)
@@ -86,29 +86,29 @@ static void waiting_as_told_gives_something(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(rates) / sizeof(rates[0]); i++) {
-        struct wan_way way;
-        memset(&way, 0, sizeof(way));
-        wan_set_bandwidth(&way, rates[i], 0);
-        int64_t wait_ns = wan_bucket_wait_ns(&way.buckets[0]);
+        struct wan_link link;
+        memset(&link, 0, sizeof(link));
+        wan_set_bandwidth(&link, rates[i], 0);
+        int64_t wait_ns = wan_bucket_wait_ns(&link.buckets[0]);
         assert_true(wait_ns > 0);
-        assert_true(wan_bucket_allow(&way.buckets[0], 1 << 30, wait_ns) > 0);
+        assert_true(wan_bucket_allow(&link.buckets[0], 1 << 30, wait_ns) > 0);
     }
 }
 
 static void the_limit_of_a_flow_follows_the_way(void **state)
 {
-    struct wan_way way;
+    struct wan_link link;
 
     (void)state;
-    memset(&way, 0, sizeof(way));
-    assert_int_equal(wan_flow_limit(&way), 256 * 1024);
-    way.bytes_per_s = 1000000;
-    assert_int_equal(wan_flow_limit(&way), 256 * 1024);
-    way.delay_ms = 500;
-    assert_int_equal(wan_flow_limit(&way), 256 * 1024 + 250000);
-    way.bytes_per_s = 0;
-    assert_int_equal(wan_flow_limit(&way), 16 * 1024 * 1024);
-    assert_int_equal(wan_one_way_ns(&way), 250 * NS_PER_MS);
+    memset(&link, 0, sizeof(link));
+    assert_int_equal(wan_flow_limit(&link), 256 * 1024);
+    link.bytes_per_s = 1000000;
+    assert_int_equal(wan_flow_limit(&link), 256 * 1024);
+    link.delay_ms = 500;
+    assert_int_equal(wan_flow_limit(&link), 256 * 1024 + 250000);
+    link.bytes_per_s = 0;
+    assert_int_equal(wan_flow_limit(&link), 16 * 1024 * 1024);
+    assert_int_equal(wan_one_way_ns(&link), 250 * NS_PER_MS);
 }
 
 int main(void)
