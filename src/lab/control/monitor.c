@@ -140,6 +140,33 @@ bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t mis
     return false;
 }
 
+static bool lists_replica(struct json_span meta, const char *name)
+{
+    for (struct json_list replicas = json_list(meta, "replicas"); json_list_object(&replicas);) {
+        if (json_is_text(replicas.item, "name", name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int monitor_find_unlisted(const struct lab_layout *layout)
+{
+    struct strbuf body;
+    int unlisted = -1;
+
+    strbuf_init(&body, alloc_heap());
+    for (int leader = 0; leader < layout->node_count && unlisted < 0; leader++) {
+        struct json_span meta = json_get(get_json(layout, leader, "/jsz", &body), "meta_cluster");
+        bool is_leader = json_is_text(meta, "leader", layout->nodes[leader].name);
+        for (int i = 0; is_leader && i < layout->node_count && unlisted < 0; i++) {
+            unlisted = i == leader || lists_replica(meta, layout->nodes[i].name) ? -1 : i;
+        }
+    }
+    strbuf_destroy(&body);
+    return unlisted;
+}
+
 /* Messages of a stream as one node sees it; -1 when the node has no replica of it. */
 static int64_t messages_of(struct json_span jsz, const char *stream)
 {

@@ -20,6 +20,9 @@ int monitor_listening(const struct lab_layout *layout);
  * in `nats server report jetstream`, only the server that names itself as the leader counts. */
 bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t missing_bytes);
 
+/* The first server that the meta leader does not list; -1 if there is none, or no leader. */
+int monitor_find_unlisted(const struct lab_layout *layout);
+
 /* Do both mirrors hold a message (or, without a workload, do they exist)? */
 bool monitor_has_mirrors(const struct lab_layout *layout, bool is_message_wanted, char *missing,
                          size_t missing_bytes);

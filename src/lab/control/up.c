@@ -47,6 +47,7 @@
 
 #define START_MS 10000
 #define META_MS 45000
+#define JOIN_MS 8000 /* for a server to respond to a meta leader; heartbeats come every second */
 #define PROVISION_MS 120000
 #define PROVISION_STREAM_MS 250 /* more for each additional stream */
 #define MIRROR_MS 60000
@@ -374,14 +375,52 @@ static enum fs_status wait_listening(struct up *up, struct err *err)
     return ST_OK;
 }
 
+/*
+ * nats-server 2.10 (2.10.27, 2.10.29) has a race at its start: the Raft send queue can read the
+ * system account before setSystemAccount() has stored it. That server receives Raft messages but
+ * never sends one, so the meta leader never adds it. Only a restart helps.
+ */
+static bool has_send_queue_race(const struct up *up)
+{
+    return strncmp(up->version, "2.10.", strlen("2.10.")) == 0;
+}
+
+static enum fs_status restart_server(struct up *up, int node, struct err *err)
+{
+    const char *name = up->layout.nodes[node].name;
+    char text[160];
+
+    (void)snprintf(text, sizeof(text),
+                   "%s has not joined the meta group (a race in nats-server 2.10): restarting it",
+                   name);
+    log_progress(up, text);
+    (void)snprintf(text, sizeof(text), "fault kill %s", name);
+    enum fs_status status = client_request(up->fd, text, START_MS, &up->answer, err);
+    (void)snprintf(text, sizeof(text), "fault start %s", name);
+    return status == ST_OK ? client_request(up->fd, text, START_MS, &up->answer, err) : status;
+}
+
 static enum fs_status wait_meta(struct up *up, struct err *err)
 {
+    long long join_until_ms = 0;
+    int last_unlisted = -1;
     long long until_ms = clock_mono_ms() + META_MS;
     char missing[256] = "";
 
     while (!monitor_has_meta(&up->layout, missing, sizeof(missing))) {
+        int unlisted = monitor_find_unlisted(&up->layout);
         if (clock_mono_ms() >= until_ms) {
-            return fail_timeout(up, 0, missing, META_MS, err);
+            return fail_timeout(up, unlisted >= 0 ? unlisted : 0, missing, META_MS, err);
+        }
+        if (unlisted != last_unlisted) {
+            last_unlisted = unlisted;
+            join_until_ms = clock_mono_ms() + JOIN_MS;
+        } else if (unlisted >= 0 && clock_mono_ms() >= join_until_ms && has_send_queue_race(up)) {
+            enum fs_status status = restart_server(up, unlisted, err);
+            if (status != ST_OK) {
+                return status;
+            }
+            last_unlisted = -1;
         }
         pause_ms(100);
     }
