@@ -76,7 +76,7 @@ static void *open_entry(void *context)
         dns_records_open(&cmd->records, cmd->config, &cmd->is_over, NULL) == ST_OK) {
         dns_records_read(cmd->records, dns_wait_ns(cmd->asked->request.verb), &cmd->reported);
         if (verb_has(cmd->asked->request.verb, VERB_ONLY_DNS)) {
-            dns_records_doubt(cmd->records, &cmd->reported);
+            dns_records_warning(cmd->records, &cmd->reported);
         }
     }
     atomic_store(&cmd->has_opened, true);

@@ -63,7 +63,7 @@ static size_t gather_changes(const struct dns_records *records, const struct dns
     return count;
 }
 
-void dns_records_doubt(struct dns_records *records, struct dns_readings *reported)
+void dns_records_warning(struct dns_records *records, struct dns_readings *reported)
 {
     if (records == NULL || reported->count == 0) {
         return;
@@ -117,7 +117,7 @@ static struct provider *provider_of(const struct dns_records *records,
     return NULL;
 }
 
-void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *reported)
+void dns_take_offline_warnings(struct dns_records *records, struct dns_readings *reported)
 {
     size_t at = 0;
     reported->doubts = calloc(records->received_count + 1, sizeof(*reported->doubts));
@@ -133,7 +133,7 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *r
             }
             out->is_unwell = doubt.is_unwell;
             text_copy(out->text, sizeof(out->text), doubt.text);
-            /* Seed dns_records_doubt()'s cache, unless it has a health check's result. */
+            /* Seed dns_records_warning()'s cache, unless it has a health check's result. */
             if (records->received[at + k].mono_ns == 0) {
                 records->received[at + k].doubt = *out;
             }

@@ -350,7 +350,7 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_r
     for (size_t i = 0; i < records->count; i++) {
         take_results(records, i, end_ns, out);
     }
-    dns_take_offline_doubts(records, out);
+    dns_take_offline_warnings(records, out);
     out->took_ns = clock_mono_ns() - begin_ns;
 }
 

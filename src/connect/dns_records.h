@@ -64,7 +64,7 @@ void dns_readings_end(struct dns_readings *reported);
 
 /* Also query the providers' health checks for each possible target. This takes seconds, so it is
  * done for a flip but not for a failover. Results are cached for 30 s. */
-void dns_records_doubt(struct dns_records *records, struct dns_readings *reported);
+void dns_records_warning(struct dns_records *records, struct dns_readings *reported);
 
 /*
  * Find out what a flip to each target restores, once after each dns_records_read(). It takes one request, and a second at most.

@@ -40,7 +40,7 @@ struct dns_records {
 void dns_asking_end(struct dns_asking *asking);
 
 /* Add the health warnings that need no request, so that a failover gets them too. */
-void dns_take_offline_doubts(struct dns_records *records, struct dns_readings *reported);
+void dns_take_offline_warnings(struct dns_records *records, struct dns_readings *reported);
 
 /* ---- dns_restore.c ---- */
 

@@ -38,7 +38,7 @@ static void fetch_facts(void *context)
                            region != NULL ? region->name : NULL, query->next_here.past.runs,
                            query->next_here.past.run_count, &query->next_readings);
         if (verb_has(query->plan->verb, VERB_ONLY_DNS)) {
-            dns_records_doubt(query->records, &query->next_readings);
+            dns_records_warning(query->records, &query->next_readings);
         }
     }
     query->next.kube = plan_kube_finish(kube);

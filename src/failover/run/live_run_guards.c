@@ -318,7 +318,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     dns_records_recall(live->records, live->api, live->lock_region, live->here.past.runs,
                        live->here.past.run_count, &live->reported);
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
-        dns_records_doubt(live->records, &live->reported);
+        dns_records_warning(live->records, &live->reported);
     }
     /* Refuse if a stop cancelled the DNS reads: the plan would omit records. */
     if (atomic_exchange(&live->is_dns_settled, true) && live->records != NULL) {

@@ -360,7 +360,7 @@ static void health_checks_are_asked_for_other_targets_and_not_too_often(void **s
     for (int i = 0; i < 2; i++) {
         dns_records_read(records, INT64_MAX, &told);
         assert_null(told.rows[0].doubts);
-        dns_records_doubt(records, &told);
+        dns_records_warning(records, &told);
         assert_int_equal(doubted, 1);
         assert_string_equal(told.rows[0].doubts[0].text, "");
         assert_string_equal(told.rows[0].doubts[1].text, "unwell");
@@ -393,12 +393,12 @@ static void doubts_that_need_no_request_come_with_every_read(void **state)
         assert_true(told.rows[0].doubts[1].is_unwell);
         assert_string_equal(told.rows[0].doubts[1].text, "198.51.100.10");
         assert_string_equal(told.rows[2].doubts[1].text, "2001:db8::2");
-        dns_records_doubt(records, &told);
+        dns_records_warning(records, &told);
     }
     how = "weighted"; /* what its health check reported outlasts the next read */
     for (int i = 0; i < 2; i++) {
         dns_records_read(records, INT64_MAX, &told);
-        dns_records_doubt(records, &told);
+        dns_records_warning(records, &told);
         assert_string_equal(told.rows[0].doubts[1].text, "unwell");
     }
     how = "simple";
@@ -417,7 +417,7 @@ static void without_records_there_is_nothing_to_ask(void **state)
     assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
     assert_null(records);
     dns_records_read(records, INT64_MAX, &told);
-    dns_records_doubt(records, &told);
+    dns_records_warning(records, &told);
     assert_int_equal(told.count, 0);
     assert_null(dns_records_providers(records, &count));
     assert_int_equal(count, 0);
