@@ -127,7 +127,7 @@ static void fill_run_form(struct forms *forms)
         bool is_asked = current->live == NULL && run.state == ACT_STOPPED;
         current->choice = is_asked ? current->choice : RUN_KEY_NONE;
         if (current->choice != RUN_KEY_NONE) {
-            run_form_ask(&run, current->choice, stream, &forms->shown);
+            run_form_confirm(&run, current->choice, stream, &forms->shown);
             if (current->choice == RUN_KEY_SKIP) {
                 run_skips_show(&current->skips, run.run, stream, &forms->shown);
             }

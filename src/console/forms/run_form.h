@@ -58,7 +58,7 @@ void run_form_explain(struct ui_form *out);
  * continue, that phrase plus the stream to skip, or a phrase for giving up. `choice` is its
  * key.
  */
-void run_form_ask(const struct run_view *run, enum run_key choice, const char *stream,
+void run_form_confirm(const struct run_view *run, enum run_key choice, const char *stream,
                   struct ui_form *out);
 
 /* True if another machine's run is unfinished and no process is executing it. */

@@ -132,7 +132,7 @@ static void shoot(const char *name, bool is_made, char how, int cols, int rows, 
     assert_true(view_run(world.model, RUN_HERE, &run));
     run_form_stream(world.model, RUN_HERE, stream, sizeof(stream));
     if (how != '\0') {
-        run_form_ask(&run, (enum run_key)how, stream, &form);
+        run_form_confirm(&run, (enum run_key)how, stream, &form);
     } else {
         run_form_choices(&run, stream, is_made, false, &form);
     }
@@ -197,7 +197,7 @@ static void what_was_chosen_is_asked_for_by_a_sentence(void **state)
     run.sentence = NULL; /* a journal that does not say it */
     for (const char *how = "cs"; *how != '\0'; how++) {
         memset(&form, 0, sizeof(form));
-        run_form_ask(&run, (enum run_key) * how, "EVENTS", &form);
+        run_form_confirm(&run, (enum run_key) * how, "EVENTS", &form);
         assert_string_not_equal(form.locked, "");
     }
 }
