@@ -72,7 +72,7 @@ void dns_records_warning(struct dns_records *records, struct dns_readings *repor
     struct record_change *changes = calloc(most + 1, sizeof(*changes));
     struct record_doubt *doubts = calloc(most + 1, sizeof(*doubts));
     struct received **places = calloc(most + 1, sizeof(struct received *));
-    struct plan_doubt *out = calloc(most + 1, sizeof(*out));
+    struct plan_warning *out = calloc(most + 1, sizeof(*out));
     bool is_good = changes != NULL && doubts != NULL && places != NULL && out != NULL;
     for (size_t i = 0; is_good && i < records->count; i++) {
         const struct run_provider *provider = &records->providers[i];
@@ -126,7 +126,7 @@ void dns_take_offline_warnings(struct dns_records *records, struct dns_readings 
         struct provider *provider = provider_of(records, row);
         for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
             const struct record_change change = change_to(row, &row->targets[k]);
-            struct plan_doubt *out = &reported->doubts[at + k];
+            struct plan_warning *out = &reported->doubts[at + k];
             struct record_doubt doubt;
             if (!provider_offline_doubt(provider, &change, 1, &doubt)) {
                 break;

@@ -22,7 +22,7 @@ struct entry {
 
 /* The cached health check result for a target. */
 struct received {
-    struct plan_doubt doubt;
+    struct plan_warning doubt;
     int64_t mono_ns; /* 0 never */
 };
 

@@ -47,7 +47,7 @@ static void survey_done(void *context)
     if (job->has_report) {
         ready_report_end(&job->report);
     }
-    ready_judge(session_model(console->session), &job->facts, alloc_heap(), &job->report);
+    ready_evaluate(session_model(console->session), &job->facts, alloc_heap(), &job->report);
     job->has_report = true;
     ready_facts_end(&job->facts);
     show_report(console, NULL);

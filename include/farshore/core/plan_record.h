@@ -18,7 +18,7 @@ struct plan_target {
 };
 
 /* What the DNS provider's own health checks report about a target. */
-struct plan_doubt {
+struct plan_warning {
     bool is_unwell; /* the provider considers it unhealthy, and would serve other values */
     char text[192]; /* "" if there is no problem */
 };
@@ -54,7 +54,7 @@ struct plan_record {
     const char *detail;    /* driver-specific JSON object, or NULL */
     const char *status;    /* like `detail`, for state that changes without an edit */
     int64_t age_ns;        /* since the record was read */
-    const struct plan_doubt *doubts;     /* one per target; NULL if health was not queried */
+    const struct plan_warning *doubts;     /* one per target; NULL if health was not queried */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
 

@@ -1,7 +1,7 @@
 /*
  * readiness.h - would a failover work now? One row per check, from the model and the survey.
  *
- * ready_judge() is pure. Each check is a struct ready_check_def, with the results of a guard: GO;
+ * ready_evaluate() is pure. Each check is a struct ready_check_def, with the results of a guard: GO;
  * WARN works, at a cost or risk; STOP would fail, or lose data that is not accepted as lost;
  * UNKNOWN could not be determined, and never counts as GO.
  *
@@ -64,7 +64,7 @@ struct ready_report {
  *
  * facts  after ready_facts_settle(); facts->mono_ns is on the model's clock.
  */
-void ready_judge(const struct model *model, const struct ready_facts *facts,
+void ready_evaluate(const struct model *model, const struct ready_facts *facts,
                  const struct fs_alloc *alloc, struct ready_report *out);
 void ready_report_end(struct ready_report *report);
 

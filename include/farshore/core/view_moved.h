@@ -45,13 +45,13 @@ struct moved_view {
 enum severity severity_of_moved(enum moved_state state);
 
 /* The region with the worst state, for status, the console and the wallboard. */
-struct moved_trouble {
+struct moved_problem {
     const char *region; /* NULL: there is none */
     enum moved_state state;
     enum severity severity;
     int64_t for_ns;
 };
-void view_moved_trouble(const struct model *model, struct moved_trouble *out);
+void view_moved_problem(const struct model *model, struct moved_problem *out);
 
 void view_moved(const struct model *model, size_t region_index, struct moved_view *out);
 

@@ -172,7 +172,7 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
         if (targets[i] < out->region_count) {
             region->target = model->regions[targets[i]].name;
             region->target_link = link_between(model, i, targets[i]);
-            region->is_way_quiet = judge_is_way_quiet(model, i, targets[i]);
+            region->is_way_quiet = judge_is_link_quiet(model, i, targets[i]);
             region->target_verdict = judge_answers(model, targets[i])
                                          ? model->regions[targets[i]].verdict
                                          : VERDICT_UNKNOWN;

@@ -46,10 +46,10 @@ enum tri judge_survives(const struct model *model, uint32_t region);
 int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other);
 /* True if traffic between two regions has stopped while their gateways still report up. A black
  * hole looks like this for about 30 s. False if nothing has arrived since they last reconnected. */
-bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other);
+bool judge_is_link_quiet(const struct model *model, uint32_t home, uint32_t other);
 
 /* True if the region is SUSPECT or worse, and so cannot be a witness of other regions. */
-bool judge_is_in_doubt(const struct model *model, const struct region_row *row);
+bool judge_is_suspect(const struct model *model, const struct region_row *row);
 /* True if the region is silent, so its servers' last reports may be outdated. */
 bool judge_is_dying(const struct region_row *row);
 /* The meta leader's contact with a region's peers. judge_peers_of() is false without either. */

@@ -96,7 +96,7 @@ static bool is_just_back(const struct model *model, const struct mirror_row *row
     int64_t back_mono_ns =
         wide_later(row->gap_end_mono_ns, judge_back_ns(model, origin->region, mirror->region));
     return model_age(model, back_mono_ns) < ASLEEP_NS && row->contact_mono_ns < back_mono_ns &&
-           !judge_is_way_quiet(model, origin->region, mirror->region);
+           !judge_is_link_quiet(model, origin->region, mirror->region);
 }
 
 /* True if the origin's numbers were just handed over and our first sample is still due. */

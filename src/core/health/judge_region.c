@@ -29,7 +29,7 @@ bool judge_answers(const struct model *model, uint32_t region)
            model_age(model, model->regions[region].last_mono_ns) <= MISSES * model->interval_ns;
 }
 
-bool judge_is_in_doubt(const struct model *model, const struct region_row *row)
+bool judge_is_suspect(const struct model *model, const struct region_row *row)
 {
     /* Uses the conclusion too, which precedes the verdict. Two partitioned regions still witness
      * each other. */

@@ -446,7 +446,7 @@ static enum moved_state suppress_during_run(const struct model *model, uint32_t 
     return (is_alarm || is_interim) && moved_is_run_moving(model, region) ? before : now;
 }
 
-void moved_judge(struct model *model)
+void moved_evaluate(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         struct region_row *row = &model->regions[i];
@@ -547,16 +547,16 @@ enum severity severity_of_moved(enum moved_state state)
     return SEV_CRIT;
 }
 
-void view_moved_trouble(const struct model *model, struct moved_trouble *out)
+void view_moved_problem(const struct model *model, struct moved_problem *out)
 {
     static const enum moved_state worst_first[] = {MOVED_SPLIT, MOVED_STALE, MOVED_UNSERVED,
                                                    MOVED_UNREPORTED, MOVED_FENCED};
-    *out = (struct moved_trouble){.severity = SEV_OK};
+    *out = (struct moved_problem){.severity = SEV_OK};
     for (size_t s = 0; s < ARRAY_COUNT(worst_first); s++) {
         for (uint32_t i = 0; i < model->region_count; i++) {
             const struct region_row *row = &model->regions[i];
             if (row->moved == worst_first[s]) {
-                *out = (struct moved_trouble){
+                *out = (struct moved_problem){
                     .region = row->name,
                     .state = row->moved,
                     .severity = severity_of_moved(row->moved),

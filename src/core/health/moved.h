@@ -53,9 +53,9 @@ bool moved_is_reclaiming(const struct model *model, uint32_t region);
 /* Does a run fence and promote living streams of this region, or did one a moment ago? */
 bool moved_is_run_moving(const struct model *model, uint32_t region);
 
-/* moved_count() counts promoted and writable streams once per interval; moved_judge() logs changes
+/* moved_count() counts promoted and writable streams once per interval; moved_evaluate() logs changes
  * on each tick. */
 void moved_count(struct model *model);
-void moved_judge(struct model *model);
+void moved_evaluate(struct model *model);
 
 #endif

@@ -227,7 +227,7 @@ static void evaluate_consumers(struct model *model)
     }
 }
 
-void alarms_judge(struct model *model)
+void alarms_evaluate(struct model *model)
 {
     evaluate_streams(model);
     evaluate_consumers(model);

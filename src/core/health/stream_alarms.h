@@ -11,6 +11,6 @@ void alarms_note_move(struct model *model, uint32_t stream, uint32_t region);
 void alarms_forget_move(struct model *model, struct stream_row *row);
 
 /* Once an interval: raise and clear the alarms, and log the changes. */
-void alarms_judge(struct model *model);
+void alarms_evaluate(struct model *model);
 
 #endif

@@ -439,7 +439,7 @@ static size_t collect_others(const struct model *model, uint32_t region, struct 
             continue;
         }
         count = witness_testimony(model, region, other, out, count);
-        bool can_testify = !judge_is_in_doubt(model, &model->regions[other]);
+        bool can_testify = !judge_is_suspect(model, &model->regions[other]);
         if (can_testify && has_writes(model, region, other)) {
             struct witness *witness =
                 witness_add(out, &count, WITNESSES_MOST, WITNESS_WRITES,

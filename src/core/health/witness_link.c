@@ -30,7 +30,7 @@ static bool is_trouble(const struct model *model, const struct link_row *link, u
 {
     const struct region_row *row = &model->regions[other];
     bool is_broken = link->state == LINK_DOWN || link->state == LINK_DEGRADED;
-    return is_broken && !judge_is_in_doubt(model, row) && judge_answers(model, other) &&
+    return is_broken && !judge_is_suspect(model, row) && judge_answers(model, other) &&
            row->last_mono_ns >= link->since.mono_ns + model->interval_ns / 2 &&
            model_age(model, link->since.mono_ns) > model->interval_ns / 2 * 3 &&
            !has_just_returned(model, other);
@@ -104,7 +104,7 @@ int64_t judge_back_ns(const struct model *model, uint32_t home, uint32_t other)
     return back_mono_ns;
 }
 
-bool judge_is_way_quiet(const struct model *model, uint32_t home, uint32_t other)
+bool judge_is_link_quiet(const struct model *model, uint32_t home, uint32_t other)
 {
     struct outbounds received = read_outbounds(model, home, other);
     bool is_sampled = received.of > 0 && received.sample_mono_ns != NEVER &&
@@ -174,7 +174,7 @@ static void set_mirrors(const struct model *model, uint32_t region, uint32_t oth
                          contact->report_mono_ns - contact->contact_mono_ns <= CONTACT_STALLED_NS;
     bool is_asleep = model_age(model, back_mono_ns) < ASLEEP_NS &&
                      contact->contact_mono_ns < back_mono_ns &&
-                     !judge_is_way_quiet(model, region, other);
+                     !judge_is_link_quiet(model, region, other);
     out->says = is_in_contact ? SAYS_UP : is_asleep ? SAYS_NOTHING : SAYS_SILENT;
 }
 
@@ -215,7 +215,7 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
     const struct link_row *link = model_find_link(model, other, region);
     struct peer_reports received;
     bool can_testify = judge_answers(model, other) &&
-                       !judge_is_in_doubt(model, &model->regions[other]) &&
+                       !judge_is_suspect(model, &model->regions[other]) &&
                        !witness_has_only_silent_streams(model, region) &&
                        !(witness_is_refilling(model) &&
                          model->regions[other].last_mono_ns < model->refill_mono_ns);

@@ -280,7 +280,7 @@ static void summarize(struct kube_view *view)
     }
 }
 
-void kube_judge(const struct model *model, struct kube_view *view)
+void kube_evaluate(const struct model *model, struct kube_view *view)
 {
     struct kube_finding *findings = view->findings;
     judge_api(&view->api, &findings[KUBE_PART_API]);

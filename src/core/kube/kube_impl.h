@@ -68,6 +68,6 @@ struct kube_velero_view kube_read_velero(const struct kube_summary_ctx *ctx);
 /* ---- kube_findings.c ---- */
 
 /* Fill the findings, severities and summary of a view whose numbers are complete. */
-void kube_judge(const struct model *model, struct kube_view *view);
+void kube_evaluate(const struct model *model, struct kube_view *view);
 
 #endif

@@ -223,6 +223,6 @@ bool view_kube(const struct model *model, size_t region, struct kube_view *out)
     out->age_ns = oldest_list_age(out);
     out->trust = out->nodes.list.trust > out->workloads.list.trust ? out->nodes.list.trust
                                                                    : out->workloads.list.trust;
-    kube_judge(model, out);
+    kube_evaluate(model, out);
     return true;
 }

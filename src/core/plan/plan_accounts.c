@@ -45,7 +45,7 @@ bool plan_is_foreign(const struct plan_ctx *ctx, const char *account)
     return ctx->facts->logins.unknown == NULL && lacks_login(ctx, account);
 }
 
-const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account)
+const char *plan_obstacle_of_login(const struct plan_ctx *ctx, const char *account)
 {
     const char *unknown = ctx->facts->logins.unknown;
     if (!lacks_login(ctx, account)) {

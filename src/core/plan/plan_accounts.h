@@ -10,7 +10,7 @@
 bool plan_is_foreign(const struct plan_ctx *ctx, const char *account);
 
 /* Why no request can be sent in the account. NULL if one can, or if the logins were not queried. */
-const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account);
+const char *plan_obstacle_of_login(const struct plan_ctx *ctx, const char *account);
 
 /* The display name of the account that has farshore's buckets; NULL if unknown. */
 const char *plan_home_account(const struct plan_ctx *ctx);

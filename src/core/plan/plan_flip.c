@@ -109,7 +109,7 @@ static const char *lack_of_kind(struct plan *plan, const struct plan_record *rec
 static void take_health_note(struct plan *plan, const struct plan_record *record,
                              const struct plan_target *target, struct plan_lead *lead)
 {
-    const struct plan_doubt *doubt =
+    const struct plan_warning *doubt =
         record->doubts != NULL && target != NULL ? &record->doubts[target - record->targets] : NULL;
     if (doubt != NULL && doubt->text[0] != '\0') {
         lead->is_unwell = doubt->is_unwell;
@@ -282,7 +282,7 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
         .loss = {.is_known = true, .sample_age_ns = -1},
         .lack = state == WRITER_MIRROR   ? "the stream is still a mirror: promote it"
                 : state == WRITER_FENCED ? "the stream is fenced: unfence it"
-                                         : plan_lack_of_login(ctx, row->account),
+                                         : plan_obstacle_of_login(ctx, row->account),
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
     stream->mirror = stream->successor = stream->origin;

@@ -32,7 +32,7 @@ static const char *find_listed(const struct plan_facts *facts, const struct plan
     return NULL;
 }
 
-static const char *plan_lack_of_names(const struct plan_ctx *ctx, const struct plan_stream *stream)
+static const char *plan_obstacle_of_names(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     enum plan_verb verb = ctx->request->verb;
     if (!stream_name_is_intact(stream->origin) || !stream_name_is_intact(stream->mirror)) {
@@ -71,14 +71,14 @@ static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_
     return NULL;
 }
 
-const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
+const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
-    const char *bad_name = plan_lack_of_names(ctx, stream);
+    const char *bad_name = plan_obstacle_of_names(ctx, stream);
     if (bad_name != NULL) {
         return bad_name;
     }
-    const char *no_login = plan_lack_of_login(ctx, stream->account);
+    const char *no_login = plan_obstacle_of_login(ctx, stream->account);
     if (no_login != NULL) {
         return no_login;
     }
@@ -92,7 +92,7 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     if (raws->now == NULL) {
         return PLAN_NEVER_SEEN;
     }
-    const char *bad_file = plan_lack_of_unseen(ctx, stream);
+    const char *bad_file = plan_obstacle_of_unseen(ctx, stream);
     if (bad_file != NULL) {
         return bad_file;
     }
@@ -116,8 +116,8 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)) {
         return raws->copy == NULL         ? "its promoted stream's config was not reported yet"
                : stream->subjects == NULL ? "its promoted stream has no subjects"
-               : stream->is_unheard       ? "its consumers were not reported yet"
-                                          : plan_lack_of_return(ctx, stream, raws);
+               : stream->has_unreported_consumers       ? "its consumers were not reported yet"
+                                          : plan_obstacle_of_return(ctx, stream, raws);
     }
     if (raws->own == NULL) {
         return "it is fenced, and farshore never saw its original subjects";
@@ -128,8 +128,8 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);
         bool is_live_move = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);
-        lack = is_live_move ? plan_lack_of_move(stream, raws) : lack;
-        return is_live_move && lack == NULL ? plan_lack_of_consumers(ctx, stream) : lack;
+        lack = is_live_move ? plan_obstacle_of_move(stream, raws) : lack;
+        return is_live_move && lack == NULL ? plan_obstacle_of_consumers(ctx, stream) : lack;
     }
     return NULL;
 }

@@ -79,7 +79,7 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .note = note_of(ctx->model, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
-    stream->note = stream->note != NULL ? stream->note : plan_lack_of_login(ctx, row->account);
+    stream->note = stream->note != NULL ? stream->note : plan_obstacle_of_login(ctx, row->account);
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)

@@ -39,7 +39,7 @@ bool plan_drops_member(const char *mirror, size_t mirror_bytes, const char *name
 
 /* ---- why a stream cannot move ---- */
 
-const char *plan_lack_of_move(const struct plan_stream *stream, const struct plan_raws *raws)
+const char *plan_obstacle_of_move(const struct plan_stream *stream, const struct plan_raws *raws)
 {
     size_t own = strlen(raws->own);
     if (stream->is_partial) {
@@ -89,7 +89,7 @@ static bool exceeds_limits(const struct stream_row *promoted, const struct strea
             promoted->first_seq < origin->first_seq);
 }
 
-const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
+const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
     const struct model *model = ctx->model;
@@ -152,8 +152,8 @@ void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream)
         plan_continue_relocation(ctx, stream);
     } else if (stream->earlier.stage < MOVE_REMOVED && verb_has(ctx->plan->verb, VERB_MOVES_LIVE)) {
         bool is_home = verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
-        stream->is_unheard = !plan_knows_consumers(ctx, stream, is_home);
-        stream->lack = stream->is_unheard ? "its consumers were not reported yet" : NULL;
+        stream->has_unreported_consumers = !plan_knows_consumers(ctx, stream, is_home);
+        stream->lack = stream->has_unreported_consumers ? "its consumers were not reported yet" : NULL;
     }
 }
 

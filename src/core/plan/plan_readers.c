@@ -115,7 +115,7 @@ static const char *lack_of_fit(const struct plan_ctx *ctx, const struct plan_str
     return lack[0] != '\0' ? lack : NULL;
 }
 
-const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
+const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_facts *facts = ctx->facts;
     int64_t mark_ns = read_mark(ctx, stream);
@@ -143,7 +143,7 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct plan_facts *facts = ctx->facts;
     const struct plan_consumer *row = first_reader(ctx, stream);
     bool needs_origin = !stream->naming.is_reclaimed; /* a reclaimed origin may be dead */
-    stream->is_unheard =
+    stream->has_unreported_consumers =
         (needs_origin && find_marker_row(facts, stream->account, stream->origin) == NULL) ||
         find_marker_row(facts, stream->account, stream->mirror) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {

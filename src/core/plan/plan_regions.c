@@ -87,7 +87,7 @@ static void choose_default_regions(struct plan_ctx *ctx)
     if (verb_has(ctx->request->verb, VERB_ONLY_KUBERNETES)) { /* always the configured roles */
         roles = (struct role_pair){.primary = primary, .standby = standby};
     }
-    plan_find_unfinished_way(ctx, &roles);
+    plan_find_unfinished_direction(ctx, &roles);
     ctx->from = roles.primary;
     ctx->to = roles.standby;
 }

@@ -295,7 +295,7 @@ static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct p
         return "the name of the stream or its mirror contains control or invisible characters, "
                "which farshore does not send";
     }
-    const char *no_login = plan_lack_of_login(ctx, stream->account);
+    const char *no_login = plan_obstacle_of_login(ctx, stream->account);
     if (no_login != NULL || ctx->plan->verb == VERB_RECONCILE) {
         return no_login;
     }

@@ -202,7 +202,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     stream->lack = plan_why_left_out(ctx, stream);
     stream->is_left_out = stream->lack != NULL;
-    stream->lack = stream->is_left_out ? stream->lack : plan_lack_of_stream(ctx, stream, &raws);
+    stream->lack = stream->is_left_out ? stream->lack : plan_obstacle_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->successor = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
     plan_take_naming(ctx, stream, &raws);
@@ -396,7 +396,7 @@ void plan_take_streams(struct plan_ctx *ctx)
         plan->lack = plan_lack_of_news(ctx);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && foreign != NULL) {
-        plan->lack = plan_lack_of_login(ctx, foreign);
+        plan->lack = plan_obstacle_of_login(ctx, foreign);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
         plan->lack = JOIN(plan, "nothing to reclaim: no stream of ", plan->from,

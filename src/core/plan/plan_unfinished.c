@@ -184,7 +184,7 @@ static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
            ((stage >= MOVE_ERASED && !is_new_swap) || stage == MOVE_UNKNOWN || is_abandoned(move));
 }
 
-void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *regions)
+void plan_find_unfinished_direction(const struct plan_ctx *ctx, struct role_pair *regions)
 {
     const struct plan_moves *moves = &ctx->facts->moves;
     for (size_t i = 0; i < moves->count; i++) {
@@ -205,7 +205,7 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
                              const struct plan_move *move)
 {
     struct plan *plan = ctx->plan;
-    const char *no_login = plan_lack_of_login(ctx, stream->account);
+    const char *no_login = plan_obstacle_of_login(ctx, stream->account);
     if (no_login != NULL || is_abandoned(move)) {
         return no_login;
     }

@@ -7,7 +7,7 @@
 #include "plan_impl.h"
 
 /* If there is an unfinished move that the verb can finish, set *regions to that move's regions. */
-void plan_find_unfinished_way(const struct plan_ctx *ctx, struct role_pair *regions);
+void plan_find_unfinished_direction(const struct plan_ctx *ctx, struct role_pair *regions);
 
 /* Add the streams whose moves the verb continues. Sets plan->lack if another verb must finish one first. */
 void plan_take_unfinished(struct plan_ctx *ctx);

@@ -145,7 +145,7 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
         .consumer_count = has_consumers ? count_objects(row->consumers) : 0};
 }
 
-const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
+const char *plan_obstacle_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     if (!stream->unseen.is_from_file || row == NULL) {

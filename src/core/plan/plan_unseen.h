@@ -25,7 +25,7 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
 
 /* Why an unseen origin's --stream-config cannot be used, or NULL if it can. */
-const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream);
+const char *plan_obstacle_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* The next name after `after`, in sorted order, of a meta peer that may be in the dead region. NULL
  * at the end. */

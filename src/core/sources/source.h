@@ -149,7 +149,7 @@ void transfer_count(struct model *model, uint32_t from, struct gateway_row *gate
                     const struct evt_gateway *event);
 
 /* source_streams.c: evaluate the mirrors of an origin, or a mirror itself. */
-void stream_judge_mirrors(struct model *model, uint32_t stream);
+void stream_evaluate_mirrors(struct model *model, uint32_t stream);
 
 /* source_probes.c: a stream is in another region, so its write probes are answered from there. */
 void writes_moved(struct model *model, const char *stream);

@@ -203,7 +203,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
     }
     if (at_ns > row->sample_mono_ns) {
         take_numbers(model, row, event, at_ns);
-        stream_judge_mirrors(model, stream);
+        stream_evaluate_mirrors(model, stream);
     }
     if (row->created_ns == event->created_ns) {
         origin_take_break(row, event);

@@ -42,6 +42,6 @@ static const struct event_info events[] = {
 
 const struct source source_moved = {
     EVENTS(events),
-    .tick = moved_judge,
+    .tick = moved_evaluate,
     .sweep = moved_count,
 };

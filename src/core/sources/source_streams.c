@@ -47,7 +47,7 @@ static void note_reachable(struct model *model, const struct stream_row *row, bo
     }
 }
 
-void stream_judge_mirrors(struct model *model, uint32_t stream)
+void stream_evaluate_mirrors(struct model *model, uint32_t stream)
 {
     const struct stream_row *row = &model->streams[stream];
     if (row->mirror != ROW_NONE) {
@@ -174,7 +174,7 @@ static void apply_stream(struct model *model, const struct event *any)
     } else if (row->mirror == ROW_NONE && is_contiguous) {
         note_rate(row);
     }
-    stream_judge_mirrors(model, stream);
+    stream_evaluate_mirrors(model, stream);
 }
 
 /* ---- mirrors ---- */
@@ -953,9 +953,9 @@ static void sweep(struct model *model)
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         judge_mirror(model, i);
     }
-    identity_judge(model);
+    identity_evaluate(model);
     fate_link_copies(model);
-    alarms_judge(model);
+    alarms_evaluate(model);
 }
 
 static void destroy(struct model *model)

@@ -119,7 +119,7 @@ void identity_note_reclaimed(struct model *model, struct stream_row *row)
     }
 }
 
-void identity_judge(struct model *model)
+void identity_evaluate(struct model *model)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];

@@ -31,7 +31,7 @@ void identity_note_home(struct model *model, const struct mirror_row *mirror, co
 void identity_note_reclaimed(struct model *model, struct stream_row *row);
 
 /* Once an interval: treat a recreated stream that no failover explains as unrelated to its mirrors. */
-void identity_judge(struct model *model);
+void identity_evaluate(struct model *model);
 
 /* Are both streams known to be in one region? */
 bool identity_is_same_region(const struct model *model, uint32_t one, uint32_t other);

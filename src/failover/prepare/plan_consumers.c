@@ -34,7 +34,7 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
     const struct plan_stream *stream = &each->plan->streams[at];
     struct pair *pair = &((struct pair *)each->context)[at];
     bool is_answered = true;
-    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->is_unheard; i++) {
+    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->has_unreported_consumers; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
             pair->is_reported[i] = true; /* an earlier run deleted this stream */
@@ -133,7 +133,7 @@ void plan_fetch_consumers(struct api *api, const struct plan *plan,
     struct rows rows = {.received = received};
     size_t unheard = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        unheard += plan->streams[i].is_unheard ? 1 : 0;
+        unheard += plan->streams[i].has_unreported_consumers ? 1 : 0;
     }
     struct pair *pairs = unheard > 0 ? calloc(plan->stream_count, sizeof(*pairs)) : NULL;
     if (pairs == NULL) {

@@ -57,7 +57,7 @@ void plan_live_facts_end(struct plan_live_facts *received);
  */
 void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* Fetch the consumers that the plan lacks (plan_stream.is_unheard), if there are any. */
+/* Fetch the consumers that the plan lacks (plan_stream.has_unreported_consumers), if there are any. */
 void plan_fetch_consumers(struct api *api, const struct plan *plan,
                           struct plan_live_facts *received);
 

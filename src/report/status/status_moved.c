@@ -118,8 +118,8 @@ static void evaluate_moved(const struct model *model, struct judgement *out)
         [MOVED_STALE] = "still serves deleted streams, keep clients away:",
     };
     char what[VIEW_REASON_BYTES];
-    struct moved_trouble moved;
-    view_moved_trouble(model, &moved);
+    struct moved_problem moved;
+    view_moved_problem(model, &moved);
     if (moved.region != NULL) {
         snprintf(what, sizeof(what), "%.60s %s", moved.region, words[moved.state]);
         status_raise(out, moved.severity == SEV_CRIT ? STATUS_CRITICAL : STATUS_WARNING, what,

@@ -95,11 +95,11 @@ void top_title(const struct model *model, char *out, size_t out_bytes)
     char clock[DURATION_TEXT_BYTES];
     size_t index = worst_region(model);
 
-    struct moved_trouble moved;
+    struct moved_problem moved;
     char trouble[96] = "";
 
     view_session(model, &session);
-    view_moved_trouble(model, &moved);
+    view_moved_problem(model, &moved);
     enum severity severity = index == SIZE_MAX && moved.severity != SEV_CRIT
                                  ? title_trouble(model, trouble, sizeof(trouble))
                                  : SEV_OK;

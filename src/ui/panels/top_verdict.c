@@ -78,7 +78,7 @@ static void add_state(struct headline *out, enum severity severity, enum rank ra
 }
 
 /* Verdicts do not cover these states: the region responds and may be OK. */
-static void add_moved(const struct moved_trouble *moved, struct headline *out)
+static void add_moved(const struct moved_problem *moved, struct headline *out)
 {
     const char *word = name_of(&names_moved_state, moved->state);
     const char *meaning = "";

@@ -14,10 +14,10 @@
 
 static bool has_changed(struct ui_bell *bell, const struct model *model)
 {
-    struct moved_trouble moved;
+    struct moved_problem moved;
     struct region_view region;
 
-    view_moved_trouble(model, &moved);
+    view_moved_problem(model, &moved);
     bool is_changed = moved.severity == SEV_CRIT && !bell->has_moved_alarm;
     bell->has_moved_alarm = moved.severity == SEV_CRIT;
     for (size_t i = 0; i < view_regions(model) && i < UI_BELL_REGIONS; i++) {

@@ -52,7 +52,7 @@ struct wall_facts {
     size_t pair[2];             /* indexes of the primary and the standby; `regions` if missing */
     size_t all_regions;         /* may exceed WALL_REGIONS */
     enum verdict own_link;
-    struct moved_trouble moved;
+    struct moved_problem moved;
     uint32_t unprotected; /* streams whose copies are all in one region */
     struct wall_failover failover;
     struct observer_view observer;

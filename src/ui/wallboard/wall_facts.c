@@ -299,7 +299,7 @@ void wall_facts_read(const struct screen *screen, struct wall_facts *out)
         session->data_age_ns >= 0 && session->data_age_ns <= WALL_MISSES * session->interval_ns;
     out->beat = beat_of(screen->model, session);
     out->own_link = session->own_link;
-    view_moved_trouble(screen->model, &out->moved);
+    view_moved_problem(screen->model, &out->moved);
     read_regions(screen->model, out);
     read_users(screen->model, out);
     out->has_kube = kube_overview_read(screen->model, &out->kube);

@@ -357,7 +357,7 @@ static const char *moved_meaning(enum moved_state state)
 /* A full-width headline for a state that verdicts do not cover. The verdicts go below it. */
 static void draw_headline(const struct wall *wall)
 {
-    const struct moved_trouble *moved = &wall->facts.moved;
+    const struct moved_problem *moved = &wall->facts.moved;
     const char *state = name_of(&names_moved_state, moved->state);
     bool is_wide = wall->layout.is_wide;
     struct area names = wall_area(wall, BAND_NAMES, -1);

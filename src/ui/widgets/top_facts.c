@@ -116,7 +116,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
         out->controls_up += controls[i].says == SAYS_UP ? 1 : 0;
     }
     read_regions(model, out);
-    view_moved_trouble(model, &out->moved);
+    view_moved_problem(model, &out->moved);
     worst = worst_region(model);
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);

@@ -251,7 +251,7 @@ const struct ready_check *judge(const char *id)
     post_unsampled();
     ready_report_end(&report);
     ready_facts_settle(&facts);
-    ready_judge(world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_false(report.has_failed);
     for (size_t i = 0; i < report.count; i++) {
         assert_true(report.checks[i].evidence.length > 0);

@@ -399,7 +399,7 @@ const struct ready_report *store_check(void)
         }
     }
     ready_facts_settle(&facts);
-    ready_judge(world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(world.model, &facts, alloc_heap(), &report);
     return &report;
 }
 

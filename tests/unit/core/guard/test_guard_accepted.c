@@ -86,7 +86,7 @@ static void a_further_subject_is_not_waived(void **state)
 
 static void another_kind_of_reason_is_not_waived(void **state)
 {
-    static const struct plan_doubt unhealthy[] = {{.text = ""},
+    static const struct plan_warning unhealthy[] = {{.text = ""},
                                                   {.is_unwell = true, .text = "unhealthy"}};
     (void)state;
     confirm();

@@ -194,8 +194,8 @@ static void long_ttls_and_steered_records_are_said(void **state)
 /* Who leads users to a region that its provider takes for dead leads nobody there. */
 static void health_checks_are_heard_before(void **state)
 {
-    static const struct plan_doubt untold[] = {{.text = ""}, {.text = "not told: refused"}};
-    static const struct plan_doubt unwell[] = {
+    static const struct plan_warning untold[] = {{.text = ""}, {.text = "not told: refused"}};
+    static const struct plan_warning unwell[] = {
         {.text = ""}, {.is_unwell = true, .text = "its check says unhealthy"}};
     (void)state;
     dns_world_begin();

@@ -164,21 +164,21 @@ static void a_split_brain_names_the_fence_watchdog(void **state)
 /* The one that status, console and wallboard judge by. */
 static void what_weighs_most_is_told_beside_any_verdict(void **state)
 {
-    struct moved_trouble trouble;
+    struct moved_problem trouble;
     (void)state;
-    view_moved_trouble(world.model, &trouble);
+    view_moved_problem(world.model, &trouble);
     assert_null(trouble.region);
     assert_int_equal(trouble.severity, SEV_OK);
     list_all(PARKED, PARKED, PARKED);
     world_seconds(&world, 3);
-    view_moved_trouble(world.model, &trouble);
+    view_moved_problem(world.model, &trouble);
     assert_string_equal(trouble.region, "rg1");
     assert_int_equal(trouble.state, MOVED_UNSERVED);
     assert_int_equal(trouble.severity, SEV_CRIT);
     assert_int_equal(trouble.for_ns, 3 * NS_PER_S);
     promote();
     list_all(PARKED, PARKED, PARKED);
-    view_moved_trouble(world.model, &trouble);
+    view_moved_problem(world.model, &trouble);
     assert_int_equal(trouble.state, MOVED_FENCED);
     assert_int_equal(trouble.severity, SEV_WARN);
 }

@@ -39,7 +39,7 @@ static void nothing_moves_whose_consumers_nobody_told(void **state)
     (void)state;
     for (size_t count = 0; count <= COUNT(half); count++) {
         struct plan *plan = make("AGENTESE", "rg1", "rg2", half, count);
-        assert_true(plan->streams[0].is_unheard);
+        assert_true(plan->streams[0].has_unreported_consumers);
         assert_string_equal(plan->streams[0].lack, "its consumers were not reported yet");
         assert_int_equal(plan->step_count, 0);
         plan_destroy(plan);

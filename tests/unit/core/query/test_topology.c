@@ -53,7 +53,7 @@ static enum ready_result checked(const char *id, const char *part)
     static struct ready_report report;
     static const struct ready_facts facts;
     enum ready_result result = READY_UNKNOWN;
-    ready_judge(wired.world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(wired.world.model, &facts, alloc_heap(), &report);
     for (size_t i = 0; i < report.count; i++) {
         if (strcmp(report.checks[i].id, id) == 0) {
             assert_non_null(strstr(report.checks[i].evidence.text, part));

@@ -388,7 +388,7 @@ static void memory_that_runs_out_is_never_go(void **state)
         counting_begin(&counting);
         counting.fail_at = at;
         ready_report_end(&report);
-        ready_judge(world.model, &facts, &counting.alloc, &report);
+        ready_evaluate(world.model, &facts, &counting.alloc, &report);
         if (counting.failed > 0) {
             assert_int_equal(ready_exit_code(&report), 3);
         }

@@ -76,7 +76,7 @@ static void nothing_answers_is_unknown(void **state)
     struct ready_facts facts;
     world_begin(&world);
     ready_facts_begin(&facts, alloc_heap());
-    ready_judge(world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_int_equal(ready_exit_code(&report), 3);
     check_all("empty");
     ready_report_end(&report);
@@ -173,7 +173,7 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     ready_facts_begin(&facts, alloc_heap());
     facts.mono_ns = model_mono_ns(world.model) - 1500 * NS_PER_MS;
     fill(&facts);
-    ready_judge(world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_int_equal(ready_exit_code(&report), 2);
     check_all("bad");
     ready_report_end(&report);
