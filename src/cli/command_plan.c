@@ -294,7 +294,7 @@ int command_plan(const struct options *options)
     struct err err = {0};
     int code = plan_ask(options, &asked, &err) == ST_OK ? 0 : usage_error("%s", err.text);
     code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_ask_config(options, &config, &asked, &err) != ST_OK) {
+    if (code == 0 && plan_query_config(options, &config, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? observe(options, &config, &asked) : code;

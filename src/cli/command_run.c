@@ -448,7 +448,7 @@ static int run_verb(const struct options *options)
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_ask_config(options, &config, &asked, &err) != ST_OK) {
+    if (code == 0 && plan_query_config(options, &config, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? start(options, &config, &asked) : code;

@@ -86,7 +86,7 @@ void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_li
     received->configs = calloc(unread + read, sizeof(*received->configs));
     if (raws != NULL && received->configs != NULL) {
         each.context = raws;
-        plan_ask_each(&each, unread);
+        plan_query_each(&each, unread);
         store_configs(received, plan, raws);
     }
     for (uint32_t i = 0; raws != NULL && i < plan->stream_count; i++) {

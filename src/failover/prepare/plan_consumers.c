@@ -140,7 +140,7 @@ void plan_fetch_consumers(struct api *api, const struct plan *plan,
         return;
     }
     each.context = pairs;
-    plan_ask_each(&each, unheard);
+    plan_query_each(&each, unheard);
     ready_facts_begin(&received->consumer_texts, alloc_heap());
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         for (int which = 0; which < 2; which++) {

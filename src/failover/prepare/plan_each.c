@@ -23,7 +23,7 @@ static void *worker_main(void *context)
     return NULL;
 }
 
-void plan_ask_each(struct plan_each *each, size_t questions)
+void plan_query_each(struct plan_each *each, size_t questions)
 {
     pthread_t threads[WORKERS - 1]; /* the calling thread is a worker too */
     size_t started = 0;

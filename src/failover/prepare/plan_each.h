@@ -22,6 +22,6 @@ struct plan_each {
 
 /* Returns when all streams were queried, or early after too many timeouts. `questions` estimates
  * the number of queries, and limits the number of threads. */
-void plan_ask_each(struct plan_each *each, size_t questions);
+void plan_query_each(struct plan_each *each, size_t questions);
 
 #endif

@@ -306,7 +306,7 @@ static void query_origins(struct api *api, const struct plan *plan,
         received->origin_count = 0;
         return;
     }
-    plan_ask_each(&each, plan->stream_count);
+    plan_query_each(&each, plan->stream_count);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         struct plan_origin *row =

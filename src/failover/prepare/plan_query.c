@@ -157,7 +157,7 @@ static void query_all_owners(struct api *api, const struct plan *plan,
             count++;
         }
     }
-    plan_ask_each(&each, count);
+    plan_query_each(&each, count);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (parts[i].received != NULL) {
             take_part(received, parts[i].received);

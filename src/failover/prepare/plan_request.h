@@ -25,13 +25,13 @@ struct plan_asked {
 };
 
 /*
- * plan_ask() parses the verb, streams, recipe and waivers. plan_ask_config() then resolves the
+ * plan_ask() parses the verb, streams, recipe and waivers. plan_query_config() then resolves the
  * regions and keep_names against the configuration.
  *
  * Both return ST_OK, or ST_INVALID with a message for the user.
  */
 enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err);
-enum fs_status plan_ask_config(const struct options *options, const struct config *config,
+enum fs_status plan_query_config(const struct options *options, const struct config *config,
                                struct plan_asked *asked, struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
