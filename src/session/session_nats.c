@@ -78,7 +78,7 @@ static void on_event(void *context, const struct event *event)
         return;
     }
     if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
-        nats_feed_look_again(nats->feed);
+        nats_feed_poll_again(nats->feed);
     } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
                event->u.step.age_ns < RUN_LOST_NS) {
         nats_feed_follow_run(nats->feed);

@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                 .text = data[2] % 2 == 0 ? NULL : "ok",
                                 .timeout_ns = 1500 * NS_PER_MS,
                                 .slow_ns = NS_PER_S};
-    probe_judge(&wish, &answer, &word);
+    probe_evaluate(&wish, &answer, &word);
     FS_ASSERT(strlen(word.detail) < sizeof(word.detail));
     FS_ASSERT(text_is_clean(word.detail, strlen(word.detail)));
     FS_ASSERT(word.status == 0 || word.status == answer.status);

@@ -72,7 +72,7 @@ enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpo
 void nats_feed_list_now(struct nats_feed *feed, const char *region_name);
 
 /* Streams have changed: request configs and consumers from all regions at the next tick. */
-void nats_feed_look_again(struct nats_feed *feed);
+void nats_feed_poll_again(struct nats_feed *feed);
 
 /* A run is changing streams: for some seconds, poll the configs of small regions at every interval. */
 void nats_feed_follow_run(struct nats_feed *feed);

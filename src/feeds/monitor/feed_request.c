@@ -203,7 +203,7 @@ static void repeat_configs(struct feed_region *region, int64_t now_ns)
     }
 }
 
-void nats_feed_look_again(struct nats_feed *feed)
+void nats_feed_poll_again(struct nats_feed *feed)
 {
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         feed->regions[i].pace[ASK_CONFIGS].next_ns = clock_mono_ns();
@@ -219,7 +219,7 @@ void nats_feed_want_consumers(struct nats_feed *feed)
 {
     if (feed->consumers == FEED_CONSUMERS_NONE) {
         feed->consumers = FEED_CONSUMERS_SMALL;
-        nats_feed_look_again(feed);
+        nats_feed_poll_again(feed);
     }
 }
 

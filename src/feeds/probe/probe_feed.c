@@ -81,7 +81,7 @@ static void on_done(void *context, const struct http_answer *answer)
     bool is_lookup_late = answer->outcome == HTTP_UNRESOLVED &&
                           answer->elapsed_ns >= probe->target.timeout_ns - NS_PER_MS;
     probe->call = NULL;
-    probe_judge(&wish, answer, &word);
+    probe_evaluate(&wish, answer, &word);
     /* A lookup cannot be cancelled: pause, but report again before the last result is stale. */
     int64_t rest_ns = LOOKUP_REST_NS - probe->target.timeout_ns - NS_PER_S / 2;
     wait_for_next(probe, is_lookup_late && rest_ns > 0 ? rest_ns : 0);

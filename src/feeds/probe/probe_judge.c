@@ -140,7 +140,7 @@ static enum probe_result result_of(enum http_outcome outcome)
     return PROBE_ERROR;
 }
 
-void probe_judge(const struct probe_expect *wish, const struct http_answer *answer,
+void probe_evaluate(const struct probe_expect *wish, const struct http_answer *answer,
                  struct probe_finding *out)
 {
     memset(out, 0, sizeof(*out));

@@ -25,7 +25,7 @@ struct probe_finding {
     char detail[PROBE_DETAIL_BYTES]; /* clean; may be "" */
 };
 
-void probe_judge(const struct probe_expect *wish, const struct http_answer *answer,
+void probe_evaluate(const struct probe_expect *wish, const struct http_answer *answer,
                  struct probe_finding *out);
 
 #endif

@@ -74,7 +74,7 @@ static void what_somebody_changed_is_asked_for_at_once(void **state)
     feed->regions[0].pace[ASK_CONFIGS].next_ns = clock_mono_ns() + 10 * NS_PER_S;
     feed_send_due(feed);
     assert_int_equal(count_config_requests(), 1); /* they are due each 10 s */
-    nats_feed_look_again(feed);
+    nats_feed_poll_again(feed);
     feed_send_due(feed);
     assert_int_equal(count_config_requests(), 2);
 }

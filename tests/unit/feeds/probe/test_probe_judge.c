@@ -30,7 +30,7 @@ static struct http_answer answer_of(enum http_outcome outcome, int status, const
 static struct probe_finding judge(struct probe_expect wish, struct http_answer answer)
 {
     struct probe_finding word;
-    probe_judge(&wish, &answer, &word);
+    probe_evaluate(&wish, &answer, &word);
     return word;
 }
 
