@@ -53,7 +53,7 @@ enum fs_status resolver_open(struct resolver **out, const struct resolver_option
  * before this returns, unless the resolver is closed first. It may query again, but must not close
  * the resolver.
  */
-void resolver_ask(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
+void resolver_query(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
                   void *context);
 
 /* Drop the open queries and close. Accepts NULL. */

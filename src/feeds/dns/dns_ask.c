@@ -120,7 +120,7 @@ static void take_addresses(struct dns_poller *poller, const struct resolver_answ
     read_answer(poller, answer, type, &word, &values);
     strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
-        resolver_ask(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
+        resolver_query(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
                      poller);
     } else {
         finish_query(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
@@ -145,7 +145,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
     struct strbuf values;
     read_answer(poller, answer, record->type, &word, &values);
     if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
-        resolver_ask(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
+        resolver_query(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
     } else {
         dns_aliases_match(record, &values);
         finish_query(poller, answer, &word, values.text);
@@ -170,7 +170,7 @@ static void on_serial(void *context, const struct resolver_answer *answer)
     if (!poller->is_gone && (word.is_reported || poller->server->is_recursive)) {
         dns_owner_query(record, poller);
     }
-    resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
+    resolver_query(poller->server->resolver, record->reported.name, record->type, on_set, poller);
 }
 
 void dns_poller_query(struct dns_poller *poller)
@@ -189,9 +189,9 @@ void dns_poller_query(struct dns_poller *poller)
         dns_post_answer(record, &event);
     } else if (poller->role == DNS_ROLE_AUTH) {
         const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
-        resolver_ask(poller->server->resolver, zone != NULL ? zone : record->reported.name,
+        resolver_query(poller->server->resolver, zone != NULL ? zone : record->reported.name,
                      WIRE_SOA, on_serial, poller);
     } else {
-        resolver_ask(poller->server->resolver, record->reported.name, record->type, on_set, poller);
+        resolver_query(poller->server->resolver, record->reported.name, record->type, on_set, poller);
     }
 }

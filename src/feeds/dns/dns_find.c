@@ -74,7 +74,7 @@ static void on_v4(void *context, const struct resolver_answer *answer)
 {
     struct find_name *name = context;
     take_addresses(name, answer, WIRE_A);
-    resolver_ask(name->find->resolver, name->name, WIRE_AAAA, on_v6, name);
+    resolver_query(name->find->resolver, name->name, WIRE_AAAA, on_v6, name);
 }
 
 static void on_names(void *context, const struct resolver_answer *answer)
@@ -96,7 +96,7 @@ static void on_names(void *context, const struct resolver_answer *answer)
     strbuf_destroy(&values);
     find->pending += (unsigned)find->name_count;
     for (size_t i = 0; i < find->name_count; i++) {
-        resolver_ask(find->resolver, find->names[i].name, WIRE_A, on_v4, &find->names[i]);
+        resolver_query(find->resolver, find->names[i].name, WIRE_A, on_v4, &find->names[i]);
     }
     finish(find);
 }
@@ -115,14 +115,14 @@ static void on_zone(void *context, const struct resolver_answer *answer)
     struct dns_find *find = context;
     bool is_reported = dns_word_zone(answer, find->zone, sizeof(find->zone));
     if (is_reported && strcmp(find->zone, ".") != 0 && is_in_zone(find->asked, find->zone)) {
-        resolver_ask(find->resolver, find->zone, WIRE_NS, on_names, find);
+        resolver_query(find->resolver, find->zone, WIRE_NS, on_names, find);
         return;
     }
     /* For a CNAME, the answer has the zone of its target: try the parent name. */
     const char *dot = strchr(find->asked, '.');
     if (is_reported && !is_in_zone(find->asked, find->zone) && dot != NULL && dot[1] != '\0') {
         find->asked = dot + 1;
-        resolver_ask(find->resolver, find->asked, WIRE_SOA, on_zone, find);
+        resolver_query(find->resolver, find->asked, WIRE_SOA, on_zone, find);
         return;
     }
     find->zone[0] = '\0';
@@ -138,7 +138,7 @@ void dns_find_begin(struct dns_find *find, struct resolver *resolver, const char
     find->context = context;
     find->asked = name;
     find->pending = 1;
-    resolver_ask(resolver, name, WIRE_SOA, on_zone, find);
+    resolver_query(resolver, name, WIRE_SOA, on_zone, find);
 }
 
 void dns_find_end(struct dns_find *find)

@@ -146,7 +146,7 @@ static void begin(struct lookup *lookup, struct resolver *resolver)
         query->claim = (struct dns_txt_claim){.is_answered = is_skipped};
         if (!is_skipped) {
             lookup->pending++;
-            resolver_ask(resolver, query->name, WIRE_TXT, on_txt, query);
+            resolver_query(resolver, query->name, WIRE_TXT, on_txt, query);
         }
     }
     finish(lookup);

@@ -155,7 +155,7 @@ static void on_answer(void *context, int status, int timeouts, unsigned char *by
     free(query);
 }
 
-void resolver_ask(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
+void resolver_query(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
                   void *context)
 {
     struct query *query = calloc(1, sizeof(*query));

@@ -76,7 +76,7 @@ static void done(void *context, const struct resolver_answer *answer)
 static void ask(struct fixture *fixture)
 {
     unsigned before = fixture->ended;
-    resolver_ask(fixture->resolver, NAME, WIRE_A, done, fixture);
+    resolver_query(fixture->resolver, NAME, WIRE_A, done, fixture);
     if (fixture->ended == before) {
         ev_run(fixture->loop, 0);
     }
@@ -152,7 +152,7 @@ static void a_closed_resolver_says_nothing_and_keeps_nothing(void **state)
 {
     struct fixture *fixture = *state;
     int before = peer_count_fds();
-    resolver_ask(fixture->resolver, NAME, WIRE_A, done, fixture);
+    resolver_query(fixture->resolver, NAME, WIRE_A, done, fixture);
     assert_true(peer_count_fds() > before);
     resolver_close(fixture->resolver);
     fixture->resolver = NULL;
