@@ -70,7 +70,7 @@ void dns_records_warning(struct dns_records *records, struct dns_readings *repor
     }
     size_t most = records->received_count;
     struct record_change *changes = calloc(most + 1, sizeof(*changes));
-    struct record_doubt *doubts = calloc(most + 1, sizeof(*doubts));
+    struct record_warning *doubts = calloc(most + 1, sizeof(*doubts));
     struct received **places = calloc(most + 1, sizeof(struct received *));
     struct plan_warning *out = calloc(most + 1, sizeof(*out));
     bool is_good = changes != NULL && doubts != NULL && places != NULL && out != NULL;
@@ -78,7 +78,7 @@ void dns_records_warning(struct dns_records *records, struct dns_readings *repor
         const struct run_provider *provider = &records->providers[i];
         size_t count = gather_changes(records, reported, provider->name, changes, places);
         if (count > 0) {
-            provider_doubt(provider->provider, changes, count, doubts);
+            provider_warning(provider->provider, changes, count, doubts);
         }
         for (size_t k = 0; k < count; k++) {
             places[k]->mono_ns = clock_mono_ns();
@@ -127,8 +127,8 @@ void dns_take_offline_warnings(struct dns_records *records, struct dns_readings 
         for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
             const struct record_change change = change_to(row, &row->targets[k]);
             struct plan_warning *out = &reported->doubts[at + k];
-            struct record_doubt doubt;
-            if (!provider_offline_doubt(provider, &change, 1, &doubt)) {
+            struct record_warning doubt;
+            if (!provider_offline_warning(provider, &change, 1, &doubt)) {
                 break;
             }
             out->is_unwell = doubt.is_unwell;

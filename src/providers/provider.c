@@ -562,11 +562,11 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
     return ST_OK;
 }
 
-void provider_doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                    struct record_doubt *out)
+void provider_warning(struct provider *provider, const struct record_change *changes, size_t count,
+                    struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
-        out[i] = (struct record_doubt){.text = ""};
+        out[i] = (struct record_warning){.text = ""};
     }
     if (provider->driver->doubt != NULL) {
         begin_call(provider, INT64_MAX);
@@ -578,11 +578,11 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
     }
 }
 
-bool provider_offline_doubt(struct provider *provider, const struct record_change *changes,
-                            size_t count, struct record_doubt *out)
+bool provider_offline_warning(struct provider *provider, const struct record_change *changes,
+                            size_t count, struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
-        out[i] = (struct record_doubt){.text = ""};
+        out[i] = (struct record_warning){.text = ""};
     }
     if (provider->driver->offline_doubt != NULL) {
         provider->driver->offline_doubt(provider, changes, count, out);

@@ -31,10 +31,10 @@ struct provider_driver {
                              struct err *err); /* NULL: only DNS answers show it */
     /* NULL if it queries no health checks. `out` starts empty. */
     void (*doubt)(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out);
+                  struct record_warning *out);
     /* May be NULL. It sends no request, and leaves a warning that `out` already has. */
     void (*offline_doubt)(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_doubt *out);
+                          size_t count, struct record_warning *out);
     /* NULL if there is no harmless test. */
     enum provider_access (*check_access)(struct provider *provider,
                                          const struct record_change *changes, size_t count,

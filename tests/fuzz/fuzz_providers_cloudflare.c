@@ -18,7 +18,7 @@ static void change(const struct record_set *before)
 {
     struct strbuf path;
     struct strbuf body;
-    struct record_doubt doubt = {.text = ""};
+    struct record_warning doubt = {.text = ""};
     struct record_change wanted = {.before = *before, .after = *before};
     wanted.after.values = &new_value;
     wanted.after.value_count = 1;

@@ -20,7 +20,7 @@ struct record_set {
     /* The driver's own JSON object, with what else it needs to find, compare and restore the set.
      * It is stored in the journal, so that another process can resume. */
     const char *detail;
-    /* What the driver saw that changes without an edit, such as health: its own JSON object, for provider_doubt().
+    /* What the driver saw that changes without an edit, such as health: its own JSON object, for provider_warning().
      * Never compared or restored. NULL none. */
     const char *status;
     bool is_proxied; /* DNS never shows its values; only HTTP shows where users go */
@@ -34,7 +34,7 @@ struct record_set {
 };
 
 /* A warning about a change, from the provider's own health checks. */
-struct record_doubt {
+struct record_warning {
     bool is_unwell; /* users would get a different answer than intended */
     char text[192]; /* clean; "" if there is no warning */
 };

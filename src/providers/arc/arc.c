@@ -134,7 +134,7 @@ static enum fs_status swap(struct provider *provider, const struct record_change
 }
 
 static void warn_offline(struct provider *provider, const struct record_change *changes,
-                         size_t count, struct record_doubt *out)
+                         size_t count, struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
         struct strbuf states;

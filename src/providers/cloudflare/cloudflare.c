@@ -434,7 +434,7 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
 }
 
 static void warn_offline(struct provider *provider, const struct record_change *changes,
-                         size_t count, struct record_doubt *out)
+                         size_t count, struct record_warning *out)
 {
     (void)provider;
     for (size_t i = 0; i < count; i++) {

@@ -76,7 +76,7 @@ enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                            struct json_span array, struct err *err);
 
 /* Warn about what the token could not see when the records were read. */
-void cloudflare_warn_records(const struct record_set *set, struct record_doubt *out);
+void cloudflare_warn_records(const struct record_set *set, struct record_warning *out);
 
 /* Is it still what was read before? */
 bool cloudflare_is_same_records(const struct record_set *before, const struct record_set *now);
@@ -109,7 +109,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                                     const struct record_change *change, struct err *err);
 
 /* Why the load balancer, as it was read, would not send all users to the wanted pool. */
-void cloudflare_warn_balancer(const struct record_change *change, struct record_doubt *out);
+void cloudflare_warn_balancer(const struct record_change *change, struct record_warning *out);
 
 /* The id of a change: prefixes of its load balancers' ids, cut to fit; "" if there are none. */
 void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,

@@ -407,7 +407,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
 
 /* ---- does traffic follow? ---- */
 
-void cloudflare_warn_balancer(const struct record_change *change, struct record_doubt *out)
+void cloudflare_warn_balancer(const struct record_change *change, struct record_warning *out)
 {
     struct json_span status = json_span_text(change->before.status);
     char id[CLOUDFLARE_ID_BYTES] = "";

@@ -74,7 +74,7 @@ static void put_visibility(struct json_out *json, const struct cloudflare_zone *
     }
 }
 
-void cloudflare_warn_records(const struct record_set *set, struct record_doubt *out)
+void cloudflare_warn_records(const struct record_set *set, struct record_warning *out)
 {
     struct json_span status = json_span_text(set->status);
     const char *text = "";

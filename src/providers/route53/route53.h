@@ -132,9 +132,9 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
 bool route53_is_check(const char *id);
 
 void route53_warn_offline(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_doubt *out);
+                          size_t count, struct record_warning *out);
 void route53_warn(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out);
+                  struct record_warning *out);
 
 /* ---- route53_ask.c ---- */
 

@@ -25,7 +25,7 @@
 
 struct check {
     char id[ROUTE53_CHECK_BYTES];
-    struct record_doubt doubt;
+    struct record_warning doubt;
 };
 
 bool route53_is_check(const char *id)
@@ -45,7 +45,7 @@ static enum fs_status get_health_check(struct provider *provider, const char *id
     return route53_send(provider, &question, out, &reply, err);
 }
 
-static void report_unknown(struct record_doubt *out, const char *why)
+static void report_unknown(struct record_warning *out, const char *why)
 {
     (void)snprintf(out->text, sizeof(out->text), "the health of the new target is unknown: %.140s",
                    why);
@@ -53,7 +53,7 @@ static void report_unknown(struct record_doubt *out, const char *why)
 
 /* is_healthy is the result before any inversion. */
 static void set_health(bool is_healthy, const struct route53_answer *config, const char *evidence,
-                       struct record_doubt *out)
+                       struct record_warning *out)
 {
     bool is_inverted = strcmp(config->is_inverted, "true") == 0;
     out->is_unwell = is_healthy == is_inverted;
@@ -72,7 +72,7 @@ static bool is_of_endpoint(const char *type)
 }
 
 static enum fs_status query_checkers(struct provider *provider, const char *id,
-                                     const struct route53_answer *config, struct record_doubt *out)
+                                     const struct route53_answer *config, struct record_warning *out)
 {
     char evidence[64];
     struct route53_answer status;
@@ -95,7 +95,7 @@ static enum fs_status query_checkers(struct provider *provider, const char *id,
 
 /* Returns ST_OK if every request was answered. */
 static enum fs_status query_health(struct provider *provider, const char *id,
-                                   struct record_doubt *out)
+                                   struct record_warning *out)
 {
     char why[96];
     struct route53_answer config;
@@ -125,7 +125,7 @@ static enum fs_status query_health(struct provider *provider, const char *id,
 }
 
 /* If the secondary is unhealthy, Route 53 answers with the primary, whatever its health. */
-static void explain_switch(const struct record_change *change, struct record_doubt *out)
+static void explain_switch(const struct record_change *change, struct record_warning *out)
 {
     struct route53_switch by;
     if (out->is_unwell && route53_saved_switch(&change->before, &by)) {
@@ -136,7 +136,7 @@ static void explain_switch(const struct record_change *change, struct record_dou
 }
 
 /* Weight 0 does not take a record out of service. What a health check has reported is more urgent. */
-static void add_fallback(const struct record_change *change, struct record_doubt *out)
+static void add_fallback(const struct record_change *change, struct record_warning *out)
 {
     enum route53_fallback fallback = route53_find_fallback(change);
     if (out->text[0] == '\0' && fallback != FALLBACK_NONE) {
@@ -150,7 +150,7 @@ static void add_fallback(const struct record_change *change, struct record_doubt
 }
 
 void route53_warn_offline(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_doubt *out)
+                          size_t count, struct record_warning *out)
 {
     (void)provider;
     for (size_t i = 0; i < count; i++) {
@@ -159,7 +159,7 @@ void route53_warn_offline(struct provider *provider, const struct record_change 
 }
 
 void route53_warn(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out)
+                  struct record_warning *out)
 {
     struct check checks[CHECKS_MOST];
     size_t known = 0;

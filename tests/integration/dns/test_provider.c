@@ -212,8 +212,8 @@ static struct record_set hear_set(const cJSON *words, const char **values)
 static enum fs_status do_doubt(struct test *test, const struct record_change *changes, size_t count,
                                cJSON *out)
 {
-    struct record_doubt doubts[MOST];
-    provider_doubt(test->provider, changes, count, doubts);
+    struct record_warning doubts[MOST];
+    provider_warning(test->provider, changes, count, doubts);
     cJSON *told = cJSON_AddArrayToObject(out, "doubts");
     for (size_t i = 0; i < count; i++) {
         cJSON *doubt = cJSON_CreateObject();

@@ -98,13 +98,13 @@ static enum fs_status print(const struct provider *provider, const struct record
 }
 
 static void doubt(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_doubt *out)
+                  struct record_warning *out)
 {
     (void)provider;
     assert_int_equal(count, 1); /* the one that does not lead there, of the record that is routed */
     assert_string_equal(changes->before.values[0], "192.0.2.10");
     assert_string_equal(changes->after.values[0], "198.51.100.10");
-    *out = (struct record_doubt){.is_unwell = true, .text = "unwell"};
+    *out = (struct record_warning){.is_unwell = true, .text = "unwell"};
     doubted++;
 }
 
@@ -114,7 +114,7 @@ static const struct provider_driver driver = {.honesty = {.type = "powerdns", .i
                                               .doubt = doubt};
 
 static void offline_doubt(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_doubt *out)
+                          size_t count, struct record_warning *out)
 {
     (void)provider;
     assert_int_equal(count, 1);
