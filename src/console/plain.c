@@ -64,7 +64,7 @@ static void on_first_report(struct ev_loop *loop, ev_timer *timer, int events)
     plain_lines_print(&plain->lines, model, out);
     plain_state_print(model, out);
     enum status_exit code =
-        status_judge(model, plain->options->config->objectives.lag_warn_ns, why, sizeof(why));
+        status_evaluate(model, plain->options->config->objectives.lag_warn_ns, why, sizeof(why));
     snprintf(text, sizeof(text), "state %s: %s", words[code], why);
     plain_line_print(out, at_ns, severities[code], text);
     send_lines(plain);

@@ -330,7 +330,7 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     } else {
         struct strbuf direction;
         strbuf_init(&direction, alloc_heap());
-        plan_way(plan, &direction);
+        plan_direction(plan, &direction);
         (void)snprintf(rest, room, " %.70s  %u stream%s", direction.text, plan->stream_count, many);
         strbuf_destroy(&direction);
     }

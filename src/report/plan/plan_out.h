@@ -20,7 +20,7 @@ void plan_confirm(const struct plan *plan, const struct guard_report *report, st
 void plan_json(const struct plan *plan, const struct guard_report *report, struct strbuf *buf);
 
 /* Append "rg1 -> rg2", or "of rg1, whose streams are in rg2" for a verb that demotes. */
-void plan_way(const struct plan *plan, struct strbuf *out);
+void plan_direction(const struct plan *plan, struct strbuf *out);
 
 /* Summary, streams, remedies and how to run it; ends with a line feed. is_verbose: every guard and request. */
 void plan_text(const struct plan *plan, const struct guard_report *report, bool is_verbose,

@@ -347,7 +347,7 @@ static void print_run_command(const struct plan *plan, const struct guard_report
     strbuf_put_char(out, '\n');
 }
 
-void plan_way(const struct plan *plan, struct strbuf *out)
+void plan_direction(const struct plan *plan, struct strbuf *out)
 {
     bool is_demotion = verb_has(plan->verb, VERB_DEMOTES);
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
@@ -365,7 +365,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     time_print_iso(when, plan->made_ns);
     strbuf_printf(out, "%s  %s ", plan->made_ns > 0 ? when : "-",
                   name_of(&names_plan_verb, plan->verb));
-    plan_way(plan, out);
+    plan_direction(plan, out);
     strbuf_put(out, "\n");
     print_verdict(plan, report, out);
     if (plan->lack != NULL || plan->has_failed) {

@@ -113,7 +113,7 @@ static struct judgement evaluate_sections(const struct model *model, int64_t lag
     return out;
 }
 
-enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, char *why,
+enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns, char *why,
                               size_t why_bytes)
 {
     struct judgement result = evaluate_sections(model, lag_warn_ns);

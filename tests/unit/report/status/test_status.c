@@ -60,7 +60,7 @@ static void check_all(const struct world *world, const char *name, enum status_e
 {
     char file[64];
     char why[256];
-    assert_int_equal(status_judge(world->model, LAG_WARN_NS, why, sizeof(why)), code);
+    assert_int_equal(status_evaluate(world->model, LAG_WARN_NS, why, sizeof(why)), code);
     strbuf_init(&out, alloc_heap());
     put_json(world->model);
     cJSON *tree = cJSON_Parse(out.text);
@@ -108,7 +108,7 @@ static void a_silent_region_is_a_warning_and_then_critical(void **state)
     world_run(&world, 10);
     world.is_rg1_dead = true;
     world_run(&world, 4);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     world_run(&world, 16);
     check_all(&world, "down", STATUS_CRITICAL);
     world_end(&world);
@@ -122,7 +122,7 @@ static void links_that_a_living_region_does_not_tell_are_unknown(void **state)
     world_begin(&world);
     world.has_no_links = true;
     world_run(&world, 10);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
     assert_string_equal(why, "link rg2->rg1 UNKNOWN");
     world_end(&world);
 }
@@ -143,11 +143,11 @@ static void an_event_is_not_hidden_by_what_is_unknown(void **state)
                                                   .stream = "AGENTESE_MIRROR",
                                                   .origin = "AGENTESE",
                                                   .active_ns = 30 * NS_PER_S}});
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_string_equal(why, "mirror AGENTESE_MIRROR STALLED");
     world.is_rg1_dead = true;
     world_run(&world, 4);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_string_equal(why, "region rg1 SUSPECT");
     world_end(&world);
 }
@@ -161,10 +161,10 @@ static void a_deleted_mirror_is_a_warning_as_long_as_it_is_shown(void **state)
     world_run(&world, 10);
     world.is_mirror_deleted = true;
     world_run(&world, 5);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_string_equal(why, "mirror AGENTESE_MIRROR LAST KNOWN");
     world_run(&world, 590);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     world_end(&world);
 }
 
@@ -182,15 +182,15 @@ static void names_that_lead_users_astray_are_told(void **state)
     world_begin(&world);
     world_run(&world, 10);
     dns_configure(&teller, "api.example.org.");
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
     dns_agree(&teller, "api.example.org.", DNS_OF_RG1, 60);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_OK);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_OK);
     dns_answer(&teller, "api.example.org.", DNS_ROLE_AUTH, DNS_NS1, DNS_OF_RG2, 60);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_string_equal(why, "DNS api.example.org. MIXED");
     dns_tell_all(&teller);
     check_all(&world, "dns", STATUS_CRITICAL);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_CRITICAL);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_CRITICAL);
     assert_string_equal(why, "DNS www.payments.eu.example.org. EMPTY");
     strbuf_init(&out, alloc_heap());
     plain_state_print(world.model, &out);
@@ -211,7 +211,7 @@ static void a_login_that_no_server_answers_is_the_cause_that_is_said(void **stat
     world_begin(&world);
     world.login_fault = "no server answers its login: it is not of the system account";
     world_run(&world, 10);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_UNKNOWN);
     assert_string_equal(
         why, "nats.view of rg1: no server answers its login: it is not of the system account");
     strbuf_init(&text, alloc_heap());
@@ -236,7 +236,7 @@ static void what_was_lost_is_a_warning_and_said(void **state)
                          .at_ns = world.at_ns,
                          .u.drop = {.where = "thread bridge", .count = 3}};
     model_apply(world.model, &drop);
-    assert_int_equal(status_judge(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_non_null(strstr(why, "overflow"));
     strbuf_init(&out, alloc_heap());
     status_text(world.model, LAG_WARN_NS, NULL, &out);
