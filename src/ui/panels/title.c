@@ -53,7 +53,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
         return SEV_CRIT;
     }
     if (dns.severity == SEV_CRIT) {
-        return dns_trouble_text(&dns, out, out_bytes);
+        return dns_error_text(&dns, out, out_bytes);
     }
     if (mirrors_trouble(model, out, out_bytes) != SEV_OK) {
         return SEV_WARN;
@@ -85,7 +85,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
             return SEV_WARN;
         }
     }
-    return dns_trouble_text(&dns, out, out_bytes);
+    return dns_error_text(&dns, out, out_bytes);
 }
 
 void top_title(const struct model *model, char *out, size_t out_bytes)

@@ -209,7 +209,7 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
     int64_t silent = meta->size.number - meta->alive.number;
     char text[ALARM_TEXT_BYTES];
 
-    if (dns_trouble_text(&facts->dns, text, sizeof(text)) == wanted) {
+    if (dns_error_text(&facts->dns, text, sizeof(text)) == wanted) {
         (void)add(out, wanted, RANK_URGENT, "%s", text);
     }
     if (facts->mirrors > 0 && severity_of_mirror(facts->mirror_state) == wanted) {
@@ -248,7 +248,7 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     if (facts->moved.region != NULL) {
         return;
     }
-    (void)duration_print_clock(clock, facts->well_for_ns < 0 ? 0 : facts->well_for_ns);
+    (void)duration_print_clock(clock, facts->healthy_for_ns < 0 ? 0 : facts->healthy_for_ns);
     (void)snprintf(brief, sizeof(brief), "%zu region%s OK", facts->regions,
                    facts->regions == 1 ? "" : "s");
     struct segment *part =

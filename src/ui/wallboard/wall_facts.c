@@ -127,17 +127,17 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
     bool has_failed_over = out->failover.to != NULL && !out->failover.is_partial;
 
     if (has_failed_over) {
-        out->has_loss_doubt = take_loss(model, out->pair[1], out) &&
+        out->has_loss_risk = take_loss(model, out->pair[1], out) &&
                               is_at_risk(out->region[out->pair[1]].view.verdict);
     }
-    for (size_t i = 0; i < out->regions && !out->has_loss_doubt && !has_failed_over; i++) {
+    for (size_t i = 0; i < out->regions && !out->has_loss_risk && !has_failed_over; i++) {
         size_t region = out->order[i];
-        out->has_loss_doubt =
+        out->has_loss_risk =
             is_at_risk(out->region[region].view.verdict) && take_loss(model, region, out);
     }
-    if (!out->has_loss_doubt && !has_failed_over && out->pair[0] < out->regions) {
+    if (!out->has_loss_risk && !has_failed_over && out->pair[0] < out->regions) {
         (void)take_loss(model, out->pair[0], out);
-        out->has_loss_doubt = is_at_risk(out->region[out->pair[0]].view.verdict);
+        out->has_loss_risk = is_at_risk(out->region[out->pair[0]].view.verdict);
     }
     for (size_t i = 0; i < out->regions; i++) {
         const struct wall_region *region = &out->region[i];
@@ -190,7 +190,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
                   "My connection is down (BLIND): the state of every region is unknown");
         out->notice_severity = SEV_CRIT;
     } else if (dns.verdict == DNS_EMPTY && dns.severity == SEV_CRIT) {
-        (void)dns_trouble_text(&dns, out->notice, sizeof(out->notice));
+        (void)dns_error_text(&dns, out->notice, sizeof(out->notice));
         out->notice_severity = SEV_CRIT;
     } else if (out->has_data && has_missed_outage(out)) {
         text_copy(out->notice, sizeof(out->notice),

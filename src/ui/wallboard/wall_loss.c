@@ -165,7 +165,7 @@ static void draw_promotion(const struct wall *wall, int half)
     char digits[RANGE_BYTES] = "?";
     char brief[RANGE_BYTES] = "?";
     char note[NOTE_BYTES];
-    bool is_bad = facts->has_loss_doubt && facts->loss.high > 0;
+    bool is_bad = facts->has_loss_risk && facts->loss.high > 0;
 
     if (is_all_known(facts)) {
         range_text(&facts->loss, false, digits);
@@ -183,7 +183,7 @@ static void draw_promotion(const struct wall *wall, int half)
                                                          : ROLE_BIG_OK,
                              .plain = ROLE_TITLE};
     draw_part(wall, half,
-              facts->has_loss_doubt ? "AT RISK IF WE FAIL OVER NOW" : "AT RISK IN A SUDDEN OUTAGE",
+              facts->has_loss_risk ? "AT RISK IF WE FAIL OVER NOW" : "AT RISK IN A SUDDEN OUTAGE",
               &word, loss_role(facts), note);
 }
 

@@ -37,7 +37,7 @@ enum dns_verdict dns_total_verdict(const struct dns_total_view *total)
     return has_target && total->region == NULL ? DNS_MIXED : total->verdict;
 }
 
-enum severity dns_trouble_text(const struct dns_total_view *total, char *out, size_t out_bytes)
+enum severity dns_error_text(const struct dns_total_view *total, char *out, size_t out_bytes)
 {
     static const char *const words[] = {
         [DNS_UNKNOWN] = "DNS UNKNOWN",

@@ -21,7 +21,7 @@ void dns_rows_read(const struct model *model, struct dns_rows *out);
 enum dns_verdict dns_total_verdict(const struct dns_total_view *total);
 
 /* The problem over all records, such as "DNS record MISSING"; SEV_OK and "" if there is none. */
-enum severity dns_trouble_text(const struct dns_total_view *total, char *out, size_t out_bytes);
+enum severity dns_error_text(const struct dns_total_view *total, char *out, size_t out_bytes);
 
 /* A name as people write it: without the last dot. */
 void dns_bare_text(const char *name, char *out, size_t out_bytes);

@@ -37,11 +37,11 @@ static void read_regions(const struct model *model, struct top_facts *out)
     struct region_view view;
 
     out->regions = view_regions(model);
-    out->well_for_ns = INT64_MAX;
+    out->healthy_for_ns = INT64_MAX;
     for (int severity = SEV_CRIT; severity > SEV_OK; severity--) {
         for (size_t i = 0; i < out->regions; i++) {
             view_region(model, i, &view);
-            out->well_for_ns = view.for_ns < out->well_for_ns ? view.for_ns : out->well_for_ns;
+            out->healthy_for_ns = view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
             if (severity_of_verdict(view.verdict) == (enum severity)severity) {
                 if (out->trouble < TOP_REGIONS) {
                     out->troubled[out->trouble] = view;

@@ -111,7 +111,7 @@ static void base(struct situation_views *out)
     out->top.own_link = VERDICT_OK;
     out->top.connections_up = out->top.connections = 3;
     out->top.regions = 3;
-    out->top.well_for_ns = 75 * NS_PER_S;
+    out->top.healthy_for_ns = 75 * NS_PER_S;
     out->top.meta = (struct meta_view){.leader = "rg2-n1",
                                        .leader_region = "rg2",
                                        .size = seven,
