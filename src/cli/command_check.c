@@ -57,7 +57,8 @@ static int print_report(struct check_ctx *check_ctx)
     struct ready_report report;
     struct strbuf out;
     const char *name = check_ctx->config->name;
-    ready_evaluate(session_model(check_ctx->live.session), &check_ctx->facts, alloc_heap(), &report);
+    ready_evaluate(session_model(check_ctx->live.session), &check_ctx->facts, alloc_heap(),
+                   &report);
     strbuf_init(&out, alloc_heap());
     if (check_ctx->options->json) {
         check_json(&report, name, &out);

@@ -188,7 +188,7 @@ static int observe(const struct options *options, struct config *config)
         }
     }
     int code = status == ST_OK ? (int)status_evaluate(session_model(status_ctx.live.session),
-                                                   status_ctx.lag_warn_ns, why, sizeof(why))
+                                                      status_ctx.lag_warn_ns, why, sizeof(why))
                                : command_fail(STATUS_UNKNOWN, "%s", err.text);
     live_session_close(&status_ctx.live);
     return code;

@@ -157,7 +157,7 @@ static void show_status(struct console *console)
     static const enum severity severities[] = {SEV_OK, SEV_WARN, SEV_CRIT, SEV_UNKNOWN};
     enum status_exit code =
         status_evaluate(session_model(console->session),
-                     console->options->config->objectives.lag_warn_ns, why, sizeof(why));
+                        console->options->config->objectives.lag_warn_ns, why, sizeof(why));
     snprintf(text, sizeof(text), "%s: %s", words[code], why);
     ui_show_message(console->ui, severities[code], text);
 }

@@ -563,7 +563,7 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
 }
 
 void provider_warning(struct provider *provider, const struct record_change *changes, size_t count,
-                    struct record_warning *out)
+                      struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
         out[i] = (struct record_warning){.text = ""};
@@ -579,7 +579,7 @@ void provider_warning(struct provider *provider, const struct record_change *cha
 }
 
 bool provider_offline_warning(struct provider *provider, const struct record_change *changes,
-                            size_t count, struct record_warning *out)
+                              size_t count, struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
         out[i] = (struct record_warning){.text = ""};

@@ -101,13 +101,13 @@ struct plan_stream {
     const char *read_config; /* the mirror's config if it came from the facts, else NULL */
     bool is_unread;          /* the mirror's config is needed and missing, but can be queried */
     const char *readers;     /* the mirror's own consumers, "a, b"; NULL if none, or not a move */
-    bool has_unreported_consumers;         /* a move needs its consumers, which have not been queried yet */
-    bool is_promoted;        /* `mirror` was promoted earlier, and is no longer a mirror */
-    bool is_partial;         /* the mirror filters or transforms the subjects of the origin */
-    bool is_left_out;        /* `lack` comes from the stream's fate, so waiting will not clear it */
-    bool is_relocated;       /* NATS moves the stream and its mirror; no fence or promotion */
-    bool is_detached;        /* the mirror is deleted for the relocation, and then recreated */
-    uint32_t rank; /* index of the first match in failover.priority, else that list's length */
+    bool has_unreported_consumers; /* a move needs its consumers, which have not been queried yet */
+    bool is_promoted;              /* `mirror` was promoted earlier, and is no longer a mirror */
+    bool is_partial;               /* the mirror filters or transforms the subjects of the origin */
+    bool is_left_out;  /* `lack` comes from the stream's fate, so waiting will not clear it */
+    bool is_relocated; /* NATS moves the stream and its mirror; no fence or promotion */
+    bool is_detached;  /* the mirror is deleted for the relocation, and then recreated */
+    uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
     struct plan_unseen unseen;
     struct plan_naming naming;
     const char *record; /* the move record (move.h) that a run stores first, or NULL */

@@ -54,7 +54,7 @@ struct plan_record {
     const char *detail;    /* driver-specific JSON object, or NULL */
     const char *status;    /* like `detail`, for state that changes without an edit */
     int64_t age_ns;        /* since the record was read */
-    const struct plan_warning *doubts;     /* one per target; NULL if health was not queried */
+    const struct plan_warning *doubts;   /* one per target; NULL if health was not queried */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
 

@@ -65,7 +65,7 @@ struct ready_report {
  * facts  after ready_facts_settle(); facts->mono_ns is on the model's clock.
  */
 void ready_evaluate(const struct model *model, const struct ready_facts *facts,
-                 const struct fs_alloc *alloc, struct ready_report *out);
+                    const struct fs_alloc *alloc, struct ready_report *out);
 void ready_report_end(struct ready_report *report);
 
 /* The id of the n-th check that every report has, or NULL after the last. */

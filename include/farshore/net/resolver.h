@@ -54,7 +54,7 @@ enum fs_status resolver_open(struct resolver **out, const struct resolver_option
  * the resolver.
  */
 void resolver_query(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
-                  void *context);
+                    void *context);
 
 /* Drop the open queries and close. Accepts NULL. */
 void resolver_close(struct resolver *resolver);

@@ -159,12 +159,12 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
  * This may take seconds. A check that cannot be read is mentioned, but does not count as unhealthy.
  */
 void provider_warning(struct provider *provider, const struct record_change *changes, size_t count,
-                    struct record_warning *out);
+                      struct record_warning *out);
 
 /* Only the warnings that follow from what was read, without a request. False if the driver has
  * none. */
 bool provider_offline_warning(struct provider *provider, const struct record_change *changes,
-                            size_t count, struct record_warning *out);
+                              size_t count, struct record_warning *out);
 
 enum provider_access {
     ACCESS_NOT_CHECKED, /* there is no harmless test, or no response */

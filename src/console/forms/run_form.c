@@ -523,7 +523,7 @@ void run_form_explain(struct ui_form *out)
 }
 
 void run_form_confirm(const struct run_view *run, enum run_key choice, const char *stream,
-                  struct ui_form *out)
+                      struct ui_form *out)
 {
     const char *tail = strrchr(run->run != NULL ? run->run : "", '-'); /* "-9f3a" */
     const char *confirmed = run->sentence != NULL ? run->sentence : "";

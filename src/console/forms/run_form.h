@@ -59,7 +59,7 @@ void run_form_explain(struct ui_form *out);
  * key.
  */
 void run_form_confirm(const struct run_view *run, enum run_key choice, const char *stream,
-                  struct ui_form *out);
+                      struct ui_form *out);
 
 /* True if another machine's run is unfinished and no process is executing it. */
 bool run_form_can_take_over(const struct model *model, struct run_view *out);

@@ -107,12 +107,12 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
 const char *plan_read_subjects(struct plan *plan, const char *raw);
 /* Why the stream cannot be planned, or NULL if it can (plan_lack.c). */
 const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const struct plan_raws *raws);
+                                    const struct plan_raws *raws);
 /* Why a live stream cannot swap roles with its mirror, or NULL if it can. */
 const char *plan_obstacle_of_move(const struct plan_stream *stream, const struct plan_raws *raws);
 /* Why a fenced origin cannot be recreated as a mirror of its successor, or NULL if it can. */
 const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const struct plan_raws *raws);
+                                    const struct plan_raws *raws);
 
 enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx);
 /* Add a zeroed stream; NULL without memory. */
@@ -124,7 +124,8 @@ struct plan_stream *plan_new_stream(struct plan *plan);
 void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream);
 bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           bool is_mirror);
-const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream);
+const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx,
+                                       const struct plan_stream *stream);
 /* Add PLAN_READERS to a promoted mirror's config, so that its readers can be identified later. */
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *config);

@@ -32,7 +32,8 @@ static const char *find_listed(const struct plan_facts *facts, const struct plan
     return NULL;
 }
 
-static const char *plan_obstacle_of_names(const struct plan_ctx *ctx, const struct plan_stream *stream)
+static const char *plan_obstacle_of_names(const struct plan_ctx *ctx,
+                                          const struct plan_stream *stream)
 {
     enum plan_verb verb = ctx->request->verb;
     if (!stream_name_is_intact(stream->origin) || !stream_name_is_intact(stream->mirror)) {
@@ -72,7 +73,7 @@ static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_
 }
 
 const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const struct plan_raws *raws)
+                                    const struct plan_raws *raws)
 {
     const char *bad_name = plan_obstacle_of_names(ctx, stream);
     if (bad_name != NULL) {
@@ -116,8 +117,8 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)) {
         return raws->copy == NULL         ? "its promoted stream's config was not reported yet"
                : stream->subjects == NULL ? "its promoted stream has no subjects"
-               : stream->has_unreported_consumers       ? "its consumers were not reported yet"
-                                          : plan_obstacle_of_return(ctx, stream, raws);
+               : stream->has_unreported_consumers ? "its consumers were not reported yet"
+                                                  : plan_obstacle_of_return(ctx, stream, raws);
     }
     if (raws->own == NULL) {
         return "it is fenced, and farshore never saw its original subjects";

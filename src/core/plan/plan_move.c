@@ -90,7 +90,7 @@ static bool exceeds_limits(const struct stream_row *promoted, const struct strea
 }
 
 const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const struct plan_raws *raws)
+                                    const struct plan_raws *raws)
 {
     const struct model *model = ctx->model;
     const struct stream_row *origin =
@@ -153,7 +153,8 @@ void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream)
     } else if (stream->earlier.stage < MOVE_REMOVED && verb_has(ctx->plan->verb, VERB_MOVES_LIVE)) {
         bool is_home = verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
         stream->has_unreported_consumers = !plan_knows_consumers(ctx, stream, is_home);
-        stream->lack = stream->has_unreported_consumers ? "its consumers were not reported yet" : NULL;
+        stream->lack =
+            stream->has_unreported_consumers ? "its consumers were not reported yet" : NULL;
     }
 }
 

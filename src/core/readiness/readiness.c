@@ -350,7 +350,7 @@ bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor)
 /* ---- all of it ---- */
 
 void ready_evaluate(const struct model *model, const struct ready_facts *facts,
-                 const struct fs_alloc *alloc, struct ready_report *out)
+                    const struct fs_alloc *alloc, struct ready_report *out)
 {
     memset(out, 0, sizeof(*out));
     out->alloc = alloc;

@@ -34,7 +34,8 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
     const struct plan_stream *stream = &each->plan->streams[at];
     struct pair *pair = &((struct pair *)each->context)[at];
     bool is_answered = true;
-    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->has_unreported_consumers; i++) {
+    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->has_unreported_consumers;
+         i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
             pair->is_reported[i] = true; /* an earlier run deleted this stream */

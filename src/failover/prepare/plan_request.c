@@ -104,7 +104,7 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config)
 }
 
 enum fs_status plan_query_config(const struct options *options, const struct config *config,
-                               struct plan_asked *asked, struct err *err)
+                                 struct plan_asked *asked, struct err *err)
 {
     asked->request.priority = plan_priority_of(config);
     asked->request.kube = plan_kube_settings_of(config);

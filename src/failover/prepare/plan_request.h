@@ -32,7 +32,7 @@ struct plan_asked {
  */
 enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err);
 enum fs_status plan_query_config(const struct options *options, const struct config *config,
-                               struct plan_asked *asked, struct err *err);
+                                 struct plan_asked *asked, struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
 /* The `kubernetes` section; it borrows from the configuration. */

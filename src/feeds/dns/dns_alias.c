@@ -138,7 +138,7 @@ bool dns_aliases_resolve(struct dns_record *record, int64_t now_ns)
             const struct dns_server *cache = feed->caches[feed->next_cache % feed->cache_count];
             alias->is_pending = true;
             resolver_query(cache->resolver, alias_name(alias->value, strlen(alias->value)),
-                         record->type, on_addresses, alias);
+                           record->type, on_addresses, alias);
         }
     }
     return is_waiting(record);

@@ -121,7 +121,7 @@ static void take_addresses(struct dns_poller *poller, const struct resolver_answ
     strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
         resolver_query(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
-                     poller);
+                       poller);
     } else {
         finish_query(poller, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
     }
@@ -190,8 +190,9 @@ void dns_poller_query(struct dns_poller *poller)
     } else if (poller->role == DNS_ROLE_AUTH) {
         const char *zone = record->zone != NULL ? record->zone : record->reported.zone;
         resolver_query(poller->server->resolver, zone != NULL ? zone : record->reported.name,
-                     WIRE_SOA, on_serial, poller);
+                       WIRE_SOA, on_serial, poller);
     } else {
-        resolver_query(poller->server->resolver, record->reported.name, record->type, on_set, poller);
+        resolver_query(poller->server->resolver, record->reported.name, record->type, on_set,
+                       poller);
     }
 }

@@ -141,7 +141,7 @@ static enum probe_result result_of(enum http_outcome outcome)
 }
 
 void probe_evaluate(const struct probe_expect *wish, const struct http_answer *answer,
-                 struct probe_finding *out)
+                    struct probe_finding *out)
 {
     memset(out, 0, sizeof(*out));
     out->rtt_ns = -1;

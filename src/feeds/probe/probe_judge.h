@@ -26,6 +26,6 @@ struct probe_finding {
 };
 
 void probe_evaluate(const struct probe_expect *wish, const struct http_answer *answer,
-                 struct probe_finding *out);
+                    struct probe_finding *out);
 
 #endif

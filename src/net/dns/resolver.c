@@ -156,7 +156,7 @@ static void on_answer(void *context, int status, int timeouts, unsigned char *by
 }
 
 void resolver_query(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,
-                  void *context)
+                    void *context)
 {
     struct query *query = calloc(1, sizeof(*query));
     if (query == NULL) {

@@ -72,7 +72,8 @@ static bool is_of_endpoint(const char *type)
 }
 
 static enum fs_status query_checkers(struct provider *provider, const char *id,
-                                     const struct route53_answer *config, struct record_warning *out)
+                                     const struct route53_answer *config,
+                                     struct record_warning *out)
 {
     char evidence[64];
     struct route53_answer status;

@@ -114,7 +114,7 @@ static struct judgement evaluate_sections(const struct model *model, int64_t lag
 }
 
 enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns, char *why,
-                              size_t why_bytes)
+                                 size_t why_bytes)
 {
     struct judgement result = evaluate_sections(model, lag_warn_ns);
     (void)snprintf(why, why_bytes, "%s", result.why);

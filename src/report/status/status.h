@@ -36,6 +36,6 @@ void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct st
 /* The exit code; see the table in FORMATS.md "Status". A mirror lag above lag_warn_ns is a warning.
  * `why` (at least VIEW_REASON_BYTES) receives the first reason as one line. */
 enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns, char *why,
-                              size_t why_bytes);
+                                 size_t why_bytes);
 
 #endif

@@ -58,7 +58,7 @@ struct wall_facts {
     struct observer_view observer;
     struct total_loss_view loss;
     const char *loss_silent; /* the mirrors' region, if it does not respond */
-    bool has_loss_risk;     /* the loss is that of an unhealthy region */
+    bool has_loss_risk;      /* the loss is that of an unhealthy region */
     int64_t contact_ns;      /* since the origin was sampled, if every lag is stale; else -1 */
     struct wall_users users;
     bool has_kube;

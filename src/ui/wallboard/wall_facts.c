@@ -128,7 +128,7 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
 
     if (has_failed_over) {
         out->has_loss_risk = take_loss(model, out->pair[1], out) &&
-                              is_at_risk(out->region[out->pair[1]].view.verdict);
+                             is_at_risk(out->region[out->pair[1]].view.verdict);
     }
     for (size_t i = 0; i < out->regions && !out->has_loss_risk && !has_failed_over; i++) {
         size_t region = out->order[i];

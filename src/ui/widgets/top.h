@@ -44,7 +44,7 @@ struct top_facts {
     size_t trouble; /* regions that are not OK; the first TOP_REGIONS follow, the worst first */
     struct region_view troubled[TOP_REGIONS];
     struct verdict_view verdict; /* of the first of them */
-    int64_t healthy_for_ns;         /* since all regions became healthy */
+    int64_t healthy_for_ns;      /* since all regions became healthy */
     struct moved_problem moved;
     struct alarms_view alarms;
     const struct kube_overview *kube; /* NULL without Kubernetes */

@@ -41,7 +41,8 @@ static void read_regions(const struct model *model, struct top_facts *out)
     for (int severity = SEV_CRIT; severity > SEV_OK; severity--) {
         for (size_t i = 0; i < out->regions; i++) {
             view_region(model, i, &view);
-            out->healthy_for_ns = view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
+            out->healthy_for_ns =
+                view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
             if (severity_of_verdict(view.verdict) == (enum severity)severity) {
                 if (out->trouble < TOP_REGIONS) {
                     out->troubled[out->trouble] = view;

@@ -87,7 +87,7 @@ static void a_further_subject_is_not_waived(void **state)
 static void another_kind_of_reason_is_not_waived(void **state)
 {
     static const struct plan_warning unhealthy[] = {{.text = ""},
-                                                  {.is_unwell = true, .text = "unhealthy"}};
+                                                    {.is_unwell = true, .text = "unhealthy"}};
     (void)state;
     confirm();
     dns_records[0].doubts = unhealthy;
