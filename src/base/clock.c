@@ -51,3 +51,10 @@ int64_t clock_wall_ns(void)
 {
     return read_clock(CLOCK_REALTIME);
 }
+
+bool clock_sleep_ns(int64_t duration_ns)
+{
+    const struct timespec pause = {(time_t)(duration_ns / NS_PER_S),
+                                   (long)(duration_ns % NS_PER_S)};
+    return nanosleep(&pause, NULL) == 0;
+}

@@ -229,3 +229,8 @@ bool text_equal(const char *a, const char *b)
     }
     return strcmp(a, b) == 0;
 }
+
+int text_compare_items(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}

@@ -6,7 +6,6 @@
 #include "farshore/base/thread.h"
 
 #include <stddef.h>
-#include <time.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -41,12 +40,11 @@ enum fs_status thread_start(pthread_t *out, void *(*entry)(void *context), void 
 /* Polled: ThreadSanitizer of gcc 12 does not know glibc's join with a monotonic limit. */
 bool thread_join_until(pthread_t thread, int64_t until_mono_ns)
 {
-    const struct timespec pause = {.tv_nsec = PAUSE_NS};
     while (pthread_tryjoin_np(thread, NULL) != 0) {
         if (clock_mono_ns() >= until_mono_ns) {
             return false;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
     return true;
 }

@@ -37,11 +37,6 @@ static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 
 /* ---- the configuration's side ---- */
 
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static char *normalise_alias(const char *value)
 {
     struct strbuf text;
@@ -111,7 +106,7 @@ static bool take_target(const struct config_target *from, bool is_name, struct p
         out->value_count++;
     }
     if (sorted != NULL) {
-        qsort(sorted, out->value_count, sizeof(*sorted), compare_texts);
+        qsort(sorted, out->value_count, sizeof(*sorted), text_compare_items);
         out->value_count = drop_duplicates(sorted, out->value_count);
     }
     return sorted != NULL;

@@ -255,17 +255,12 @@ static enum fs_status take_context(struct discovery_login *login, const char *na
     return ST_OK;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* By name, so that the order of the arguments changes nothing. */
 static enum fs_status take_contexts(struct discovery *found, struct option_list names,
                                     const struct discovery_urls *instead, struct err *err)
 {
     enum fs_status status = ST_OK;
-    qsort((void *)names.rows, names.count, sizeof(names.rows[0]), compare_names);
+    qsort((void *)names.rows, names.count, sizeof(names.rows[0]), text_compare_items);
     for (size_t i = 0; i < names.count && status == ST_OK; i++) {
         if (i > 0 && strcmp(names.rows[i - 1], names.rows[i]) == 0) {
             continue;

@@ -152,8 +152,7 @@ static struct nats_event *take_reply(struct discovery_link *link, enum discovery
 /* Sleeps for a moment; false once the time has come. */
 static bool wait_before(int64_t until_ns)
 {
-    struct timespec step = {0, POLL_NS};
-    nanosleep(&step, NULL);
+    clock_sleep_ns(POLL_NS);
     return clock_mono_ns() < until_ns;
 }
 

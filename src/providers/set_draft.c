@@ -135,11 +135,6 @@ void draft_describe(struct set_draft *draft, size_t set, const struct record_set
     }
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* The values of one set into list, sorted, each once; returns how many. */
 static size_t list_values(const struct set_draft *draft, size_t set, const char **list)
 {
@@ -150,7 +145,7 @@ static size_t list_values(const struct set_draft *draft, size_t set, const char 
             list[count++] = draft->texts.text + draft->values[i].text;
         }
     }
-    qsort(list, count, sizeof(*list), by_text);
+    qsort(list, count, sizeof(*list), text_compare_items);
     for (size_t i = 0; i < count; i++) {
         if (kept == 0 || strcmp(list[kept - 1], list[i]) != 0) {
             list[kept++] = list[i];

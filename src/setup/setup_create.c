@@ -14,7 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "config/state_folder.h"
 #include "farshore/actions/lock.h"
@@ -110,7 +109,6 @@ static bool copies_origin(const struct setup_mirror *mirror, const struct setup_
 /* Poll until the mirror has a leader in its region, and at least these replicas and messages. */
 static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t messages)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     int64_t until_ns = ctx->reply.outcome == OUTCOME_REFUSED ? 0 : clock_mono_ns() + READ_BACK_NS;
     for (;;) {
         struct setup_stream found;
@@ -126,7 +124,7 @@ static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t 
         if (is_there || clock_mono_ns() >= until_ns) {
             return is_there;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
 }
 

@@ -6,6 +6,7 @@
 #ifndef FARSHORE_BASE_CLOCK_H
 #define FARSHORE_BASE_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -27,5 +28,8 @@ static inline int64_t clock_boot_ns(void)
 
 /* Nanoseconds since 1970, UTC; may jump. */
 int64_t clock_wall_ns(void);
+
+/* Block the calling thread. Returns false if a signal ended the sleep early. */
+bool clock_sleep_ns(int64_t duration_ns);
 
 #endif

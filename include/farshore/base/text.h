@@ -41,6 +41,9 @@ size_t text_drop_partial(char *text);
 /* Equal, both may be NULL (two NULLs are equal). */
 bool text_equal(const char *a, const char *b);
 
+/* The comparison for qsort() and bsearch() of an array of strings. */
+int text_compare_items(const void *a, const void *b);
+
 /* The arguments as an array of strings that ends with NULL. */
 #define TEXT_PARTS(...) ((const char *const[]){__VA_ARGS__, NULL})
 

@@ -4,11 +4,11 @@
  * Why:   a decision and the run's timeout can cross. The servers accept exactly one of the two writes.
  * See:   approval_impl.h; tests/unit/actions/approval/test_approval.c
  */
-#include <time.h>
 
 #include "actions/client/api_impl.h"
 #include "approval_impl.h"
 #include "farshore/actions/shared_value.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
@@ -80,6 +80,5 @@ enum fs_status approval_key_write(const struct approval_key *key,
 
 void approval_key_pause(void)
 {
-    const struct timespec pause = {0, PAUSE_NS};
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(PAUSE_NS);
 }

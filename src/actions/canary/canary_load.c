@@ -46,8 +46,7 @@ struct canary_load {
 
 static void pause_one_message(void)
 {
-    static const struct timespec pause = {0, NS_PER_S / CANARY_RATE_PER_S};
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(NS_PER_S / CANARY_RATE_PER_S);
 }
 
 static void note_success(int64_t *last_ns, int64_t *gap_ns)

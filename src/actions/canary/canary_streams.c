@@ -9,7 +9,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -23,8 +22,7 @@
 /* Pause, and return false if the deadline has passed. */
 static bool may_retry(int64_t until_ns)
 {
-    static const struct timespec pause = {0, 200 * NS_PER_MS};
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(200 * NS_PER_MS);
     return clock_mono_ns() < until_ns;
 }
 

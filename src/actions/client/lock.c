@@ -52,12 +52,6 @@ struct lock {
     char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
 };
 
-static void pause_ns(int64_t ns)
-{
-    const struct timespec time = {(time_t)(ns / NS_PER_S), (long)(ns % NS_PER_S)};
-    (void)nanosleep(&time, NULL);
-}
-
 static const char *region_of(const struct lock *lock)
 {
     return api_route_to(lock->api, lock->region[0] != '\0' ? lock->region : NULL);
@@ -144,7 +138,7 @@ static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
         if (view.revision > lock->revision) {
             lock->revision = view.revision;
         } else {
-            pause_ns(RETRY_NS);
+            clock_sleep_ns(RETRY_NS);
         }
     }
     return err_set(err, ST_TIMEOUT, "cannot determine which run holds the lock");
@@ -238,7 +232,7 @@ static enum fs_status take(struct lock *lock, const struct permit *permit, struc
             (view.age_ns >= 0 && view.age_ns < 2 * LOCK_BEAT_NS)) {
             return refuse(&view, err);
         }
-        pause_ns(POLL_NS);
+        clock_sleep_ns(POLL_NS);
     }
 }
 

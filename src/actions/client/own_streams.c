@@ -12,7 +12,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "api_impl.h"
 #include "farshore/base/clock.h"
@@ -80,11 +79,10 @@ static int64_t deadline_of(const struct own_streams_options *options)
 /* Pause before the next attempt; false when there is no time for one. */
 static bool pause_before(int64_t until_ns)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     if (clock_mono_ns() + PAUSE_NS >= until_ns) {
         return false;
     }
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(PAUSE_NS);
     return true;
 }
 

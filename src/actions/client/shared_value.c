@@ -8,10 +8,10 @@
 #include "farshore/actions/shared_value.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "api_impl.h"
 #include "farshore/base/array.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
@@ -118,14 +118,13 @@ enum fs_status shared_value_read(const struct shared_value *value, struct err *e
 
 enum fs_status shared_value_change(const struct shared_value *value, struct err *err)
 {
-    const struct timespec pause = {0, (long)(100 * NS_PER_MS)};
     enum fs_status status = permit_check(value->permit, err);
     for (int i = 0; status == ST_OK && i < TRIES; i++) {
         status = change_once(value, err);
         if (status != ST_AGAIN) {
             return status;
         }
-        (void)nanosleep(&pause, NULL); /* a lagging replica would return the old value again */
+        clock_sleep_ns(100 * NS_PER_MS); /* a lagging replica would return the old value again */
         status = ST_OK;
     }
     return status == ST_OK ? ST_TIMEOUT : status;

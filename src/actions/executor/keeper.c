@@ -14,7 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/steps/step.h"
 #include "actions/stream/stream_end.h"
@@ -56,12 +55,11 @@ struct keeper {
 
 static void pause_for(const struct keeper *keeper, int64_t for_ns)
 {
-    const struct timespec time = {0, (long)(100 * NS_PER_MS)};
     for (int64_t until_ns = clock_mono_ns() + for_ns; clock_mono_ns() < until_ns;) {
         if (keeper->options->is_over(keeper->options->context)) {
             return;
         }
-        (void)nanosleep(&time, NULL);
+        clock_sleep_ns(100 * NS_PER_MS);
     }
 }
 

@@ -14,7 +14,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/client/api_impl.h"
 #include "actions/steps/step_snapshot.h"
@@ -186,7 +185,6 @@ static bool change_mirror(struct step_ctx *ctx, const char *verb, const char *bo
 static enum mirror_slot create_mirror(struct step_ctx *ctx, const char *config, char *why,
                                       size_t why_bytes)
 {
-    const struct timespec pause = {0, RETRY_NS};
     struct snapshot_note note;
     bool has_note = snapshot_find(ctx, &note, NULL) == ST_OK;
     int64_t free_ns = clock_mono_ns() + restore_dropped_ns(has_note ? note.bytes : 0);
@@ -204,7 +202,7 @@ static enum mirror_slot create_mirror(struct step_ctx *ctx, const char *config, 
             char no[ERR_TEXT_BYTES];
             (void)change_mirror(ctx, "DELETE", NULL, no, sizeof(no));
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS);
     }
 }
 
@@ -244,14 +242,13 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
 /* Send the unfence, retrying without a meta leader or connection: writes fail until then. */
 static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
-    const struct timespec pause = {0, RETRY_NS};
     int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
     struct err err = {0};
     enum fs_status status = ops->execute(ctx, &reply, &err);
     while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
            (reply.code == API_LEADERLESS || reply.is_unsent) && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS);
         status = ops->execute(ctx, &reply, &err);
     }
     *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
@@ -299,7 +296,6 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
  * fence->region. */
 static bool origin_has_leader(struct executor *exec, size_t index, struct plan_step *fence)
 {
-    const struct timespec pause = {0, RETRY_NS};
     const char *const own = fence->region;
     const char *beside = api_route_beside(exec->options->api, own);
     int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
@@ -311,7 +307,7 @@ static bool origin_has_leader(struct executor *exec, size_t index, struct plan_s
         struct step_ctx ctx = ctx_of_copy(exec, index, fence);
         checked = step_query_stream(&ctx, fence->stream, &reply);
         if (checked == STEP_CHECK_NO_RESPONSE) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(RETRY_NS);
         }
     }
     api_reply_end(&reply);

@@ -250,7 +250,6 @@ static void publish_state(struct run_copy *copy)
 
 static void *work(void *context)
 {
-    const struct timespec pause = {0, POLL_NS};
     struct run_copy *copy = context;
     bool is_idle = true;
     if (copy->options.is_resumed) {
@@ -264,7 +263,7 @@ static void *work(void *context)
         is_idle = !copy_piece(copy);
         publish_state(copy);
         if (copy->was_ending && copy->unsent != NULL) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(POLL_NS);
         }
     }
     return NULL;

@@ -7,7 +7,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "executor.h"
 #include "farshore/actions/lock.h"
@@ -205,10 +204,9 @@ enum fs_status run_store_moves(void *executor, struct err *err)
 
 void run_close_moves(const struct executor *exec)
 {
-    const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + (exec->has_records ? LAST_NS : 0);
     while (exec->options->moves.run != NULL && update(exec, true, NULL) == ST_TIMEOUT &&
            clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(AGAIN_NS);
     }
 }

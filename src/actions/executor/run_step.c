@@ -10,7 +10,6 @@
  * See:   step.h; journal.c; docs/FORMATS.md "Journal"
  */
 #include <stdio.h>
-#include <time.h>
 
 #include "executor.h"
 #include "farshore/base/clock.h"
@@ -110,8 +109,7 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
             is_denied || ops->is_checked_once || clock_mono_ns() >= until_ns) {
             return checked;
         }
-        const struct timespec time = {0, (long)wait_ns};
-        (void)nanosleep(&time, NULL);
+        clock_sleep_ns(wait_ns);
         wait_ns = wait_ns * 2 < POLL_NS ? wait_ns * 2 : POLL_NS;
     }
 }
@@ -295,12 +293,11 @@ static bool renew_announcement(struct executor *exec)
 static void reopen(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
-    const struct timespec pause = {0, REOPEN_PAUSE_NS};
     for (int i = 0; i < REOPEN_TRIES && step_kind_has(ctx->step->kind, STEP_UPDATES_DEAD) &&
                     outcome->outcome == OUTCOME_REFUSED && outcome->code == CODE_PEERS_OFFLINE &&
                     renew_announcement(exec);
          i++) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(REOPEN_PAUSE_NS);
         execute_step(ctx, ops, outcome);
     }
 }
@@ -312,8 +309,7 @@ bool run_is_stopping(const struct executor *exec)
 
 static void pause_before_retry(void)
 {
-    const struct timespec pause = {0, RETRY_NS};
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(RETRY_NS);
 }
 
 /* A rescued meta quorum lasts only five minutes. Renew it if it has lapsed. */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/stream/stored_message.h"
 #include "farshore/base/assert.h"
@@ -95,12 +94,11 @@ static struct edit find_repair(const struct step_ctx *ctx, const struct api_repl
 
 enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, BUSY_AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + BUSY_NS;
     enum fs_status status = send_body(ctx, ctx->body, reply, err);
     while (status == ST_OK && reply->code == RECONFIGURING && clock_mono_ns() < until_ns) {
         /* From 2.15 on, the servers refuse an update while they apply the previous one. */
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(BUSY_AGAIN_NS);
         status = send_body(ctx, ctx->body, reply, err);
     }
     const struct edit repair = find_repair(ctx, reply);

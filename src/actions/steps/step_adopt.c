@@ -15,7 +15,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/stream/consumer_skip.h"
 #include "actions/stream/stored_message.h"
@@ -199,7 +198,6 @@ struct position {
 /* Read the consumer's position once no ack is pending, or after SETTLE_NS. */
 static enum fs_status read_position(const struct adoption *adoption, struct position *out)
 {
-    const struct timespec pause = {0, POLL_NS};
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply info = {0};
     enum step_check checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
@@ -207,7 +205,7 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
          (checked != STEP_CHECK_YES ||
           json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
          clock_mono_ns() < until_ns;) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
         checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
     }
     out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");

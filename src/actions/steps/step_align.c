@@ -10,7 +10,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "actions/stream/stored_message.h"
 #include "farshore/base/clock.h"
@@ -26,13 +25,12 @@
 /* True if the mirror reaches this sequence within COPIED_NS. */
 static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
 {
-    const struct timespec pause = {0, POLL_NS};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + COPIED_NS;
     while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES ||
             copy.last_seq < seq) &&
            clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
     }
     return copy.last_seq >= seq;
 }
@@ -110,7 +108,7 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
         do { /* the interest in the parking subject may not have reached this server yet */
             status = api_change(ctx->api, &ctx->right, &marker, reply, err);
         } while (status == ST_OK && reply->status == NO_RESPONDERS && clock_mono_ns() < until_ns &&
-                 nanosleep(&(struct timespec){0, 10 * POLL_NS}, NULL) == 0);
+                 clock_sleep_ns(10 * POLL_NS));
         ending.has_marker = reply->outcome != OUTCOME_REFUSED;
         ending.last_seq += ending.has_marker ? 1 : 0;
     }

@@ -12,7 +12,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/stream/bucket.h"
 #include "actions/stream/stream_reader.h"
@@ -247,7 +246,6 @@ static enum step_check check_cloned(struct step_ctx *ctx)
 /* Wait until the clone has its first message, or has skipped to its origin's end. */
 static void wait_begun(struct step_ctx *ctx)
 {
-    const struct timespec pause = {0, POLL_NS};
     for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;) {
         struct stream_state origin = {0}, clone = {0};
         if (step_query_state(ctx, ctx->step->expect, &origin) == STEP_CHECK_YES &&
@@ -257,7 +255,7 @@ static void wait_begun(struct step_ctx *ctx)
                                                     origin.last_seq) == STEP_CHECK_YES))) {
             return;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
     }
 }
 
@@ -315,11 +313,10 @@ static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool
 static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, 10 * POLL_NS};
     int64_t until_ns = clock_mono_ns() + LIMIT_NS;
     enum fs_status status = send_create(ctx, first_seq, false, reply, err);
     while (status == ST_OK && step_is_over_limit(reply) && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(10 * POLL_NS);
         status = send_create(ctx, first_seq, false, reply, err);
     }
     return status;

@@ -13,8 +13,8 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -170,14 +170,13 @@ static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, stru
  * message was acknowledged. */
 static enum fs_status create_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     enum fs_status status = step_send(ctx, reply, err);
     for (int i = 1;
          i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK && is_too_early(ctx, reply);
          i++) {
         status = delete_from(ctx, ctx->step->stream, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(RETRY_NS);
             status = step_send(ctx, reply, err);
         }
     }

@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/client/api_impl.h"
 #include "actions/flip/flip_changes.h"
@@ -85,9 +84,8 @@ static bool is_stopping(const struct step_ctx *ctx)
 
 static void pause_until(const struct step_ctx *ctx, int64_t until_ns)
 {
-    const struct timespec pause = {0, 100 * NS_PER_MS};
     while (clock_mono_ns() < until_ns && !is_stopping(ctx)) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(100 * NS_PER_MS);
     }
 }
 

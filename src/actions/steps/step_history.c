@@ -13,7 +13,6 @@
  */
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/stream/bucket.h"
 #include "actions/stream/stream_reader.h"
@@ -154,11 +153,10 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
 
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     uint64_t last = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ)), "");
     enum fs_status status = last > 0 ? compare(ctx, last, err) : ST_OK;
     for (int i = 1; status == ST_REFUSED && i < TRIES; i++) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS);
         status = compare(ctx, last, err);
     }
     return status;

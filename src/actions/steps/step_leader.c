@@ -13,7 +13,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -125,7 +124,6 @@ static enum step_check check_meta_leader(struct step_ctx *ctx)
 /* Wait for the election's result. The old leader may still reply for a moment. */
 static enum step_check await_leader(struct step_ctx *ctx)
 {
-    const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t begun_ns = clock_mono_ns();
     for (;;) {
         enum step_check checked = check_meta_leader(ctx);
@@ -134,7 +132,7 @@ static enum step_check await_leader(struct step_ctx *ctx)
             for_ns >= ELECTION_TIMEOUT_NS) {
             return checked;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
 }
 

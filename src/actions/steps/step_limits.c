@@ -12,7 +12,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -221,7 +220,6 @@ bool step_refuses_own_messages(struct json_span info)
 static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply *reply,
                                           struct err *err)
 {
-    const struct timespec pause = {0, POLL_NS};
     enum fs_status status = send_limits(ctx, json_span_buf(&state_of(ctx)->info.body), FIT_PRESENT,
                                         &state_of(ctx)->has_edited_limits, reply, err);
     int64_t until_ns = clock_mono_ns() + CLEANUP_NS;
@@ -233,7 +231,7 @@ static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply
             clock_mono_ns() >= until_ns) {
             break;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
     }
     return status;
 }

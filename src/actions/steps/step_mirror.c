@@ -11,7 +11,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/actions/mirror_link.h"
 #include "farshore/base/clock.h"
@@ -123,7 +122,6 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
 /* Retries: a just-deleted stream may still hold its name, or a new server may not be ready. */
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
     enum fs_status status = step_send(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
@@ -132,7 +130,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
             break;
         }
         status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS);
         status = status == ST_OK ? step_send(ctx, reply, err) : status;
     }
     return status;
@@ -150,11 +148,10 @@ static bool has_begun(struct step_ctx *ctx)
 /* Scale the mirror from one replica to the planned number. */
 static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS / 5};
     int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
     char subject[STEP_SUBJECT_BYTES];
     while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS / 5);
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     const struct api_request request = {
@@ -209,11 +206,10 @@ static void wait_gone(struct step_ctx *ctx)
 /* True if the mirror starts after messages that the promoted stream still has. */
 static bool has_gap(struct step_ctx *ctx)
 {
-    const struct timespec pause = {0, RETRY_NS / 5};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + BEGIN_NS;
     while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS / 5);
     }
     if (step_query_state(ctx, ctx->step->stream, &copy) != STEP_CHECK_YES || copy.messages == 0) {
         return false;
@@ -221,7 +217,7 @@ static bool has_gap(struct step_ctx *ctx)
     until_ns = clock_mono_ns() + DROP_NS;
     bool starts_late = keeps_older(ctx, copy.first_seq);
     while (starts_late && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS / 5);
         starts_late = keeps_older(ctx, copy.first_seq);
     }
     return starts_late;

@@ -8,7 +8,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
@@ -192,17 +191,16 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
  * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_GIVE ? RESTORED_NS : 0);
     enum fs_status status = ST_OK;
     do {
         while (info_of(ctx)->code == API_NO_STREAM && clock_mono_ns() < until_ns) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(RETRY_NS);
             (void)step_query_stream(ctx, ctx->step->stream, info_of(ctx));
         }
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
-             nanosleep(&pause, NULL) == 0);
+             clock_sleep_ns(RETRY_NS));
     free_info(ctx);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&

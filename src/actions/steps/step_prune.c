@@ -33,11 +33,6 @@ struct pruner {
     struct err *err;
 };
 
-static int compare_ids(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static bool note_object(struct pruner *pruner, const struct stream_message *message)
 {
     struct json_span object = json_span(message->body, message->length);
@@ -96,7 +91,7 @@ static enum fs_status read_objects(struct pruner *pruner, uint64_t last_seq)
     stream_reader_close(reader);
     strbuf_destroy(&filter);
     if (pruner->used_count > 0) {
-        qsort((void *)pruner->used, pruner->used_count, sizeof(*pruner->used), compare_ids);
+        qsort((void *)pruner->used, pruner->used_count, sizeof(*pruner->used), text_compare_items);
     }
     return status == ST_END ? ST_OK : status == ST_IO ? ST_TIMEOUT : status;
 }
@@ -137,7 +132,7 @@ static enum fs_status prune_chunks(struct pruner *pruner, const char *rest, bool
     int64_t at_ns = 0;
     if (pruner->used_count > 0 &&
         bsearch((const void *)&id, (void *)pruner->used, pruner->used_count, sizeof(*pruner->used),
-                compare_ids) != NULL) {
+                text_compare_items) != NULL) {
         return ST_OK;
     }
     enum fs_status status = request(pruner, "MSG.GET", "last_by_subj", rest, 0, pruner->reply);

@@ -12,7 +12,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -290,13 +289,12 @@ static void force_handover(struct step_ctx *ctx, struct watch *watch, const stru
 
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
-    const struct timespec pause = {0, POLL_NS};
     const struct plan_step *step = ctx->step;
     struct plan_step routed = *step; /* either region may be the one that still responds */
     char source[NAME_BYTES];
     read_text(json_span_text(plan_step_value(step, PLAN_SOURCE)), "", source);
     watch->led_ns = watch->progress_ns = watch->reported_ns = watch->waiting_ns = clock_mono_ns();
-    for (;; (void)nanosleep(&pause, NULL)) {
+    for (;; clock_sleep_ns(POLL_NS)) {
         struct position at;
         ctx->step = &routed;
         enum step_check checked = query_position(ctx, &at);
@@ -335,7 +333,6 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
 static enum fs_status await_compaction(struct step_ctx *ctx, const struct position *at,
                                        struct err *err)
 {
-    const struct timespec pause = {0, POLL_NS};
     char text[ERR_TEXT_BYTES];
     int64_t configured_ns = 0;
     (void)json_get_i64(json_span_text(plan_step_value(ctx->step, PLAN_CONFIGURED_NS)), "",
@@ -354,7 +351,7 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
             return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
                            ctx->step->stream);
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
     }
     return ST_OK;
 }

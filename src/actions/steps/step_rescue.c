@@ -10,7 +10,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -114,7 +113,6 @@ static enum step_check check_quorum(struct step_ctx *ctx)
 
 static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t until_ns = clock_mono_ns() + FORGOTTEN_NS;
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
@@ -133,7 +131,7 @@ static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *rep
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
 }
 
@@ -146,7 +144,6 @@ const struct step_ops step_ops_rescue = {
 /* Near the expiry, wait for it: a request in flight at that moment could apply much later. */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 {
-    const struct timespec pause = {0, (long)POLL_NS};
     int64_t end_ns = rescued_ns + RESCUED_NS;
     bool is_near = rescued_ns != 0 && clock_mono_ns() >= end_ns - LAPSE_NS;
     if (rescued_ns != 0 && !is_near && !is_unsure) {
@@ -154,7 +151,7 @@ bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
     }
     enum step_check checked = check_quorum(ctx);
     while (is_near && checked != STEP_CHECK_NO && clock_mono_ns() < end_ns + LAPSE_NS) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(POLL_NS);
         checked = check_quorum(ctx);
     }
     return checked == STEP_CHECK_NO;

@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "actions/client/bulk.h"
 #include "farshore/base/clock.h"
@@ -244,7 +243,6 @@ int64_t restore_dropped_ns(int64_t bytes)
 static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     struct snapshot_note note;
     bool is_again = true;
     enum fs_status status = snapshot_find(ctx, &note, err);
@@ -265,7 +263,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         }
         bool is_taken = reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(RETRY_NS);
         if (step_check_promoted(ctx) == STEP_CHECK_YES) { /* restored by an earlier process */
             reply->outcome = OUTCOME_OK;
             return ST_OK;

@@ -11,7 +11,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -120,10 +119,9 @@ static enum fs_status try_once(struct trial *trial, const char *verb, struct jso
 static enum fs_status try_config(struct trial *trial, const char *verb, const char *member,
                                  const char *stage)
 {
-    const struct timespec pause = {0, RETRY_NS};
     const struct api_reply *reply = trial->reply;
     struct json_span config = json_get(json_span_text(trial->ctx->body), member);
-    for (int64_t begun_ns = clock_mono_ns();; (void)nanosleep(&pause, NULL)) {
+    for (int64_t begun_ns = clock_mono_ns();; clock_sleep_ns(RETRY_NS)) {
         enum fs_status status = try_once(trial, verb, config, json_has(config, "mirror"));
         trial->exists = trial->exists || (status == ST_OK && reply->outcome == OUTCOME_OK);
         if (status != ST_OK || reply->outcome == OUTCOME_OK || trial->is_computed) {
@@ -144,7 +142,6 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
 /* Delete the trial stream, including one that an interrupted run left. */
 static enum fs_status delete_stream(struct trial *trial)
 {
-    const struct timespec pause = {0, RETRY_NS};
     const struct api_reply *reply = trial->reply;
     if (!trial->exists &&
         step_query_stream(trial->ctx, trial->name, trial->reply) == STEP_CHECK_NO &&
@@ -154,7 +151,7 @@ static enum fs_status delete_stream(struct trial *trial)
     int64_t until_ns = clock_mono_ns() + (trial->exists ? LIMIT_NS : 0);
     enum fs_status status = send_request(trial, "DELETE", NULL);
     while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&pause, NULL); /* the meta leader has not applied the create yet */
+        clock_sleep_ns(RETRY_NS); /* the meta leader has not applied the create yet */
         status = send_request(trial, "DELETE", NULL);
     }
     trial->exists = false;

@@ -7,7 +7,6 @@
 #include "farshore/actions/mirror_link.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -63,7 +62,6 @@ static enum fs_status step_down(struct api *api, const struct api_right *right, 
 enum fs_status mirror_link_restore(struct api *api, const struct api_right *right,
                                    const char *region, const char *mirror, struct err *err)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     int64_t elected_ns = 0;
     for (int64_t until_ns = clock_mono_ns() + MOST_NS; clock_mono_ns() < until_ns;) {
         struct link link = read_link(api, region, mirror);
@@ -81,7 +79,7 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
             }
             elected_ns = 0;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
     return err_set(err, ST_TIMEOUT,
                    "%.255s has not reconnected to its origin since it got its replicas; run "

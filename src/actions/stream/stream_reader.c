@@ -16,12 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #include "ack_subject.h"
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
 #include "farshore/base/array.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -299,7 +299,6 @@ static size_t read_owed(const struct nats_event *part)
 static enum fs_status take_status(struct stream_reader *reader, const struct nats_event *part,
                                   struct err *err)
 {
-    const struct timespec pause = {0, RETRY_NS};
     size_t owed = read_owed(part);
     reader->wanted -= owed < reader->wanted ? owed : reader->wanted;
     if (part->status == 409 && reader->pull_bytes < ((size_t)1 << 30)) {
@@ -310,7 +309,7 @@ static enum fs_status take_status(struct stream_reader *reader, const struct nat
                        "%s: the server refuses farshore's pull requests (status %d)",
                        reader->stream, part->status);
     }
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ns(RETRY_NS);
     return ST_OK;
 }
 

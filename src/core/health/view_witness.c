@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -37,17 +38,11 @@ size_t view_controls(const struct model *model, struct witness_view out[CONTROLS
     return count;
 }
 
-static void put(char *out, size_t out_bytes, const char *text)
-{
-    size_t length = strlen(out);
-    text_copy(out + length, out_bytes - length, text);
-}
-
 static void put_lag(char *out, size_t out_bytes, int64_t ns)
 {
     char text[DURATION_TEXT_BYTES];
     duration_print_lag(text, ns < 0 ? 0 : ns);
-    put(out, out_bytes, text);
+    line_add(out, out_bytes, text);
 }
 
 /* ---- agreement ---- */
@@ -69,9 +64,9 @@ static struct sides count_sides(const struct region_row *row, const struct witne
         if (side < 0) {
             char digits[NUMBER_TEXT_BYTES];
             number_print_u64(digits, i + 1);
-            put(out->dissent, sizeof(out->dissent), out->dissent[0] != '\0' ? ", " : "");
-            put(out->dissent, sizeof(out->dissent), "W");
-            put(out->dissent, sizeof(out->dissent), digits);
+            line_add(out->dissent, sizeof(out->dissent), out->dissent[0] != '\0' ? ", " : "");
+            line_add(out->dissent, sizeof(out->dissent), "W");
+            line_add(out->dissent, sizeof(out->dissent), digits);
         }
     }
     return sides;
@@ -99,17 +94,17 @@ static void change_of_degraded(const struct model *model, uint32_t region,
     for (size_t i = 0; i < count; i++) {
         if (witnesses[i].says == SAYS_SICK || witnesses[i].says == SAYS_SILENT) {
             witness_text(model, region, &witnesses[i], i, &view);
-            put(out, VERDICT_CHANGE_BYTES, view.id);
-            put(out, VERDICT_CHANGE_BYTES, " ");
-            put(out, VERDICT_CHANGE_BYTES, view.name);
-            put(out, VERDICT_CHANGE_BYTES, " recovering");
+            line_add(out, VERDICT_CHANGE_BYTES, view.id);
+            line_add(out, VERDICT_CHANGE_BYTES, " ");
+            line_add(out, VERDICT_CHANGE_BYTES, view.name);
+            line_add(out, VERDICT_CHANGE_BYTES, " recovering");
             return;
         }
     }
     if (verdict->clear_left_ns >= 0) {
-        put(out, VERDICT_CHANGE_BYTES, "OK in ");
+        line_add(out, VERDICT_CHANGE_BYTES, "OK in ");
         put_lag(out, VERDICT_CHANGE_BYTES, verdict->clear_left_ns);
-        put(out, VERDICT_CHANGE_BYTES, " if the region stays healthy");
+        line_add(out, VERDICT_CHANGE_BYTES, " if the region stays healthy");
     }
 }
 
@@ -120,41 +115,42 @@ static void change_of(const struct model *model, uint32_t region, const struct w
     char *text = out->change;
     switch (row->verdict) {
     case VERDICT_OK:
-        put(text, VERDICT_CHANGE_BYTES, "its servers no longer responding");
+        line_add(text, VERDICT_CHANGE_BYTES, "its servers no longer responding");
         break;
     case VERDICT_DEGRADED:
         change_of_degraded(model, region, out, witnesses, count, text);
         break;
     case VERDICT_SUSPECT:
         if (out->hold_left_ns >= 0) {
-            put(text, VERDICT_CHANGE_BYTES, "DOWN in ");
+            line_add(text, VERDICT_CHANGE_BYTES, "DOWN in ");
             put_lag(text, VERDICT_CHANGE_BYTES, out->hold_left_ns);
-            put(text, VERDICT_CHANGE_BYTES, " unless the region responds");
+            line_add(text, VERDICT_CHANGE_BYTES, " unless the region responds");
         } else {
-            put(text, VERDICT_CHANGE_BYTES,
-                row->was_apart ? "any response; the region was cut off while up, so silence does "
-                                 "not prove an outage"
-                               : "another region or a third party confirming the outage");
+            line_add(text, VERDICT_CHANGE_BYTES,
+                     row->was_apart
+                         ? "any response; the region was cut off while up, so silence does "
+                           "not prove an outage"
+                         : "another region or a third party confirming the outage");
         }
         break;
     case VERDICT_FLAPPING:
-        put(text, VERDICT_CHANGE_BYTES, "staying stable for ");
+        line_add(text, VERDICT_CHANGE_BYTES, "staying stable for ");
         put_lag(text, VERDICT_CHANGE_BYTES, out->clear_left_ns);
         break;
     case VERDICT_PARTITION:
-        put(text, VERDICT_CHANGE_BYTES, "another region's gateway reconnecting");
+        line_add(text, VERDICT_CHANGE_BYTES, "another region's gateway reconnecting");
         break;
     case VERDICT_UNREACHABLE:
-        put(text, VERDICT_CHANGE_BYTES, "a response over my connection");
+        line_add(text, VERDICT_CHANGE_BYTES, "a response over my connection");
         break;
     case VERDICT_DOWN:
-        put(text, VERDICT_CHANGE_BYTES, "any response from the region");
+        line_add(text, VERDICT_CHANGE_BYTES, "any response from the region");
         break;
     case VERDICT_BLIND:
-        put(text, VERDICT_CHANGE_BYTES, "a response from any region or control probe");
+        line_add(text, VERDICT_CHANGE_BYTES, "a response from any region or control probe");
         break;
     case VERDICT_UNKNOWN:
-        put(text, VERDICT_CHANGE_BYTES, "a first response from its servers");
+        line_add(text, VERDICT_CHANGE_BYTES, "a first response from its servers");
         break;
     }
 }

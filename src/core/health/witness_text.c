@@ -7,30 +7,25 @@
 #include <string.h>
 
 #include "core/model/wiring.h"
+#include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "witness_impl.h"
 
-static void put(char *out, size_t out_bytes, const char *text)
-{
-    size_t length = strlen(out);
-    text_copy(out + length, out_bytes - length, text);
-}
-
 static void put_number(char *out, size_t out_bytes, int64_t number)
 {
     char digits[NUMBER_TEXT_BYTES];
     number_print_u64(digits, number < 0 ? 0 : (uint64_t)number);
-    put(out, out_bytes, digits);
+    line_add(out, out_bytes, digits);
 }
 
 static void put_parts(char *out, size_t out_bytes, const char *const *parts)
 {
     out[0] = '\0';
     for (size_t i = 0; parts[i] != NULL; i++) {
-        put(out, out_bytes, parts[i]);
+        line_add(out, out_bytes, parts[i]);
     }
 }
 
@@ -39,23 +34,23 @@ static void put_parts(char *out, size_t out_bytes, const char *const *parts)
 static void put_of(char *out, size_t out_bytes, int64_t count, int64_t of, const char *what)
 {
     put_number(out, out_bytes, count);
-    put(out, out_bytes, "/");
+    line_add(out, out_bytes, "/");
     put_number(out, out_bytes, of);
-    put(out, out_bytes, what);
+    line_add(out, out_bytes, what);
 }
 
 static void put_ago(const struct model *model, char *out, size_t out_bytes, const char *what,
                     int64_t mono_ns)
 {
     char text[DURATION_TEXT_BYTES];
-    put(out, out_bytes, what);
+    line_add(out, out_bytes, what);
     if (mono_ns == NEVER) {
-        put(out, out_bytes, "never");
+        line_add(out, out_bytes, "never");
         return;
     }
     duration_print_lag(text, model_age(model, mono_ns));
-    put(out, out_bytes, text);
-    put(out, out_bytes, " ago");
+    line_add(out, out_bytes, text);
+    line_add(out, out_bytes, " ago");
 }
 
 static const char *region_name(const struct model *model, uint32_t region)
@@ -125,19 +120,19 @@ static void name_of_witness(const struct model *model, uint32_t region,
 static void detail_of_probe(const struct probe_row *row, char *out, size_t out_bytes)
 {
     bool has_answer = row->status > 0;
-    put(out, out_bytes, name_of(&names_probe_result, row->result));
+    line_add(out, out_bytes, name_of(&names_probe_result, row->result));
     if (has_answer) {
-        put(out, out_bytes, " ");
+        line_add(out, out_bytes, " ");
         put_number(out, out_bytes, row->status);
     }
     if (row->detail != NULL) {
-        put(out, out_bytes, ": ");
-        put(out, out_bytes, row->detail);
+        line_add(out, out_bytes, ": ");
+        line_add(out, out_bytes, row->detail);
     } else if (row->rtt_ns >= 0) {
         char text[DURATION_TEXT_BYTES];
         duration_print_lag(text, row->rtt_ns);
-        put(out, out_bytes, " in ");
-        put(out, out_bytes, text);
+        line_add(out, out_bytes, " in ");
+        line_add(out, out_bytes, text);
     }
 }
 
@@ -145,17 +140,17 @@ static void detail_of_writes(const struct model *model, const struct witness *wi
                              size_t out_bytes)
 {
     if (witness->says == SAYS_SICK && witness->index == ROW_NONE) {
-        put(out, out_bytes, "no quorum: only the leader responds on ");
+        line_add(out, out_bytes, "no quorum: only the leader responds on ");
         put_of(out, out_bytes, witness->count, witness->of, "");
         return;
     }
     put_of(out, out_bytes, witness->count, witness->of, " accept writes");
     if (witness->index != ROW_NONE) {
         const struct write_row *row = &model->writes[witness->index];
-        put(out, out_bytes, "; ");
-        put(out, out_bytes, row->subject);
-        put(out, out_bytes, ": ");
-        put(out, out_bytes, name_of(&names_write_result, row->result));
+        line_add(out, out_bytes, "; ");
+        line_add(out, out_bytes, row->subject);
+        line_add(out, out_bytes, ": ");
+        line_add(out, out_bytes, name_of(&names_write_result, row->result));
     }
 }
 
@@ -163,10 +158,10 @@ static void detail_of_connection(const struct model *model, uint32_t region,
                                  const struct witness *witness, char *out, size_t out_bytes)
 {
     const struct region_row *row = &model->regions[region];
-    put(out, out_bytes, name_of(&names_conn_state, row->conn));
+    line_add(out, out_bytes, name_of(&names_conn_state, row->conn));
     if (row->conn_reason != NULL) {
-        put(out, out_bytes, ": ");
-        put(out, out_bytes, row->conn_reason);
+        line_add(out, out_bytes, ": ");
+        line_add(out, out_bytes, row->conn_reason);
     } else if (row->conn == CONN_UP && witness->says == SAYS_SILENT) {
         put_ago(model, out, out_bytes, ", last response ", witness->life_mono_ns);
     }
@@ -209,7 +204,7 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
     case WITNESS_PROBE:
     case WITNESS_CONTROL:
         if (model->probes[witness->index].mono_ns == NEVER) {
-            put(out, out_bytes, "no response yet");
+            line_add(out, out_bytes, "no response yet");
         } else {
             detail_of_probe(&model->probes[witness->index], out, out_bytes);
         }
@@ -218,16 +213,16 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
         detail_of_writes(model, witness, out, out_bytes);
         break;
     case WITNESS_LINK_OUT:
-        put(out, out_bytes, "its outbound connections are down");
+        line_add(out, out_bytes, "its outbound connections are down");
         break;
     case WITNESS_SUBJECTS:
         if (witness->index != ROW_NONE) {
-            put(out, out_bytes, model->servers[witness->index].name);
-            put(out, out_bytes, " still has old subjects: restart it");
+            line_add(out, out_bytes, model->servers[witness->index].name);
+            line_add(out, out_bytes, " still has old subjects: restart it");
         }
         break;
     case WITNESS_KUBERNETES:
-        put(out, out_bytes, kube_api_text(kube_cluster_of(model, region)->api));
+        line_add(out, out_bytes, kube_api_text(kube_cluster_of(model, region)->api));
         break;
     case WITNESS_GATEWAY:
         detail_of_gateway(model, witness, out, out_bytes);
@@ -313,7 +308,7 @@ static bool note_input(struct transition_row *row, const struct witness_view *vi
         return false;
     }
     for (size_t p = 0; p < ARRAY_COUNT(parts); p++) {
-        put(row->inputs, sizeof(row->inputs), parts[p]);
+        line_add(row->inputs, sizeof(row->inputs), parts[p]);
     }
     return true;
 }
@@ -326,9 +321,9 @@ static void note_inputs(const struct model *model, uint32_t region, const struct
         struct witness_view view;
         witness_text(model, region, &witnesses[i], i, &view);
         if (!note_input(row, &view, i == 0)) {
-            put(row->inputs, sizeof(row->inputs), "; and ");
+            line_add(row->inputs, sizeof(row->inputs), "; and ");
             put_number(row->inputs, sizeof(row->inputs), (int64_t)(count - i));
-            put(row->inputs, sizeof(row->inputs), " more");
+            line_add(row->inputs, sizeof(row->inputs), " more");
             return;
         }
     }

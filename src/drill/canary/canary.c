@@ -7,7 +7,6 @@
  * See:   docs/DRILLS.md "canary"; tests/integration/drills/canary.py
  */
 #include <stdio.h>
-#include <time.h>
 
 #include "canary_impl.h"
 #include "farshore/base/array.h"
@@ -41,7 +40,6 @@ static enum fs_status end_step(const struct canary *canary, enum fs_status statu
 static enum fs_status await_flow(const struct canary *canary, struct canary_progress *out,
                                  struct err *err)
 {
-    static const struct timespec pause = {0, 20 * NS_PER_MS};
     int64_t until_ns = clock_mono_ns() + FLOW_NS;
     canary_load_progress(canary->load, out);
     uint64_t goal = out->acked + FLOW_MESSAGES;
@@ -55,7 +53,7 @@ static enum fs_status await_flow(const struct canary *canary, struct canary_prog
                                  out->error)
                        : err_set(err, ST_TIMEOUT, "the consumer has not caught up after 60 s");
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(20 * NS_PER_MS);
         canary_load_progress(canary->load, out);
     }
     return ST_OK;

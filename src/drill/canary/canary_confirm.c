@@ -7,7 +7,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "canary_impl.h"
@@ -106,7 +105,6 @@ static enum fs_status open_journal(struct canary *canary, const struct options *
 /* The lock of a rehearsal that was just killed looks alive for a few seconds. */
 static void await_other_rehearsal(const struct canary *canary)
 {
-    static const struct timespec pause = {0, 250 * NS_PER_MS};
     int64_t until_ns = clock_mono_ns() + LOCK_SILENCE_NS + LOCK_BEAT_NS;
     struct lock_view view;
     for (bool is_first = true;
@@ -117,7 +115,7 @@ static void await_other_rehearsal(const struct canary *canary)
         if (is_first) {
             fprintf(stderr, "Waiting for the lock of the rehearsal %s.\n", view.run);
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(250 * NS_PER_MS);
     }
 }
 

@@ -98,13 +98,12 @@ static void keep_or_remove(const struct drill_session *session, size_t index, bo
 static int wait_for_child(const struct drill_session *session, pid_t child)
 {
     int status = 0, forwarded = 0;
-    const struct timespec pause = {.tv_nsec = PAUSE_NS};
     while (waitpid(child, &status, WNOHANG) == 0) {
         if (drill_signal() != forwarded) {
             forwarded = drill_signal();
             (void)kill(child, forwarded);
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
     if (WIFEXITED(status)) {
         return WEXITSTATUS(status);
@@ -148,13 +147,12 @@ bool drill_session_begin(struct drill_session *session, int *code)
 
 static enum fs_status stop_lab(const struct drill *drill, struct err *err)
 {
-    const struct timespec pause = {.tv_nsec = PAUSE_NS};
     drill_log(drill, "stopping the lab");
     enum fs_status status = lab_down(drill->lab, NULL, err);
     int64_t until_ns = clock_mono_ns() + WATCHDOG_NS;
     for (size_t i = 0; i < drill->watchdog_count; i++) {
         while (kill((pid_t)drill->watchdogs[i], 0) == 0 && clock_mono_ns() < until_ns) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(PAUSE_NS);
         }
     }
     return status;

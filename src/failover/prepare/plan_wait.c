@@ -9,7 +9,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include <ev.h>
 
@@ -156,10 +155,9 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
 
 void plan_wait_poll(struct plan_wait *wait)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     bool has_unseen = false;
     if (wait->polls++ > 0) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(PAUSE_NS);
     }
     for (uint32_t i = 0; i < wait->plan->stream_count; i++) {
         has_unseen = has_unseen || wait->plan->streams[i].unseen.is_unseen;

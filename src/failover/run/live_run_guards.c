@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "failover/prepare/plan_kube_query.h"
 #include "failover/prepare/plan_wait.h"
@@ -210,12 +209,11 @@ static void make_plan(struct live_run *live, void *context)
 static void fetch_lock_with_retry(struct live_run *live)
 {
     const struct plan nothing = {.verb = live->order.asked->request.verb};
-    const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
     plan_fetch(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     while (live->received.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(AGAIN_NS);
         plan_fetch(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     }
 }
@@ -224,14 +222,13 @@ static void fetch_lock_with_retry(struct live_run *live)
  * redrafted for up to WRITERS_NS until the servers have reported those streams. */
 static void draft_first(struct live_run *live)
 {
-    const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + WRITERS_NS;
     live_run_on_loop(live, draft_plan, NULL);
     while (live->plan != NULL && live->order.logged == NULL &&
            verb_has(live->plan->verb, VERB_ONLY_DNS) && live->plan->lack == NULL &&
            live->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(AGAIN_NS);
         plan_destroy(live->plan);
         live_run_on_loop(live, draft_plan, NULL);
     }
@@ -399,7 +396,6 @@ static void fetch_step_facts(const struct live_run *live, const struct plan_stre
 
 static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx *guard_ctx)
 {
-    const struct timespec pause = {0, AGAIN_NS};
     const struct plan_step *step = &live->judged.steps[guard_ctx->step];
     /* A resumed run needs subject owners for any write step, because its first evaluation may waive
      * findings of the whole plan. */
@@ -410,7 +406,7 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
     do {
         fetch_step_facts(live, stream, &received);
     } while (may_be_stale_read(live, &received) && clock_mono_ns() < until_ns &&
-             nanosleep(&pause, NULL) == 0);
+             clock_sleep_ns(AGAIN_NS));
     guard_ctx->received = &received;
     live_run_on_loop(live, evaluate_step, guard_ctx);
     guard_ctx->received = NULL;

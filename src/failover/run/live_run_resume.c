@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "config/state_folder.h"
@@ -95,7 +94,6 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
 
 enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err)
 {
-    static const struct timespec pause = {0, AGAIN_NS};
     char path[PATH_BYTES];
     struct operator_link *link = NULL;
     struct err why = {0};
@@ -110,7 +108,7 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
         int64_t until_ns = clock_mono_ns() + FETCH_NS;
         while ((status = run_fetch_journal(&source, &why)) == ST_TIMEOUT &&
                clock_mono_ns() < until_ns) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(AGAIN_NS);
         }
     }
     operator_close(link);

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "config/state_folder.h"
@@ -398,13 +397,12 @@ static bool is_lock_missing(const struct live_run *live)
  * one. A user's journals of all deployments share a folder, and region names repeat. */
 static enum fs_status find_cluster(struct live_run *live, struct err *err)
 {
-    static const struct timespec pause = {0, CLUSTER_AGAIN_NS};
     const struct journal_state *logged = live->order.logged;
     int64_t until_ns = clock_mono_ns() + CLUSTER_NS;
     live_run_on_loop(live, read_cluster_id, NULL);
     while (live->here.cluster[0] == '\0' && clock_mono_ns() < until_ns && !is_lock_missing(live) &&
            !atomic_load(&live->is_stopping)) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(CLUSTER_AGAIN_NS);
         live_run_on_loop(live, read_cluster_id, NULL);
     }
     char own[PAST_CLUSTER_BYTES];

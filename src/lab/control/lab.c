@@ -36,11 +36,10 @@ const char *const *lab_fault_verbs(void)
 /* Retry while the socket's backlog is full. */
 static enum fs_status connect_in_time(const char *dir, int timeout_ms, int *fd, struct err *err)
 {
-    const struct timespec pause = {0, 20000000};
     int64_t until_ms = clock_mono_ms() + timeout_ms;
     enum fs_status status = client_connect(dir, fd, err);
     while (status == ST_AGAIN && clock_mono_ms() < until_ms) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(20000000);
         status = client_connect(dir, fd, err);
     }
     return status;

@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -69,8 +68,7 @@ static enum fs_status check_interrupted(const struct return_ctx *return_ctx)
 
 static void sleep_one_poll(void)
 {
-    const struct timespec wait = {.tv_nsec = (long)POLL_NS};
-    (void)nanosleep(&wait, NULL);
+    clock_sleep_ns(POLL_NS);
 }
 
 /* ---- processes ---- */

@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -233,7 +232,6 @@ static void sync_pods(struct kubelet *kubelet, struct strbuf *listed, int64_t un
 
 enum fs_status lab_kubelet_run(const struct lab_kube_site *site, struct err *err)
 {
-    const struct timespec pause = {.tv_nsec = ROUND_NS};
     struct kubelet kubelet = {.site = site};
     struct strbuf listed;
     int64_t heartbeat_ns = 0;
@@ -255,7 +253,7 @@ enum fs_status lab_kubelet_run(const struct lab_kube_site *site, struct err *err
         if (had_failed != (kubelet.err.status != ST_OK)) {
             (void)fprintf(stderr, "%s\n", had_failed ? "requests succeed again" : kubelet.err.text);
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ns(ROUND_NS);
     }
     strbuf_destroy(&kubelet.body);
     strbuf_destroy(&listed);

@@ -17,10 +17,10 @@
 #include <stdlib.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "clusters.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 
 #define POLL_NS 200000000
@@ -131,7 +131,6 @@ static enum fs_status run_program(const struct lab_kube_site *site,
 
 static void launch(const struct lab_layout *layout, const char *name, struct err *err)
 {
-    const struct timespec pause = {.tv_nsec = POLL_NS};
     int node = layout_find_node(layout, name);
     const struct lab_kube_process *process = lab_kube_process_of(layout, node);
     struct lab_kube_site site;
@@ -142,7 +141,7 @@ static void launch(const struct lab_layout *layout, const char *name, struct err
     }
     if (lab_kube_site_open(&site, layout, layout->nodes[node].region, err) == ST_OK) {
         while (!may_start(&site, process->start)) {
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ns(POLL_NS);
         }
         (void)(process->run != NULL ? process->run(&site, err) : run_program(&site, process, err));
     }

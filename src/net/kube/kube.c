@@ -1,6 +1,7 @@
 /*
  * kube.c - opens a client, and sends requests that the calling thread waits for.
  */
+#include "farshore/base/clock.h"
 #include "farshore/net/kube.h"
 
 #include <stdlib.h>
@@ -73,7 +74,7 @@ enum kube_outcome kube_call(struct kube_client *client, const struct kube_reques
         struct err err = {0};
         enum kube_next next = kube_exchange_prepare(&exchange, &call);
         if (next == KUBE_NEXT_WAIT) {
-            (void)nanosleep(&(struct timespec){.tv_nsec = KUBE_CREDENTIALS_POLL_NS}, NULL);
+            clock_sleep_ns(KUBE_CREDENTIALS_POLL_NS);
         } else if (next == KUBE_NEXT_SEND && http_call(&call, &answer, &err) != ST_OK) {
             kube_exchange_fail(&exchange, KUBE_FAILURE_OTHER, err.text);
             is_done = true;

@@ -181,7 +181,7 @@ enum fs_status nats_link_publish(struct nats_link *link, const struct nats_outgo
     int64_t until_ns = clock_mono_ns() + wait_ns;
     enum fs_status status = nats_conn_publish(link->conn, &numbered);
     while (status == ST_FULL && clock_mono_ns() < until_ns) {
-        (void)nanosleep(&(struct timespec){0, NS_PER_MS}, NULL);
+        clock_sleep_ns(NS_PER_MS);
         status = nats_conn_publish(link->conn, &numbered);
     }
     return status;
