@@ -37,7 +37,7 @@ struct dns_records {
 };
 
 /* Wait for a read to end, and free its results. Accepts NULL. */
-void dns_asking_end(struct dns_asking *asking);
+void dns_asking_end(struct dns_asking *job);
 
 /* Add the health warnings that need no request, so that a failover gets them too. */
 void dns_take_offline_warnings(struct dns_records *records, struct dns_readings *reported);

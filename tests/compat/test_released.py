@@ -156,7 +156,7 @@ class Outputs(Case):
 
     def test_the_program_has_the_names_that_only_a_lab_shows(self):
         """Finds a rename without a lab. The lab tests check where the keys are, with released.check_output()."""
-        program = FARSHORE.read_bytes()
+        program = FARSHORE.read_bytes() + FARSHORE.with_name("farshore-lab").read_bytes()
         names = {path.rpartition(".")[2] for path, _, _, seen in read_table("json-keys.tsv") if seen == "lab" and "." in path}
         names |= {name for name, _, _, seen in read_table("metrics.tsv") if seen == "lab"}
         self.assertEqual([name for name in sorted(names) if not name.endswith(("[]", "*"))

@@ -1,13 +1,12 @@
 /*
  * kube.c - opens a client, and sends requests that the calling thread waits for.
  */
-#include "farshore/base/clock.h"
 #include "farshore/net/kube.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "farshore/base/clock.h"
 #include "kube_exchange.h"
 
 enum fs_status kube_open(struct kube_client **out, const char *kubeconfig, const char *context,

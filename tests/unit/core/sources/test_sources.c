@@ -174,8 +174,10 @@ static void mark_derived(const struct state_table *table, char *known)
         DERIVED(struct run_row, counts);
         DERIVED(struct run_row, named);
         DERIVED(struct run_row, first_open);
-        DERIVED(struct run_row, by_id);
+        DERIVED(struct run_row, by_role);
         DERIVED(struct run_row, by_stream);
+    } else if (strcmp(table->name, "step") == 0) {
+        DERIVED(struct run_step_row, class);
     } else if (strcmp(table->name, "split") == 0) {
         DERIVED(struct split_row, entries);
     } else if (strcmp(table->name, "claim") == 0) {

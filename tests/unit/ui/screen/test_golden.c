@@ -462,7 +462,7 @@ static void the_check_page_says_what_to_do(void **state)
     check = &shown;
     shoot(&world, "page-check-begins", "", &sizes[1], LOOK_ASCII);
     begin_facts(&facts, &world);
-    ready_judge(world.model, &facts, alloc_heap(), &report);
+    ready_evaluate(world.model, &facts, alloc_heap(), &report);
     world_run(&world, 5);
     shown = (struct ui_check){&report, NULL};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
