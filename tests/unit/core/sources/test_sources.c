@@ -171,6 +171,7 @@ static void mark_derived(const struct state_table *table, char *known)
         DERIVED(struct mirror_row, counted_from);
         DERIVED(struct mirror_row, counted_to);
     } else if (strcmp(table->name, "run") == 0) {
+        DERIVED(struct run_row, traits);
         DERIVED(struct run_row, counts);
         DERIVED(struct run_row, named);
         DERIVED(struct run_row, first_open);
@@ -178,6 +179,8 @@ static void mark_derived(const struct state_table *table, char *known)
         DERIVED(struct run_row, by_stream);
     } else if (strcmp(table->name, "step") == 0) {
         DERIVED(struct run_step_row, class);
+    } else if (strcmp(table->name, "move") == 0) {
+        DERIVED(struct move_row, traits);
     } else if (strcmp(table->name, "split") == 0) {
         DERIVED(struct split_row, entries);
     } else if (strcmp(table->name, "claim") == 0) {
