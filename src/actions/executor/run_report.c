@@ -141,10 +141,11 @@ static void put_refused(const struct executor *exec, struct strbuf *out)
         count += step_values_have(exec->lanes[i].values, STEP_REFUSED) ? 1 : 0;
     }
     if (count > 0) {
-        strbuf_printf(out,
-                      "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, which are saved in a file: "
-                      "see the copy step%s",
-                      count, count == 1 ? "" : "S", count == 1 ? "" : "s");
+        strbuf_printf(
+            out,
+            "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, now only in a file on this machine: "
+            "see the copy step%s",
+            count, count == 1 ? "" : "S", count == 1 ? "" : "s");
     }
 }
 

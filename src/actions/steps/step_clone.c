@@ -36,6 +36,7 @@ struct step_clone {
     uint64_t first_bytes;          /* held at the first check */
     double first_missing;          /* bytes missing at the first check */
     int64_t max_bytes;             /* overrides the planned limit unless 0 */
+    bool is_unconnected;           /* the wait for its link to the origin timed out */
 };
 
 static struct step_clone *state_of(const struct step_ctx *ctx)
@@ -219,10 +220,11 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         checked = check_catch_up(ctx, info, &clone);
-    } else if (checked == STEP_CHECK_YES && json_has(info, "mirror.error")) {
+    } else if (checked == STEP_CHECK_YES &&
+               (state_of(ctx)->is_unconnected || json_has(info, "mirror.error"))) {
         (void)snprintf(
             ctx->text, sizeof(ctx->text),
-            "the mirror of %.255s exists, BUT CANNOT CONNECT TO IT: see `farshore check`",
+            "the mirror of %.255s exists, BUT HAS NOT CONNECTED TO IT: see `farshore check`",
             step->expect);
     } else if (checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
@@ -265,6 +267,7 @@ static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
     enum fs_status status =
         mirror_link_restore(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream, err);
     if (status == ST_TIMEOUT && plan_step_value(ctx->step, PLAN_CATCH_UP) == NULL) {
+        state_of(ctx)->is_unconnected = true;
         err_reset(err);
         return ST_OK;
     }

@@ -118,9 +118,10 @@ static void write_note(const struct model *model, const struct dns_row *record,
                  name_of(&names_dns_outcome, worst->outcome), worst->detail != NULL ? ", " : "",
                  or_empty(worst->detail));
     } else if (dns_is_private(record) && !record->is_private) {
-        LINE_ADD(out->note, sizeof(out->note),
-                 "set `private: true` on the provider: `status` and the wallboard cannot tell that "
-                 "the zone is private");
+        LINE_ADD(
+            out->note, sizeof(out->note),
+            "set `private: true` on the provider: `status` and the wallboard cannot detect that "
+            "the zone is private");
     }
 }
 
