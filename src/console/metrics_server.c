@@ -44,7 +44,7 @@ static struct http_body *current_page(struct metrics_server *server)
     return page;
 }
 
-static struct http_response respond(void *context, const struct http_request *request)
+static struct http_response respond(void *context, const struct http_request_head *request)
 {
     bool is_health = strcmp(request->path, "/healthz") == 0;
     if (!is_health && strcmp(request->path, "/metrics") != 0) {

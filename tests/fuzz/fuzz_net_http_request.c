@@ -23,7 +23,7 @@ static void check_token(const char *text)
 /* The copy has the exact size, so that a sanitizer sees any access beyond it. */
 static enum http_request_result parse(const uint8_t *data, size_t size)
 {
-    struct http_request request;
+    struct http_request_head request;
     char *bytes = malloc(size);
     FS_ASSERT(bytes != NULL);
     memcpy(bytes, data, size);

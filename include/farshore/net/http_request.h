@@ -8,7 +8,7 @@
 
 #define HTTP_REQUEST_MAX_BYTES 4096
 
-struct http_request {
+struct http_request_head {
     const char *method, *path; /* printable ASCII, never empty; the path has no query */
 };
 
@@ -24,6 +24,7 @@ enum http_request_result {
  *
  * bytes  needs no terminator. A complete request changes it, and out then points into it.
  */
-enum http_request_result http_request_parse(char *bytes, size_t count, struct http_request *out);
+enum http_request_result http_request_parse(char *bytes, size_t count,
+                                            struct http_request_head *out);
 
 #endif

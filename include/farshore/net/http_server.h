@@ -47,7 +47,7 @@ struct http_server_options {
     /* With HTTP_SERVER_CLIENTS connections open, a new one replaces the oldest instead of waiting. */
     bool evicts_oldest;
     /* The body of a response to HEAD is not sent. NULL: each connection is accepted and closed. */
-    struct http_response (*respond)(void *context, const struct http_request *request);
+    struct http_response (*respond)(void *context, const struct http_request_head *request);
     void *context;
 };
 

@@ -24,7 +24,7 @@ struct lab_endpoint {
     ev_timer retry; /* listen again while another process has the port */
 };
 
-static struct http_response respond(void *context, const struct http_request *request)
+static struct http_response respond(void *context, const struct http_request_head *request)
 {
     const struct lab_endpoint *endpoint = context;
     if (strcmp(request->path, "/healthz") != 0) {

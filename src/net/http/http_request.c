@@ -19,7 +19,7 @@ static size_t token_length(const char *text, const char *end)
 }
 
 /* end is the line feed of the first line. */
-static bool parse_line(char *line, const char *end, struct http_request *out)
+static bool parse_line(char *line, const char *end, struct http_request_head *out)
 {
     static const char version[] = " HTTP/1.";
     char *method_end = line + token_length(line, end);
@@ -35,11 +35,12 @@ static bool parse_line(char *line, const char *end, struct http_request *out)
     *method_end = '\0';
     *path_end = '\0';
     path[strcspn(path, "?")] = '\0';
-    *out = (struct http_request){.method = line, .path = path};
+    *out = (struct http_request_head){.method = line, .path = path};
     return true;
 }
 
-enum http_request_result http_request_parse(char *bytes, size_t count, struct http_request *out)
+enum http_request_result http_request_parse(char *bytes, size_t count,
+                                            struct http_request_head *out)
 {
     char *line_end = NULL;
     for (size_t i = 0; i < count && i < HTTP_REQUEST_MAX_BYTES; i++) {

@@ -148,7 +148,7 @@ static void client_parse(struct client *client)
     static const struct http_response too_large = {.status = "431 Request Header Fields Too Large",
                                                    .text = "too large\n"};
     const struct http_server_options *options = &client->server->options;
-    struct http_request request;
+    struct http_request_head request;
     switch (http_request_parse(client->buffer, client->received_bytes, &request)) {
     case HTTP_REQUEST_PARTIAL:
         break;

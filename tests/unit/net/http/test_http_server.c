@@ -32,7 +32,7 @@ struct world {
     struct strbuf reply;
 };
 
-static struct http_response respond(void *context, const struct http_request *request)
+static struct http_response respond(void *context, const struct http_request_head *request)
 {
     struct world *world = context;
     return (struct http_response){.status = "200 OK",
@@ -141,7 +141,7 @@ static void other_addresses_are_refused(void **state)
 static void a_request_is_complete_at_its_empty_line(void **state)
 {
     char text[] = "GET /metrics?a=b HTTP/1.1\r\nHost: x\r\n\r\n";
-    struct http_request request;
+    struct http_request_head request;
     (void)state;
     for (size_t count = 0; count < sizeof(text) - 1; count++) {
         assert_int_equal(http_request_parse(text, count, &request), HTTP_REQUEST_PARTIAL);
@@ -164,7 +164,7 @@ static void malformed_request_lines_are_refused(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char text[64];
-        struct http_request request;
+        struct http_request_head request;
         snprintf(text, sizeof(text), "%s\r\n\r\n", cases[i]);
         assert_int_equal(http_request_parse(text, strlen(text), &request), HTTP_REQUEST_MALFORMED);
     }
