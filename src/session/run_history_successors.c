@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/plan_pending.h"
 #include "farshore/core/step_kind.h"
+#include "farshore/core/step_stream.h"
 #include "farshore/core/view_account.h"
 #include "run_history.h"
 #include "session/bus/bus.h"
@@ -25,12 +26,11 @@ static bool is_promotion(const struct journal_step *step)
            step->plan.stream != NULL && step->plan.account != NULL;
 }
 
-/* "promote.APP/ORDERS" is about ORDERS: a stream's name has neither a slash nor a dot. */
+/* "promote.APP/ORDERS" is about ORDERS. */
 static const char *origin_of(const struct plan_step *step)
 {
-    const char *name = strrchr(step->id, '/');
-    name = name != NULL ? name : strchr(step->id, '.');
-    return name != NULL ? name + 1 : step->id;
+    const char *name = step_stream_of(step->id).name;
+    return name != NULL ? name : step->id;
 }
 
 /* Has a newer run moved the same stream, in either direction? */

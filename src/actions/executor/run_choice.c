@@ -8,6 +8,7 @@
 
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/core/step_stream.h"
 #include "farshore/core/stream_ref.h"
 
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err)
@@ -26,35 +27,27 @@ enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count,
 
 const char *run_stream_of(const char *id, size_t *length)
 {
-    const char *dot = strchr(id, '.'); /* "consumer.ORDERS.worker" */
     for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
         const char *prefix = step_kind_of(kind)->non_stream_prefix;
         if (prefix != NULL && strncmp(id, prefix, strlen(prefix)) == 0) {
             return NULL;
         }
     }
-    if (dot == NULL) {
-        return NULL;
-    }
-    /* An account's name may contain dots; the name of a stream or consumer contains no slash. */
-    const char *slash = strrchr(dot, '/');
-    const char *stream = slash != NULL ? slash + 1 : dot + 1;
-    *length = (size_t)(stream - dot) - 1 + strcspn(stream, ".");
-    return *length > 0 ? dot + 1 : NULL;
+    struct step_stream stream = step_stream_of(id);
+    *length = stream.label_bytes;
+    return *length > 0 ? stream.label : NULL;
 }
 
 /* Copy the stream's name from a step's id, without its account. False: the id names no stream. */
 static bool read_stream(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
     size_t length = 0;
-    const char *label = run_stream_of(step->id, &length);
-    if (label == NULL) {
+    if (run_stream_of(step->id, &length) == NULL) {
         return false;
     }
-    const char *slash = strrchr(label, '/');
-    const char *name = slash != NULL ? slash + 1 : label;
-    length -= (size_t)(name - label);
-    text_copy(out, length < STREAM_NAME_BYTES ? length + 1 : STREAM_NAME_BYTES, name);
+    struct step_stream stream = step_stream_of(step->id);
+    length = stream.name_bytes;
+    text_copy(out, length < STREAM_NAME_BYTES ? length + 1 : STREAM_NAME_BYTES, stream.name);
     return true;
 }
 

@@ -14,6 +14,7 @@
 #include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_kube.h"
 #include "farshore/core/step_kind.h"
+#include "farshore/core/step_stream.h"
 
 /* A stream's name, as one step mentions it. */
 struct mention {
@@ -39,14 +40,11 @@ static size_t list_mentions(const struct plan_step *steps, size_t count, struct 
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
         const char *account = step->account != NULL ? step->account : "";
-        size_t length = 0;
-        const char *label = run_stream_of(step->id, &length);
-        if (label == NULL || is_of_whole_run(step)) {
+        if (is_of_whole_run(step)) {
             continue;
         }
-        const char *slash = memrchr(label, '/', length);
-        const char *name = slash != NULL ? slash + 1 : label;
-        out[listed++] = (struct mention){account, name, length - (size_t)(name - label), i};
+        struct step_stream stream = step_stream_of(step->id);
+        out[listed++] = (struct mention){account, stream.name, stream.name_bytes, i};
         if (step->stream != NULL &&
             step->kind != DO_PROVE) { /* a proof always names the lock bucket */
             out[listed++] = (struct mention){account, step->stream, strlen(step->stream), i};

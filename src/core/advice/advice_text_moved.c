@@ -10,6 +10,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_names.h"
 
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))
@@ -179,9 +180,10 @@ void step_text_unfinished(const struct situation *now, const struct step_region 
         out->kind = STEP_PROMOTE;
     } else {
         out->verb = now->unfinished.verb;
-        out->kind = text_equal(out->verb, "failover")  ? STEP_PROMOTE
-                    : text_equal(out->verb, "reclaim") ? STEP_RECLAIM
-                                                       : STEP_FINISH;
+        unsigned traits = run_traits_of(out->verb);
+        out->kind = (traits & RUN_FULL_FAILOVER) != 0   ? STEP_PROMOTE
+                    : (traits & RUN_ONLY_RECLAIMS) != 0 ? STEP_RECLAIM
+                                                        : STEP_FINISH;
         TEXT(out, "run ");
         TEXT(out, out->verb);
         TEXT(out, text_equal(out->verb, alarm->verb) ? " again" : "");

@@ -9,6 +9,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/core/step_stream.h"
 
 static const struct step_prefix {
     const char *text;
@@ -81,6 +82,19 @@ struct step_class step_class_of(const char *id)
         }
     }
     return (struct step_class){0};
+}
+
+struct step_stream step_stream_of(const char *id)
+{
+    const char *dot = strchr(id, '.');
+    if (dot == NULL) {
+        return (struct step_stream){0};
+    }
+    const char *slash = strrchr(dot, '/');
+    const char *name = (slash != NULL ? slash : dot) + 1;
+    const char *last = slash != NULL ? name : strrchr(dot, '.') + 1;
+    size_t bytes = strcspn(name, ".");
+    return (struct step_stream){dot + 1, name, last, (size_t)(name - dot) - 1 + bytes, bytes};
 }
 
 static const struct {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
+#include "farshore/core/step_stream.h"
 #include "model_impl.h"
 
 struct step_key {
@@ -15,14 +16,6 @@ struct step_key {
     enum step_role role;
     const char *name;
 };
-
-/* A step's id is "kind.STREAM" or "kind.ACCOUNT/STREAM". NULL: it is about no stream. */
-static const char *stream_of(const char *id)
-{
-    const char *name = strrchr(id, '/');
-    name = name != NULL ? name : strrchr(id, '.');
-    return name != NULL ? name + 1 : NULL;
-}
 
 static uint64_t hash_key(const struct step_key *key)
 {
@@ -39,7 +32,7 @@ static bool match_role(const void *context, uint32_t step)
 static bool match_stream(const void *context, uint32_t step)
 {
     const struct step_key *key = context;
-    const char *stream = stream_of(key->run->steps[step].id);
+    const char *stream = step_stream_of(key->run->steps[step].id).last;
     return stream != NULL && strcmp(stream, key->name) == 0;
 }
 
@@ -84,7 +77,7 @@ static void index_step(struct model *model, struct run_row *run, uint32_t step)
         add_key(model, &run->by_role, match_role,
                 &(struct step_key){run, class.role, id + class.object_at}, step);
     }
-    const char *stream = stream_of(id);
+    const char *stream = step_stream_of(id).last;
     if (stream != NULL) {
         add_key(model, &run->by_stream, match_stream,
                 &(struct step_key){run, STEP_ROLE_NONE, stream}, step);

@@ -11,7 +11,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
-#include "farshore/core/plan_custom.h"
+#include "farshore/core/plan_phase.h"
 
 #define FORMAT 1
 #define CODE_DIGITS 4 /* of the id, in a phrase */
@@ -132,7 +132,7 @@ bool approval_value_read(const char *text, size_t length, struct approval_value 
                     name_value(&names_approval_state, state, &number) &&
                     json_get_text(value, "id", out->id, sizeof(out->id)) && is_id(out->id) &&
                     json_decode(value, value_fields, out) && out->run[0] != '\0' &&
-                    strncmp(out->step, APPROVAL_STEP_PREFIX, strlen(APPROVAL_STEP_PREFIX)) == 0;
+                    step_class_of(out->step).role == STEP_ROLE_AWAITS_APPROVAL;
     if (!is_whole) {
         memset(out, 0, sizeof(*out));
         return false;
@@ -206,13 +206,12 @@ void approval_phrase(const struct approval_value *request, enum approval_state d
                      char out[APPROVAL_PHRASE_BYTES])
 {
     char code[CODE_DIGITS + 1];
-    const char *dot = strchr(request->step, '.');
     text_copy(code, sizeof(code), request->id);
     line_set(out, APPROVAL_PHRASE_BYTES,
              decision == APPROVAL_OVERRIDDEN ? "override "
              : decision == APPROVAL_REJECTED ? "reject "
                                              : "approve ");
-    line_add(out, APPROVAL_PHRASE_BYTES, dot != NULL ? dot + 1 : request->step);
+    line_add(out, APPROVAL_PHRASE_BYTES, request->step + step_class_of(request->step).object_at);
     line_add(out, APPROVAL_PHRASE_BYTES, " ");
     line_add(out, APPROVAL_PHRASE_BYTES, code);
 }

@@ -12,25 +12,13 @@
 #include "core/plan/plan_impl.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
+#include "farshore/core/step_stream.h"
 
 /* The subjects in a step's request; NULL when it sends none. */
 static const char *find_subjects(struct plan *plan, const struct plan_step *step)
 {
     const char *path = step->kind == DO_RESTORE ? "config.subjects" : "subjects";
     return plan_keep_json(plan, json_get(json_span_text(step->body), path));
-}
-
-/* "restore.APP/ORDERS" is about ORDERS. */
-static const char *find_origin(const struct plan_step *step)
-{
-    const char *name = strchr(step->id, '.');
-    size_t account = step->account != NULL ? strlen(step->account) : 0;
-    if (name == NULL || account == 0) {
-        return NULL;
-    }
-    name++;
-    bool is_named = strncmp(name, step->account, account) == 0 && name[account] == '/';
-    return is_named ? name + account + 1 : name;
 }
 
 /* Find or add the stream. In a failback the successor is the fenced origin, so the names are
@@ -104,14 +92,15 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         const struct plan_step *step = &steps[i];
         is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM);
         bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
-        const char *origin = is_taking_over ? find_origin(step) : NULL;
+        bool has_account = step->account != NULL && step->account[0] != '\0';
+        const char *origin = is_taking_over && has_account ? step_stream_of(step->id).name : NULL;
         struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;
         if (stream == NULL) {
             continue;
         }
         if (strcmp(stream->origin, origin) == 0) {
             /* the name that waivers use */
-            stream->name = plan_keep(plan, strchr(step->id, '.') + 1);
+            stream->name = plan_keep(plan, step_stream_of(step->id).label);
             stream->successor = plan_keep(plan, step->stream);
             stream->mirror = stream->mirror != NULL ? stream->mirror : stream->successor;
         }

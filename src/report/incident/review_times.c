@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_phase.h"
 #include "review_impl.h"
 
 static const char *const result_words[] = {
@@ -109,18 +110,19 @@ static void set_time(struct instant when, const char *seen, const char *missing,
     (void)snprintf(out->how, sizeof(out->how), "%s", is_set(when) ? seen : missing);
 }
 
-/*
- * Use the first completed step whose id has this prefix, if it is earlier than the observed time.
- */
+/* Use the first completed step that has this role, if it is earlier than the observed time. */
 static void set_first_step_time(const struct review *review, const struct review_incident *incident,
-                                const char *id, const char *seen, struct review_time *out)
+                                enum step_role role, const char *seen, struct review_time *out)
 {
     for (size_t a = 0; a < review->action_tally.count; a++) {
         const struct review_action *action = &review->actions[a];
         bool is_of = review_is_of(review, action, incident);
         for (size_t s = 0; is_of && s < action->step_tally.count; s++) {
             const struct review_step *step = &action->steps[s];
-            bool is_match = step->id != NULL && strncmp(step->id, id, strlen(id)) == 0;
+            struct step_class class = step_class_of(step->id);
+            /* "open" also resumes writes, but is not counted as a promotion. */
+            bool is_match =
+                class.role == role && (class.is_counted || class.phase != PHASE_PROMOTE);
             if (is_match && step->state == ACT_STEP_DONE && is_set(step->when) &&
                 (!is_set(out->when) || instant_after(out->when, step->when) > 0)) {
                 set_time(step->when, seen, "", out);
@@ -135,7 +137,8 @@ static void set_fenced_time(const struct review *review, const struct review_inc
                             struct review_time *out)
 {
     set_time(incident->fenced, "an origin reported fenced subjects", "no fence was recorded", out);
-    set_first_step_time(review, incident, "fence.", "a run completed its first fence", out);
+    set_first_step_time(review, incident, STEP_ROLE_STOPS_WRITES, "a run completed its first fence",
+                        out);
 }
 
 /* The first promotion counts, because a failback promotes mirrors too. */
@@ -144,7 +147,8 @@ static void set_promoted_time(const struct review *review, const struct review_i
 {
     set_time(incident->promoted, "a mirror was promoted and accepts writes",
              "no promotion was recorded", out);
-    set_first_step_time(review, incident, "promote.", "a run completed its first promotion", out);
+    set_first_step_time(review, incident, STEP_ROLE_RESUMES_WRITES,
+                        "a run completed its first promotion", out);
 }
 
 static void set_flipped_time(const struct review *review, const struct review_incident *incident,
@@ -152,7 +156,8 @@ static void set_flipped_time(const struct review *review, const struct review_in
 {
     set_time(incident->flipped, "an authoritative server pointed a name to another region",
              "no DNS change was recorded", out);
-    set_first_step_time(review, incident, "flip.", "a run completed its first DNS flip", out);
+    set_first_step_time(review, incident, STEP_ROLE_FLIPS_DNS, "a run completed its first DNS flip",
+                        out);
 }
 
 /* Selects write outages or, without is_write, the probe outages of the main region. */

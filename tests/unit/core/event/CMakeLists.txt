@@ -1,1 +1,2 @@
 fs_test(incident)
+fs_test(step_stream)
