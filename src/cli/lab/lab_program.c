@@ -42,8 +42,8 @@ const struct lab_program *lab_program_enter(struct err *err)
     memcpy(slash + 1, PROGRAM_NAME, sizeof(PROGRAM_NAME));
     (void)execv(path, main_argv);
     (void)err_set_errno(err, ST_IO, errno,
-                        "the lab needs " PROGRAM_NAME " in the same directory as farshore: "
-                        "cannot run %s",
+                        "the lab needs " PROGRAM_NAME " in the same directory as farshore; the "
+                        "package and the tarball have both. Cannot run %s",
                         path);
     return NULL;
 }

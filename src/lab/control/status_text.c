@@ -39,7 +39,7 @@ static void print_servers(struct json_span status)
 
 static void print_links(struct json_span status)
 {
-    (void)printf("\n%-10s %-8s %8s %14s %6s\n", "WAY", "STATE", "DELAY", "BYTES/S", "CONNS");
+    (void)printf("\n%-10s %-8s %8s %14s %6s\n", "LINK", "STATE", "DELAY", "BYTES/S", "CONNS");
     for (struct json_list links = json_list(status, "ways"); json_list_object(&links);) {
         struct json_span link = links.item;
         char name[64];
