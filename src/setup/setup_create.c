@@ -25,6 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/feeds/survey.h"
 #include "setup_query.h"
 #include "setup_tail.h"
 
@@ -50,7 +51,8 @@ struct mirror_ctx {
     struct setup_mirror *mirror;
     struct api *api; /* in the mirror's account */
     struct api_right right;
-    struct api_reply reply; /* to the last change */
+    struct ready_facts reads; /* holds what read_stream() returns */
+    struct api_reply reply;   /* to the last change */
 };
 
 static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state, const char *why)
@@ -59,68 +61,54 @@ static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state
     text_copy(mirror->why, sizeof(mirror->why), why);
 }
 
-/* STREAM.INFO. The caller frees out->config, which is NULL unless the stream responded. */
-static void read_stream(const struct mirror_ctx *ctx, const char *name, struct setup_stream *out,
-                        struct api_reply *reply)
+/* STREAM.INFO. The result's config is NULL unless the stream responded. */
+static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
 {
     char subject[SUBJECT_MOST_BYTES];
+    struct api_reply reply = {0};
+    const struct ready_stream *row = NULL;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", name);
     const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
-    *out = (struct setup_stream){0};
-    if (api_read(ctx->api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK) {
-        (void)setup_read_stream(reply->body.text, reply->body.length, out);
+    if (api_read(ctx->api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
+        row = survey_decode_stream(json_span_buf(&reply.body), ctx->mirror->account->key,
+                                   &ctx->reads);
     }
-}
-
-/* Without a leader, a replica that has nothing yet may have answered. */
-static bool has_leader(const struct api_reply *info)
-{
-    char leader[SETUP_NAME_BYTES] = "";
-    (void)json_get_text(json_span_buf(&info->body), "cluster.leader", leader, sizeof(leader));
-    return leader[0] != '\0';
+    api_reply_end(&reply);
+    return row != NULL ? *row : (struct ready_stream){0};
 }
 
 /* Is the origin still what was confirmed? */
-static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
+static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped)
 {
-    struct setup_stream origin;
-    struct api_reply reply = {0};
+    const struct ready_stream origin = read_stream(ctx, ctx->mirror->origin->name);
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
-    read_stream(ctx, ctx->mirror->origin->name, &origin, &reply);
     bool is_same = origin.config != NULL && text_equal(origin.region, ctx->facts->primary) &&
                    setup_mirror_obstacle(&origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
-    *has_dropped = origin.has_dropped && json_u64(json_span_buf(&reply.body), "state.messages") > 0;
-    free(origin.config);
+    *has_dropped = origin.first_seq > 1 && origin.msgs > 0;
     strbuf_destroy(&config);
-    api_reply_end(&reply);
     return is_same;
 }
 
-static bool copies_origin(const struct setup_mirror *mirror, const struct setup_stream *found)
+static bool copies_origin(const struct setup_mirror *mirror, const struct ready_stream *found)
 {
     return mirror->tail_of != NULL
                ? tail_mirror_has_source(json_span_text(found->config), mirror->origin->name)
-               : strcmp(found->origin, mirror->origin->name) == 0;
+               : setup_is_mirror_of(found, mirror->origin->name);
 }
 
 /* Poll until the mirror has a leader in its region, and at least these replicas and messages. */
-static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t messages)
+static bool read_back(struct mirror_ctx *ctx, int64_t replicas, int64_t messages)
 {
     int64_t until_ns = ctx->reply.outcome == OUTCOME_REFUSED ? 0 : clock_mono_ns() + READ_BACK_NS;
     for (;;) {
-        struct setup_stream found;
-        struct api_reply reply = {0};
-        read_stream(ctx, ctx->mirror->name, &found, &reply);
-        bool is_there = found.config != NULL && has_leader(&reply) &&
-                        copies_origin(ctx->mirror, &found) &&
+        const struct ready_stream found = read_stream(ctx, ctx->mirror->name);
+        /* Without a leader, a replica that has nothing yet may have answered. */
+        bool is_there = found.leader != NULL && copies_origin(ctx->mirror, &found) &&
                         text_equal(found.region, ctx->mirror->region) &&
-                        json_u64(json_span_buf(&reply.body), "config.num_replicas") >= replicas &&
-                        json_u64(json_span_buf(&reply.body), "state.messages") >= messages;
-        free(found.config);
-        api_reply_end(&reply);
+                        found.replicas >= replicas && found.msgs >= messages;
         if (is_there || clock_mono_ns() >= until_ns) {
             return is_there;
         }
@@ -186,7 +174,7 @@ static void set_not_created(const struct mirror_ctx *ctx)
 static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
-    uint64_t replicas = json_u64(json_span_buf(&mirror->config), "num_replicas");
+    int64_t replicas = (int64_t)json_u64(json_span_buf(&mirror->config), "num_replicas");
     bool has_dropped = false;
     if (!is_origin_unchanged(ctx, &has_dropped)) {
         set_state(mirror, SETUP_MIRROR_FAILED, ORIGIN_CHANGED);
@@ -214,22 +202,21 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 }
 
 /* Derive the config again, so that it starts at what the mirror lacks now. False: it has failed. */
-static bool renew_tail_config(const struct mirror_ctx *ctx)
+static bool renew_tail_config(struct mirror_ctx *ctx)
 {
     struct setup_mirror *tail = ctx->mirror;
-    struct setup_stream origin, mirror;
-    struct api_reply reply = {0};
+    const struct ready_stream mirror = read_stream(ctx, tail->tail_of);
+    struct ready_stream origin = read_stream(ctx, tail->origin->name);
     struct err err = {0};
-    read_stream(ctx, tail->tail_of, &mirror, &reply);
-    read_stream(ctx, tail->origin->name, &origin, &reply);
-    setup_query_consumers(ctx->api, &origin);
+    setup_query_consumers(ctx->api, &ctx->reads, &origin);
     strbuf_reset(&tail->config);
     if (mirror.config == NULL) {
         (void)err_set(&err, ST_REFUSED, "the mirror %.255s is missing or does not respond",
                       tail->tail_of);
     } else if (origin.config == NULL || !text_equal(origin.region, tail->region) ||
                !setup_is_origin(&origin) ||
-               tail_mirror_obstacle(json_span_text(origin.config), json_span_text(origin.consumers),
+               tail_mirror_obstacle(json_span_text(origin.config),
+                                    json_span_text(origin.consumer_list),
                                     ctx->facts->lowest_version) != NULL) {
         (void)err_set(&err, ST_REFUSED, ORIGIN_CHANGED);
     } else {
@@ -238,10 +225,6 @@ static bool renew_tail_config(const struct mirror_ctx *ctx)
     if (err.status != ST_OK) {
         set_state(tail, SETUP_MIRROR_FAILED, err.text);
     }
-    free(origin.config);
-    free(origin.consumers);
-    free(mirror.config);
-    api_reply_end(&reply);
     return err.status == ST_OK;
 }
 
@@ -303,6 +286,7 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
                                  .api = api_in_account(creation->api, mirror->account->key),
                                  .right = right};
         ctx.right.step = texts[i].id;
+        ready_facts_begin(&ctx.reads, alloc_heap());
         status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
         const struct journal_answer outcome = {
             .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
@@ -313,6 +297,7 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
         status =
             status == ST_OK ? journal_outcome(right.journal, texts[i].id, &outcome, err) : status;
         *created += mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
+        ready_facts_end(&ctx.reads);
         api_reply_end(&ctx.reply);
     }
     return status;

@@ -1,8 +1,9 @@
 /*
  * setup_facts.h - what `farshore setup` knows about a deployment: servers, accounts and streams.
  *
- * The setup_take_*() functions accept any bytes. Zero-initialise the struct and set the three region
- * names; setup_facts_end() frees it. Text is cleaned (base/text.h), except for the raw configs.
+ * A summary of the inventory (feeds/survey.h), which holds the streams. The setup_take_*() functions
+ * accept any bytes. Zero-initialise the struct and set the three region names; setup_facts_end()
+ * frees it. Text is cleaned (base/text.h), except for the raw configs.
  */
 #ifndef FARSHORE_SETUP_SETUP_FACTS_H
 #define FARSHORE_SETUP_SETUP_FACTS_H
@@ -13,26 +14,17 @@
 
 #include "farshore/base/err.h"
 #include "farshore/core/account.h"
+#include "farshore/core/readiness_facts.h"
 
 #define SETUP_NAME_BYTES 256 /* a stream name has at most 255 bytes */
 
-struct setup_stream {
-    char name[SETUP_NAME_BYTES];
-    char region[SETUP_NAME_BYTES]; /* "" if unknown */
-    char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" if none */
-    char *config;                  /* raw JSON, as STREAM.INFO has it */
-    char *consumers; /* of a work queue: a JSON array of CONSUMER.INFO; NULL if unknown */
-    uint64_t last_seq;
-    bool has_dropped; /* its first messages are gone */
-};
-
 struct setup_account {
     char key[ACCOUNT_BYTES], name[ACCOUNT_BYTES];
-    bool has_login;   /* an operator.app login is proven to be in it */
-    bool is_first;    /* of the first login: it stores farshore's own streams */
-    bool has_streams; /* according to JSZ */
-    bool has_lock;    /* according to JSZ, it has farshore's lock bucket */
-    struct setup_stream *streams;
+    bool has_login;               /* an operator.app login is proven to be in it */
+    bool is_first;                /* of the first login: it stores farshore's own streams */
+    bool has_streams;             /* according to JSZ */
+    bool has_lock;                /* according to JSZ, it has farshore's lock bucket */
+    struct ready_stream *streams; /* its part of the inventory */
     size_t stream_count;
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
 };
@@ -40,6 +32,7 @@ struct setup_account {
 struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
+    struct ready_facts inventory; /* the streams of the accounts that have a login */
     struct setup_account *accounts;
     size_t account_count;
     struct account_id system;           /* "" if unknown */
@@ -54,26 +47,19 @@ struct setup_facts {
 /* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */
 struct setup_account *setup_account_of(struct setup_facts *facts, const char *key);
 
-/* Take one server's reply to $SYS.REQ.SERVER.PING.JSZ with accounts and streams. */
+/* Take the replies to $SYS.REQ.SERVER.PING.JSZ with accounts and streams, one in each line. */
 void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length);
 
 /* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);
 
-/* Take one page of STREAM.LIST. Returns its entries, including streams that did not respond. */
-size_t setup_take_list(struct setup_facts *facts, struct setup_account *account, const char *reply,
-                       size_t length);
+/* Settle the inventory, and give each account its streams. Call it again after adding one. */
+void setup_facts_settle(struct setup_facts *facts);
 
-/* Read one STREAM.INFO. False without a config or without memory; else the caller frees config. */
-bool setup_read_stream(const char *info, size_t length, struct setup_stream *out);
+bool setup_is_work_queue(const struct ready_stream *stream);
 
-bool setup_is_work_queue(const struct setup_stream *stream);
-
-/* NULL when the account has no such stream. */
-const struct setup_stream *setup_find_stream(const struct setup_account *account, const char *name);
-
-/* Of all accounts. */
-size_t setup_stream_count(const struct setup_facts *facts);
+/* Does the stream mirror the stream of its own account that has this name? */
+bool setup_is_mirror_of(const struct ready_stream *stream, const char *name);
 
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);

@@ -26,7 +26,7 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 
-const char *setup_mirror_obstacle(const struct setup_stream *origin)
+const char *setup_mirror_obstacle(const struct ready_stream *origin)
 {
     struct json_span config = json_span_text(origin->config);
     if (setup_is_work_queue(origin)) {
@@ -45,7 +45,7 @@ const char *setup_mirror_obstacle(const struct setup_stream *origin)
 }
 
 /* Drop what only an origin may have, and name the origin. */
-static enum fs_status as_mirror(const struct setup_stream *origin, struct strbuf *out,
+static enum fs_status as_mirror(const struct ready_stream *origin, struct strbuf *out,
                                 struct err *err)
 {
     struct strbuf wanted;
@@ -64,7 +64,7 @@ static enum fs_status as_mirror(const struct setup_stream *origin, struct strbuf
 }
 
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
-                                   const struct setup_stream *origin, struct strbuf *out,
+                                   const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
 {
     char plain_name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
@@ -124,12 +124,11 @@ static bool is_loss_accepted(const struct config_list *accept_loss, const char *
 
 /* After a switchover the origin is in the standby and its mirror in the primary. */
 static bool is_paired(const struct setup_facts *facts, const struct setup_account *account,
-                      const struct setup_stream *stream)
+                      const struct ready_stream *stream)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
-        const struct setup_stream *other = &account->streams[i];
-        if ((strcmp(other->origin, stream->name) == 0 ||
-             strcmp(stream->origin, other->name) == 0) &&
+        const struct ready_stream *other = &account->streams[i];
+        if ((setup_is_mirror_of(other, stream->name) || setup_is_mirror_of(stream, other->name)) &&
             text_equal(other->region, facts->standby)) {
             return true;
         }
@@ -139,7 +138,7 @@ static bool is_paired(const struct setup_facts *facts, const struct setup_accoun
 
 static void judge(const struct setup_facts *facts, struct setup_mirror *row)
 {
-    const struct setup_stream *origin = row->origin;
+    const struct ready_stream *origin = row->origin;
     const char *why = setup_mirror_obstacle(origin);
     struct err err = {0};
     row->state = why != NULL ? SETUP_MIRROR_SKIPPED : SETUP_MIRROR_FAILED;
@@ -151,7 +150,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
         text_copy(row->why, sizeof(row->why),
                   "the name is too long for the suffix " SETUP_MIRROR_SUFFIX);
-    } else if (setup_find_stream(row->account, row->name) != NULL) {
+    } else if (ready_find_stream(&facts->inventory, origin->account, row->name) != NULL) {
         (void)snprintf(
             row->why, sizeof(row->why),
             "another stream has this name; create a mirror in %.64s under a different name",
@@ -171,7 +170,7 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
                     const struct config_list *accept_loss, struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
-        const struct setup_stream *stream = &account->streams[i];
+        const struct ready_stream *stream = &account->streams[i];
         if (!text_equal(stream->region, facts->primary) || coverage_is_own(stream->name)) {
             continue;
         }
@@ -192,8 +191,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out)
 {
-    *out =
-        (struct setup_mirrors){.rows = calloc(setup_stream_count(facts) + 1, sizeof(*out->rows))};
+    *out = (struct setup_mirrors){
+        .rows = calloc(facts->inventory.stream_count + 1, sizeof(*out->rows))};
     for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
         /* A stream that did not respond may be the mirror that seems to be missing. */
         if (facts->accounts[i].list_error[0] == '\0') {

@@ -24,7 +24,7 @@ enum setup_mirror_state {
 /* A mirror or a tail mirror that an origin lacks. */
 struct setup_mirror {
     const struct setup_account *account;
-    const struct setup_stream *origin;
+    const struct ready_stream *origin;
     enum setup_mirror_state state;
     char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
     const char *region;       /* where it belongs */
@@ -51,11 +51,11 @@ bool setup_mirrors_find(const struct setup_facts *facts, const struct config_lis
 void setup_mirrors_end(struct setup_mirrors *mirrors);
 
 /* Why a stream must not be mirrored; NULL when it can be. */
-const char *setup_mirror_obstacle(const struct setup_stream *origin);
+const char *setup_mirror_obstacle(const struct ready_stream *origin);
 
 /* Append the config of the origin's mirror in the standby. Returns as edit_object(). */
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
-                                   const struct setup_stream *origin, struct strbuf *out,
+                                   const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err);
 
 #endif

@@ -64,7 +64,7 @@ static void put_declared(enum subject_login login, struct strbuf *out)
 }
 
 /* The observer probes a stream's first subject. The operator also republishes its lost messages. */
-static void put_stream_subjects(enum setup_role role, const struct setup_stream *stream,
+static void put_stream_subjects(enum setup_role role, const struct ready_stream *stream,
                                 struct strbuf *out)
 {
     char subject[PERMISSION_SUBJECT_BYTES], probe[SUBJECT_BYTES];

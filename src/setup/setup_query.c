@@ -2,7 +2,8 @@
  * setup_query.c - query the servers for the facts of `farshore setup`.
  *
  * How:   JSZ in the system account gives the servers and all accounts. STREAM.LIST in each account gives
- *        the configs as the meta group has them.
+ *        the configs as the meta group has them. The inventory decodes both.
+ * Why:   survey_run() opens connections of its own, and sees only the configured regions.
  * See:   setup_query.h
  */
 #include "setup_query.h"
@@ -12,7 +13,8 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "setup_account.h"
+#include "farshore/core/jsz.h"
+#include "farshore/feeds/survey.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
 #define JSZ_FIRST_NS NS_PER_S
@@ -48,13 +50,8 @@ static enum fs_status query_servers(struct api *api, struct setup_facts *facts, 
                                         .body = JSZ_BODY,
                                         .wait_ns = wait_ns,
                                         .is_gathered = true};
-    facts->servers = facts->primary_servers = facts->standby_servers = facts->lock_servers = 0;
     enum fs_status status = api_read(api, &request, &reply, err);
-    for (const char *line = reply.body.text; status == ST_OK && *line != '\0';) {
-        size_t length = strcspn(line, "\n");
-        setup_take_jsz(facts, line, length);
-        line += length + (line[length] == '\n' ? 1 : 0);
-    }
+    setup_take_jsz(facts, reply.body.text, status == ST_OK ? reply.body.length : 0);
     if (status == ST_OK && facts->servers == 0) {
         status = err_set(err, ST_TIMEOUT, "no JetStream server responded to the system login: %s",
                          reply.text[0] != '\0' ? reply.text : "JetStream is disabled");
@@ -101,34 +98,32 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
             (void)snprintf(account->list_error, sizeof(account->list_error), "STREAM.LIST: %.480s",
                            err.status != ST_OK ? err.text : reply.text);
         } else {
-            count = setup_take_list(facts, account, reply.body.text, reply.body.length);
+            count = survey_decode_list(json_span_buf(&reply.body), account->key, &facts->inventory,
+                                       account->list_error);
         }
     }
     api_reply_end(&reply);
 }
 
-void setup_query_consumers(struct api *api, struct setup_stream *stream)
+void setup_query_consumers(struct api *api, struct ready_facts *inventory,
+                           struct ready_stream *stream)
 {
     struct strbuf list;
     strbuf_init(&list, alloc_heap());
     if (setup_is_work_queue(stream) &&
         api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL) == ST_OK) {
-        stream->consumers = strdup(list.text);
+        stream->consumer_list = ready_text(inventory, list.text);
     }
     strbuf_destroy(&list);
 }
 
 /* Only an origin that has a mirror can need a tail mirror. */
-static void list_consumers(struct api *api, struct setup_account *account)
+static void list_consumers(struct api *api, struct ready_facts *inventory)
 {
-    for (size_t i = 0; i < account->stream_count; i++) {
-        struct setup_stream *stream = &account->streams[i];
-        size_t count = setup_is_work_queue(stream) ? account->stream_count : 0;
-        for (size_t k = 0; k < count; k++) {
-            if (strcmp(account->streams[k].origin, stream->name) == 0) {
-                setup_query_consumers(api_in_account(api, account->key), stream);
-                break;
-            }
+    for (uint32_t i = 0; i < inventory->stream_count; i++) {
+        struct ready_stream *stream = &inventory->streams[i];
+        if (stream->first_copy != 0) {
+            setup_query_consumers(api_in_account(api, stream->account), inventory, stream);
         }
     }
 }
@@ -146,19 +141,57 @@ static enum fs_status query_system(struct api *api, struct setup_facts *facts, s
     return status;
 }
 
+static void query_user(struct api *api, struct setup_facts *facts, struct setup_account *account)
+{
+    struct api_reply reply = {0};
+    struct jsz_reply envelope;
+    struct account_id id;
+    const struct api_request request = {.region = facts->lock_region, .subject = ACCOUNT_USER_INFO};
+    if (api_read(api_in_account(api, account->key), &request, &reply, NULL) == ST_OK &&
+        jsz_decode_reply(json_span_buf(&reply.body), &envelope) &&
+        account_read_user_info(reply.body.text, reply.body.length, &id)) {
+        text_copy(facts->lowest_version, sizeof(facts->lowest_version), envelope.server.version);
+        if (id.name[0] != '\0') {
+            text_copy(account->name, sizeof(account->name), id.name);
+        }
+    }
+    api_reply_end(&reply);
+}
+
+/*
+ * Without the system account, a region's size is estimated as the highest replica count of any
+ * stream. If that is too high, the servers refuse the new stream, and setup reports it.
+ */
+static enum fs_status estimate_servers(struct api *api, struct setup_facts *facts, struct err *err)
+{
+    int64_t most = 1;
+    if (facts->account_count == 0) {
+        return err_set(err, ST_TIMEOUT, "%s", facts->login_error);
+    }
+    for (size_t i = 0; i < facts->account_count; i++) {
+        query_user(api, facts, &facts->accounts[i]);
+    }
+    for (uint32_t i = 0; i < facts->inventory.stream_count; i++) {
+        int64_t replicas = facts->inventory.streams[i].replicas;
+        most = replicas > most && replicas <= UINT8_MAX ? replicas : most;
+    }
+    facts->primary_servers = facts->standby_servers = facts->lock_servers = (unsigned)most;
+    return ST_OK;
+}
+
 /* After a switchover the standby has the origins, and the lock belongs in the other region. */
 static void keep_lock_from_origins(struct setup_facts *facts)
 {
+    const struct ready_facts *inventory = &facts->inventory;
     size_t in_standby = 0, in_primary = 0;
-    for (size_t i = 0; i < facts->account_count; i++) {
-        const struct setup_account *account = &facts->accounts[i];
-        for (size_t k = 0; k < account->stream_count; k++) {
-            const struct setup_stream *mirror = &account->streams[k];
-            const struct setup_stream *origin = setup_find_stream(account, mirror->origin);
-            if (origin != NULL && !text_equal(origin->region, mirror->region)) {
-                in_standby += text_equal(origin->region, facts->standby) ? 1 : 0;
-                in_primary += text_equal(origin->region, facts->primary) ? 1 : 0;
-            }
+    for (uint32_t i = 0; i < inventory->stream_count; i++) {
+        const struct ready_stream *mirror = &inventory->streams[i];
+        const struct ready_stream *origin =
+            ready_find_stream(inventory, mirror->account, mirror->origin);
+        if (origin != NULL && setup_is_mirror_of(mirror, origin->name) &&
+            !text_equal(origin->region, mirror->region)) {
+            in_standby += text_equal(origin->region, facts->standby) ? 1 : 0;
+            in_primary += text_equal(origin->region, facts->primary) ? 1 : 0;
         }
     }
     if (in_standby > in_primary && facts->primary != NULL &&
@@ -170,6 +203,7 @@ static void keep_lock_from_origins(struct setup_facts *facts)
 
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
 {
+    ready_facts_begin(&facts->inventory, alloc_heap());
     take_logins(api, facts);
     enum fs_status status = facts->has_no_system_account ? ST_OK : query_system(api, facts, err);
     if (status != ST_OK) {
@@ -178,10 +212,13 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].has_login) {
             list_streams(api, facts, &facts->accounts[i]);
-            list_consumers(api, &facts->accounts[i]);
         }
     }
-    status = facts->has_no_system_account ? setup_estimate_servers(api, facts, err) : ST_OK;
+    setup_facts_settle(facts);
+    list_consumers(api, &facts->inventory);
+    status = facts->has_no_system_account ? estimate_servers(api, facts, err) : ST_OK;
     keep_lock_from_origins(facts);
-    return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+    return facts->is_out_of_memory || facts->inventory.has_failed
+               ? err_set(err, ST_NO_MEMORY, "out of memory")
+               : status;
 }

@@ -15,7 +15,8 @@
  */
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err);
 
-/* Fill in the consumers of a work queue; the caller frees them. api is in the stream's account. */
-void setup_query_consumers(struct api *api, struct setup_stream *stream);
+/* Fill in the consumer_list of a work queue of the inventory. api is in the stream's account. */
+void setup_query_consumers(struct api *api, struct ready_facts *inventory,
+                           struct ready_stream *stream);
 
 #endif

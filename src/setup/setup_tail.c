@@ -18,7 +18,7 @@
 #include "farshore/core/view_coverage.h"
 
 /* The origin's tags stay, because they may say on which disks its data is allowed. */
-static void put_placement(const struct setup_stream *origin, struct strbuf *out)
+static void put_placement(const struct ready_stream *origin, struct strbuf *out)
 {
     struct json_span tags = json_get(json_span_text(origin->config), "placement.tags");
     struct json_out json = json_out_object(out);
@@ -29,7 +29,7 @@ static void put_placement(const struct setup_stream *origin, struct strbuf *out)
     json_close(&json, '}');
 }
 
-enum fs_status setup_tail_config(const struct setup_stream *origin, uint64_t mirrored_seq,
+enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mirrored_seq,
                                  int64_t max_bytes, struct strbuf *out, struct err *err)
 {
     char name[STREAM_NAME_BYTES];
@@ -53,16 +53,16 @@ enum fs_status setup_tail_config(const struct setup_stream *origin, uint64_t mir
 }
 
 /* The mirror that lags most, since any of them may be promoted; one in another region first. */
-static const struct setup_stream *find_mirror(const struct setup_account *account,
-                                              const struct setup_stream *origin)
+static const struct ready_stream *find_mirror(const struct setup_account *account,
+                                              const struct ready_stream *origin)
 {
-    const struct setup_stream *remote = NULL, *local = NULL;
+    const struct ready_stream *remote = NULL, *local = NULL;
     for (size_t i = 0; i < account->stream_count; i++) {
-        const struct setup_stream *one = &account->streams[i];
-        if (strcmp(one->origin, origin->name) != 0) {
+        const struct ready_stream *one = &account->streams[i];
+        if (!setup_is_mirror_of(one, origin->name)) {
             continue;
         }
-        const struct setup_stream **best =
+        const struct ready_stream **best =
             strcmp(one->region, origin->region) == 0 ? &local : &remote;
         *best = *best == NULL || one->last_seq < (*best)->last_seq ? one : *best;
     }
@@ -70,7 +70,7 @@ static const struct setup_stream *find_mirror(const struct setup_account *accoun
 }
 
 static const char *find_planned(const struct setup_mirrors *planned,
-                                const struct setup_stream *origin)
+                                const struct ready_stream *origin)
 {
     for (size_t i = 0; planned != NULL && i < planned->count; i++) {
         if (planned->rows[i].origin == origin && planned->rows[i].state == SETUP_MIRROR_MISSING) {
@@ -81,7 +81,7 @@ static const char *find_planned(const struct setup_mirrors *planned,
 }
 
 /* Returns whether the stream with the tail mirror's name is in order. */
-static bool judge_existing(const struct setup_stream *tail, struct setup_mirror *row)
+static bool judge_existing(const struct ready_stream *tail, struct setup_mirror *row)
 {
     struct json_span config = json_span_text(tail->config);
     row->state = SETUP_MIRROR_FAILED;
@@ -108,16 +108,17 @@ static bool judge_existing(const struct setup_stream *tail, struct setup_mirror 
 static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq,
                           struct setup_mirror *row)
 {
-    const struct setup_stream *origin = row->origin;
-    const char *why = tail_mirror_obstacle(
-        json_span_text(origin->config), json_span_text(origin->consumers), facts->lowest_version);
+    const struct ready_stream *origin = row->origin;
+    const char *why =
+        tail_mirror_obstacle(json_span_text(origin->config), json_span_text(origin->consumer_list),
+                             facts->lowest_version);
     struct err err = {0};
     row->state = SETUP_MIRROR_SKIPPED;
     if (tail_mirror_is_too_old(facts->lowest_version)) {
         (void)snprintf(row->why, sizeof(row->why),
                        "keeping stream names needs nats-server 2.10, and a server runs %s",
                        facts->lowest_version);
-    } else if (setup_is_work_queue(origin) && origin->consumers == NULL) {
+    } else if (setup_is_work_queue(origin) && origin->consumer_list == NULL) {
         row->state = SETUP_MIRROR_UNKNOWN;
         text_copy(row->why, sizeof(row->why), "the work queue's consumers could not be listed");
     } else if (why != NULL) {
@@ -135,7 +136,7 @@ static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq
     }
 }
 
-bool setup_is_origin(const struct setup_stream *stream)
+bool setup_is_origin(const struct ready_stream *stream)
 {
     return !coverage_is_own(stream->name) &&
            json_type(json_span_text(stream->config), "mirror") != JSON_OBJECT &&
@@ -147,8 +148,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
                     struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
-        const struct setup_stream *origin = &account->streams[i];
-        const struct setup_stream *mirror = find_mirror(account, origin);
+        const struct ready_stream *origin = &account->streams[i];
+        const struct ready_stream *mirror = find_mirror(account, origin);
         const char *mirror_name = mirror != NULL ? mirror->name : find_planned(planned, origin);
         if (mirror_name == NULL || !setup_is_origin(origin)) {
             continue;
@@ -160,7 +161,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
                                      .tail_of = mirror_name,
                                      .tail_bytes = max_bytes};
         (void)snprintf(row->name, sizeof(row->name), TAIL_MIRROR_PREFIX "%s", origin->name);
-        const struct setup_stream *tail = setup_find_stream(account, row->name);
+        const struct ready_stream *tail =
+            ready_find_stream(&facts->inventory, account->key, row->name);
         if (tail != NULL && judge_existing(tail, row)) {
             out->existing++;
             continue;
@@ -176,8 +178,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
 bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
                       int64_t max_bytes, struct setup_mirrors *out)
 {
-    *out =
-        (struct setup_mirrors){.rows = calloc(setup_stream_count(facts) + 1, sizeof(*out->rows))};
+    *out = (struct setup_mirrors){
+        .rows = calloc(facts->inventory.stream_count + 1, sizeof(*out->rows))};
     for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
         /* A stream that did not respond may be a held tail mirror. */
         if (facts->accounts[i].list_error[0] == '\0') {

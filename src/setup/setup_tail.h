@@ -19,10 +19,10 @@ bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirror
                       int64_t max_bytes, struct setup_mirrors *out);
 
 /* Is it an application's stream that is neither a mirror nor fenced? */
-bool setup_is_origin(const struct setup_stream *stream);
+bool setup_is_origin(const struct ready_stream *stream);
 
 /* Append the config of the origin's tail mirror, which copies what follows mirrored_seq. */
-enum fs_status setup_tail_config(const struct setup_stream *origin, uint64_t mirrored_seq,
+enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mirrored_seq,
                                  int64_t max_bytes, struct strbuf *out, struct err *err);
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_report.h"
 #include "setup/setup_tail.h"
@@ -24,15 +25,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct strbuf out;
     FS_ASSERT(first != NULL);
     first->has_login = first->is_first = true;
+    ready_facts_begin(&state.facts.inventory, alloc_heap());
+    setup_take_jsz(&state.facts, (const char *)data, size);
     for (size_t at = 0; at < size;) {
         const char *line = (const char *)data + at;
         const char *end = memchr(line, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - line) : size - at;
-        setup_take_jsz(&state.facts, line, length);
         setup_take_accountz(&state.facts, line, length);
-        (void)setup_take_list(&state.facts, &state.facts.accounts[0], line, length);
+        (void)survey_decode_list(json_span(line, length), "APP", &state.facts.inventory,
+                                 state.facts.accounts[0].list_error);
         at += length + 1;
     }
+    setup_facts_settle(&state.facts);
     strbuf_init(&out, alloc_heap());
     FS_ASSERT(setup_mirrors_find(&state.facts, &(struct config_list){0}, &state.mirrors));
     FS_ASSERT(setup_tails_find(&state.facts, &state.mirrors, TAIL_MIRROR_BYTES, &state.tails));

@@ -47,6 +47,8 @@ struct ready_stream {
     const char *subjects, *sources;               /* joined by blanks; NULL none */
     const char *origin, *external;                /* of a mirror; NULL none */
     const char *retention, *storage;              /* NULL without config */
+    const char *config;        /* raw JSON, not cleaned; NULL unless it is from STREAM.INFO */
+    const char *consumer_list; /* a raw JSON array of CONSUMER.INFO; NULL unless setup listed it */
     int64_t msgs, bytes, replicas, peers;
     int64_t consumers;         /* that the stream counts */
     int64_t consumers_known;   /* with a known config */
@@ -76,6 +78,8 @@ struct ready_consumer {
 
 struct ready_server {
     const char *name, *region;
+    const char *version, *domain; /* NULL unless has_listed */
+    int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
     int64_t offset_ns;                                    /* its clock minus ours */
     int64_t error_ns; /* half the round trip: the offset may be off by this much */

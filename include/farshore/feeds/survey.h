@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/readiness_facts.h"
 #include "farshore/net/nats_conn.h"
 
@@ -64,5 +65,22 @@ struct survey_options {
  */
 enum fs_status survey_run(const struct survey_options *options, struct ready_facts *facts,
                           struct err *err);
+
+/* ---- for a caller with its own connections: any bytes, any thread; settle the facts after ---- */
+
+/* Add the streams of a JSZ reply with configs and consumers, and the store to the server's row
+ * (created if new). Returns whether the reply was complete and from that cluster; NULL is any. */
+bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
+                       struct ready_facts *facts);
+
+/* Add the stream of a STREAM.INFO reply, with its raw config; its region is "" if unknown. Returns
+ * the row, which moves when another is added; NULL without a config or without memory. */
+struct ready_stream *survey_decode_stream(struct json_span info, const char *account,
+                                          struct ready_facts *facts);
+
+/* Add the streams of a page of STREAM.LIST. Returns its entries, including the streams that could
+ * not be added; `why` then names one, and is otherwise left alone. */
+size_t survey_decode_list(struct json_span page, const char *account, struct ready_facts *facts,
+                          char why[ERR_TEXT_BYTES]);
 
 #endif

@@ -8,6 +8,7 @@
  */
 #include "survey_decode.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/array.h"
@@ -18,6 +19,35 @@
 #include "farshore/core/monitor.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/tail_mirror.h"
+
+const char *survey_copy_json(struct ready_facts *facts, struct json_span json)
+{
+    struct strbuf copy;
+    strbuf_init(&copy, facts->alloc);
+    strbuf_put_bytes(&copy, json.text, json.length);
+    const char *text = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
+    facts->has_failed = facts->has_failed || copy.has_failed;
+    strbuf_destroy(&copy);
+    return text;
+}
+
+struct ready_server *survey_server_of(struct ready_facts *facts, const char *name,
+                                      const char *region)
+{
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        if (strcmp(facts->servers[i].name, name) == 0 &&
+            text_equal(facts->servers[i].region, region)) {
+            return &facts->servers[i];
+        }
+    }
+    const char *copy = ready_text(facts, name);
+    struct ready_server *row = copy != NULL ? ready_add_server(facts) : NULL;
+    if (row != NULL) {
+        row->name = copy;
+        row->region = region;
+    }
+    return row;
+}
 
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out)
 {
@@ -31,7 +61,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
     return is_reply && out->name[0] != '\0';
 }
 
-/* ---- JSZ ---- */
+/* ---- streams and servers ---- */
 
 struct jsz {
     struct ready_facts *facts;
@@ -166,43 +196,50 @@ static void take_consumers(struct ready_facts *facts, struct json_span consumers
     }
 }
 
-static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
+/* start: at the object that `stream` was read from. NULL without memory. */
+static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_stream *stream,
+                                       struct json_reader start)
 {
-    const struct jsz *jsz = context;
     struct ready_facts *facts = jsz->facts;
-    struct jsz_stream stream;
-    struct json_reader start = *in;
-    (void)account;
-    const char *name = jsz_read_stream(in, &stream) && !canary_is_stream(stream.name)
-                           ? ready_text(facts, stream.name)
-                           : NULL;
-    struct ready_stream *row = name != NULL ? ready_add_stream(facts) : NULL;
+    const char *name = ready_text(facts, stream->name);
+    struct ready_stream *row = facts->has_failed ? NULL : ready_add_stream(facts);
     if (row == NULL) {
-        return;
+        return NULL;
     }
-    const char *leader = stream.has_cluster ? stream.leader : jsz->server;
+    const char *leader = stream->has_cluster ? stream->leader : jsz->server;
     *row = (struct ready_stream){.account = jsz->account,
                                  .name = name,
                                  .region = jsz->region,
                                  .leader = text_or_null(facts, leader),
-                                 .is_leader = jsz_is_leader(&stream, jsz->server),
+                                 .is_leader = jsz_is_leader(stream, jsz->server),
                                  .peers = leader[0] != '\0' ? 1 : 0,
-                                 .msgs = stream.state.messages,
-                                 .bytes = stream.state.bytes,
-                                 .first_seq = stream.state.first_seq,
-                                 .last_seq = stream.state.last_seq,
-                                 .created_ns = stream.created_ns,
-                                 .last_ns = stream.state.last_ns,
-                                 .consumers = stream.state.consumers};
-    for (struct json_list peers = json_list(stream.replicas, ""); json_list_next(&peers);) {
+                                 .msgs = stream->state.messages,
+                                 .bytes = stream->state.bytes,
+                                 .first_seq = stream->state.first_seq,
+                                 .last_seq = stream->state.last_seq,
+                                 .created_ns = stream->created_ns,
+                                 .last_ns = stream->state.last_ns,
+                                 .consumers = stream->state.consumers};
+    for (struct json_list peers = json_list(stream->replicas, ""); json_list_next(&peers);) {
         row->peers++;
     }
-    take_config(facts, stream.config, row);
-    take_consumers(facts, stream.consumers, row);
+    take_config(facts, stream->config, row);
+    take_consumers(facts, stream->consumers, row);
     if (tail_mirror_origin(name) != NULL) {
         take_tail(facts, json_read_span(&start), &row->tail);
     } else if (facts->keeps_names && row->origin == NULL) {
-        row->tail_obstacle = tail_mirror_obstacle(stream.config, stream.consumers, jsz->version);
+        row->tail_obstacle = tail_mirror_obstacle(stream->config, stream->consumers, jsz->version);
+    }
+    return row;
+}
+
+static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
+{
+    struct jsz_stream stream;
+    struct json_reader start = *in;
+    (void)account;
+    if (jsz_read_stream(in, &stream) && !canary_is_stream(stream.name)) {
+        (void)add_stream(context, &stream, start);
     }
 }
 
@@ -218,26 +255,17 @@ static bool on_account(void *context, const struct jsz_account *account)
     return jsz->account != NULL;
 }
 
-static void take_store(const struct jsz *jsz, struct json_span data,
-                       const struct jsz_summary *summary)
+static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
+                        const struct jsz_summary *summary)
 {
-    struct ready_facts *facts = jsz->facts;
-    struct ready_server *row = NULL;
-    for (uint32_t i = 0; i < facts->server_count; i++) {
-        if (strcmp(facts->servers[i].name, jsz->server) == 0 &&
-            text_equal(facts->servers[i].region, jsz->region)) {
-            row = &facts->servers[i];
-        }
-    }
+    struct json_span data = reply->data;
+    struct ready_server *row = survey_server_of(jsz->facts, jsz->server, jsz->region);
     if (row == NULL) {
-        const char *name = ready_text(facts, jsz->server);
-        row = name != NULL ? ready_add_server(facts) : NULL;
-        if (row == NULL) {
-            return;
-        }
-        row->name = name;
-        row->region = jsz->region;
+        return;
     }
+    row->version = ready_text(jsz->facts, reply->server.version);
+    row->domain = ready_text(jsz->facts, reply->server.domain);
+    row->meta_size = summary->meta.size;
     row->has_jetstream = true;
     row->has_listed = true;
     row->has_store = summary->limit_bytes > 0;
@@ -256,22 +284,66 @@ bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
 {
     struct jsz_reply reply;
     if (!jsz_decode_reply(json_span(text, length), &reply) || reply.server.name[0] == '\0' ||
-        strcmp(reply.server.cluster, cluster) != 0) {
+        (cluster != NULL && strcmp(reply.server.cluster, cluster) != 0)) {
         return false;
     }
     struct jsz jsz = {.facts = facts,
                       .server = reply.server.name,
                       .version = reply.server.version,
-                      .region = ready_text(facts, cluster)};
+                      .region = ready_text(facts, reply.server.cluster)};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
     bool is_listed =
         jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
     if (is_listed) {
-        take_store(&jsz, reply.data, &summary);
+        take_server(&jsz, &reply, &summary);
     }
     return is_listed;
+}
+
+struct ready_stream *survey_decode_stream(struct json_span info, const char *account,
+                                          struct ready_facts *facts)
+{
+    struct jsz_stream stream;
+    struct json_reader in = json_reader(info);
+    (void)jsz_read_stream(&in, &stream); /* it misses the name, which is only in the config here */
+    (void)json_get_text(stream.config, "name", stream.name, sizeof(stream.name));
+    if (stream.name[0] == '\0') {
+        return NULL;
+    }
+    const struct jsz jsz = {.facts = facts,
+                            .server = "",
+                            .version = "",
+                            .region = ready_text(facts, stream.cluster),
+                            .account = ready_text(facts, account)};
+    const char *config = survey_copy_json(facts, stream.config);
+    struct ready_stream *row = add_stream(&jsz, &stream, json_reader(info));
+    if (row != NULL) {
+        row->config = config;
+    }
+    return row;
+}
+
+size_t survey_decode_list(struct json_span page, const char *account, struct ready_facts *facts,
+                          char why[ERR_TEXT_BYTES])
+{
+    char name[JSZ_NAME_BYTES];
+    size_t count = 0;
+    for (struct json_list list = json_list(page, "streams"); json_list_object(&list); count++) {
+        bool is_canary =
+            json_get_text(list.item, "config.name", name, sizeof(name)) && canary_is_stream(name);
+        if (!is_canary && survey_decode_stream(list.item, account, facts) == NULL) {
+            text_copy(why, ERR_TEXT_BYTES, "STREAM.LIST returned a stream without a config");
+        }
+    }
+    for (struct json_list list = json_list(page, "missing"); json_list_string(&list); count++) {
+        (void)json_get_text(list.item, "", name, sizeof(name));
+        if (!canary_is_stream(name)) {
+            (void)snprintf(why, ERR_TEXT_BYTES, "the stream %s did not respond", name);
+        }
+    }
+    return count;
 }
 
 /* ---- replies to an operator's login ---- */

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/readiness_facts.h"
+#include "farshore/feeds/survey.h"
 
 #define SURVEY_TEXT_BYTES 256
 
@@ -25,10 +25,12 @@ struct survey_server {
 /* False if the text is not a reply to PING. */
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out);
 
-/* Add the streams of a JSZ reply with configs and consumers, and the store to the server's row
- * (created if new). Returns whether the reply was complete and from that cluster. */
-bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
-                       struct ready_facts *facts);
+/* Find or add a server's row; `region` lives as long as the facts. NULL without memory. */
+struct ready_server *survey_server_of(struct ready_facts *facts, const char *name,
+                                      const char *region);
+
+/* A copy that lives as long as the facts; NULL for an empty span. */
+const char *survey_copy_json(struct ready_facts *facts, struct json_span json);
 
 /* A reply to USER.INFO or the JetStream API; missing strings are empty. */
 struct survey_answer {

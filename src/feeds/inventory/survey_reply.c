@@ -13,36 +13,6 @@
 
 #define KEY_NOT_FOUND 404
 
-/* A copy that lives as long as the facts; NULL for an empty span. */
-static const char *copy_json(struct ready_facts *facts, struct json_span json)
-{
-    struct strbuf copy;
-    strbuf_init(&copy, facts->alloc);
-    strbuf_put_bytes(&copy, json.text, json.length);
-    const char *text = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
-    facts->has_failed = facts->has_failed || copy.has_failed;
-    strbuf_destroy(&copy);
-    return text;
-}
-
-static struct ready_server *server_of(struct survey *survey, const char *name, const char *region)
-{
-    struct ready_facts *facts = survey->facts;
-    for (uint32_t i = 0; i < facts->server_count; i++) {
-        if (strcmp(facts->servers[i].name, name) == 0 &&
-            text_equal(facts->servers[i].region, region)) {
-            return &facts->servers[i];
-        }
-    }
-    const char *copy = ready_text(facts, name);
-    struct ready_server *row = copy != NULL ? ready_add_server(facts) : NULL;
-    if (row != NULL) {
-        row->name = copy;
-        row->region = region;
-    }
-    return row;
-}
-
 static void take_ping(struct survey *survey, struct survey_link *link,
                       const struct survey_request *tag, int64_t sent_mono_ns,
                       const struct nats_message *message)
@@ -54,7 +24,7 @@ static void take_ping(struct survey *survey, struct survey_link *link,
         return;
     }
     link->has_ping = true;
-    struct ready_server *row = server_of(survey, server.name, region->name);
+    struct ready_server *row = survey_server_of(survey->facts, server.name, region->name);
     int64_t trip_ns = message->mono_ns - sent_mono_ns;
     if (row == NULL || trip_ns < 0) {
         return;
@@ -158,7 +128,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         link->has_user = true;
         (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
         survey_decode_user(message->data, message->length, &link->user);
-        link->publish = copy_json(link->survey->facts, permission_read(body));
+        link->publish = survey_copy_json(link->survey->facts, permission_read(body));
         if (account_read_user_info(message->data, message->length, &account)) {
             link->account = account;
         }
@@ -180,7 +150,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_INFO:
         link->has_info = true;
         survey_decode_api(message->data, message->length, &link->info);
-        link->usage = copy_json(link->survey->facts, body);
+        link->usage = survey_copy_json(link->survey->facts, body);
         return;
     case SURVEY_NAMES:
         link->has_names = true;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_report.h"
 #include "setup/setup_tail.h"
@@ -32,14 +33,23 @@ static void take(void (*decode)(struct setup_facts *facts, const char *reply, si
     decode(&setup.facts, json(reply), strlen(reply));
 }
 
+/* A page with one entry, in the first account. */
+static void take_page(const char *page)
+{
+    struct setup_account *account = &setup.facts.accounts[0];
+    assert_int_equal(survey_decode_list(json_span_text(json(page)), account->key,
+                                        &setup.facts.inventory, account->list_error),
+                     1);
+    setup_facts_settle(&setup.facts);
+}
+
 static void add_stream_at(const char *region, unsigned last_seq, const char *members)
 {
     char page[1024];
     (void)snprintf(page, sizeof(page),
                    "{`streams`:[{`config`:{%s},`cluster`:{`name`:`%s`},`state`:{`last_seq`:%u}}]}",
                    members, region, last_seq);
-    assert_int_equal(
-        setup_take_list(&setup.facts, &setup.facts.accounts[0], json(page), strlen(page)), 1);
+    take_page(page);
 }
 
 static void add_stream(const char *region, const char *members)
@@ -54,12 +64,12 @@ static int begin(void **state)
     setup =
         (struct setup_state){.facts = {.primary = "east", .standby = "west", .lock_region = "west"},
                              .wants_mirrors = true};
-    for (int i = 0; i < 2; i++) {
-        take(setup_take_jsz, "{`server`:{`cluster`:`west`},`data`:{`account_details`:["
-                             "{`name`:`R\\u0026D's`,`id`:`KEY`},"
-                             "{`name`:`LOGS`,`id`:`LOGS`,`stream_detail`:[{}]}]}}");
-    }
-    take(setup_take_jsz, "{`server`:{`cluster`:`west`},`data`:{`disabled`:true}}");
+    ready_facts_begin(&setup.facts.inventory, alloc_heap());
+    take(setup_take_jsz, "{`server`:{`name`:`w1`,`cluster`:`west`},`data`:{`account_details`:["
+                         "{`name`:`R\\u0026D's`,`id`:`KEY`},"
+                         "{`name`:`LOGS`,`id`:`LOGS`,`stream_detail`:[{`name`:`L`}]}]}}\n"
+                         "{`server`:{`name`:`w2`,`cluster`:`west`},`data`:{}}\n"
+                         "{`server`:{`name`:`w3`,`cluster`:`west`},`data`:{`disabled`:true}}\n");
     setup.facts.accounts[0].has_login = setup.facts.accounts[0].is_first = true;
     for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
         setup.own[i] =
@@ -156,11 +166,9 @@ static void a_mirror_of_another_domain_only_takes_the_name(void **state)
 
 static void a_silent_stream_makes_the_mirrors_unknown(void **state)
 {
-    const char *page = "{\"missing\":[\"A_DR\"]}";
     (void)state;
     add_stream("east", "`name`:`A`");
-    assert_int_equal(setup_take_list(&setup.facts, &setup.facts.accounts[0], page, strlen(page)),
-                     1);
+    take_page("{`missing`:[`A_DR`]}");
     find_mirrors();
     assert_int_equal(setup.mirrors.count, 0);
     expect_text("the stream A_DR did not respond");
@@ -236,7 +244,7 @@ static void some_origins_get_no_tail_mirror(void **state)
     (void)state;
     add_mirrored("OLD", ",`subjects`:[`_FENCED.OLD.>`]");
     add_mirrored("JOBS", ",`retention`:`workqueue`");
-    setup.facts.accounts[0].streams[2].consumers = strdup("[]");
+    setup.facts.accounts[0].streams[0].consumer_list = "[]"; /* sorted by name */
     add_mirrored("ALL", ",`sources`:[{`name`:`JOBS`}]");
     setup.wants_tails = true;
     find_mirrors();
@@ -259,8 +267,8 @@ static void a_work_queue_with_unknown_consumers_is_unknown(void **state)
 static void one_server_before_2_10_rules_out_tail_mirrors(void **state)
 {
     (void)state;
-    take(setup_take_jsz, "{`server`:{`cluster`:`east`,`ver`:`2.9.25`},`data`:{}}");
-    take(setup_take_jsz, "{`server`:{`cluster`:`east`,`ver`:`2.10.0`},`data`:{}}");
+    take(setup_take_jsz, "{`server`:{`name`:`e1`,`cluster`:`east`,`ver`:`2.9.25`},`data`:{}}\n"
+                         "{`server`:{`name`:`w1`,`cluster`:`west`,`ver`:`2.10.0`},`data`:{}}");
     add_mirrored("A", "");
     setup.wants_tails = true;
     find_mirrors();
@@ -291,7 +299,8 @@ static void a_lock_in_an_account_without_a_login_is_found(void **state)
 {
     (void)state;
     assert_null(setup_other_lock(&setup.facts));
-    take(setup_take_jsz, "{`data`:{`account_details`:[{`id`:`LOGS`,`stream_detail`:["
+    take(setup_take_jsz, "{`server`:{`name`:`e1`},`data`:{`account_details`:["
+                         "{`id`:`LOGS`,`stream_detail`:["
                          "{`name`:`A`},{`name`:`KV_FARSHORE_LOCK`}]}]}}");
     assert_string_equal(setup_other_lock(&setup.facts)->name, "LOGS");
     setup.facts.accounts[0].has_lock = true;
@@ -317,8 +326,8 @@ static void server_configuration_quotes_them_too(void **state)
 {
     (void)state;
     take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
-    take(setup_take_jsz, "{`data`:{`account_details`:[{`id`:`rd\\`s`},{`id`:`$G`}]}}");
-    setup.facts.accounts[2].has_login = setup.facts.accounts[3].has_login = true;
+    setup_account_of(&setup.facts, "rd\"s")->has_login = true;
+    setup_account_of(&setup.facts, "$G")->has_login = true;
     add_stream("east", "`name`:`A`,`subjects`:[`b\\`c`]");
     setup_advise_users(&setup.facts, &out);
     expect_text("  \"R&D's\": {\n");
