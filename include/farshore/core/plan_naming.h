@@ -23,6 +23,7 @@ enum plan_tail_state {
     PLAN_TAIL_SMALL, /* it has dropped messages that the mirror may lack */
     PLAN_TAIL_FOLLOWING,
     PLAN_TAIL_GAPS, /* the mirror lacks messages before its last one, which no tail mirror restores */
+    PLAN_TAIL_GATE, /* gates will set its files aside, whether or not it has a tail mirror */
 };
 extern const struct name_table names_plan_tail_state;
 

@@ -56,6 +56,7 @@ static const char *const tail_words[] = {
     [PLAN_TAIL_MISSING] = "missing",     [PLAN_TAIL_UNKNOWN] = "unknown",
     [PLAN_TAIL_LAGGING] = "lagging",     [PLAN_TAIL_SMALL] = "too-small",
     [PLAN_TAIL_FOLLOWING] = "following", [PLAN_TAIL_GAPS] = "gaps",
+    [PLAN_TAIL_GATE] = "gate",
 };
 TABLE(names_plan_tail_state, tail_words);
 
