@@ -37,4 +37,8 @@ struct edit {
 enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit *edits,
                            size_t edit_count, struct strbuf *out, struct err *err);
 
+/* The same for the members of a stream config's `metadata`, which is left out if it becomes empty. */
+enum fs_status edit_metadata(const char *config, size_t config_bytes, const struct edit *edits,
+                             size_t count, struct strbuf *out, struct err *err);
+
 #endif

@@ -90,9 +90,10 @@ struct plan_value {
 /* Named values of the steps that restore a stream's name. */
 #define PLAN_INTERIM "interim"             /* steps after ERASE: the promoted mirror's name */
 #define PLAN_SAVES_REFUSED "saves_refused" /* COPY: save rejected messages to a file */
-#define PLAN_TAIL "tail"           /* ERASE, and a COPY from the tail mirror: that mirror's name */
-#define PLAN_CATCH_UP "catch_up"   /* CLONE: "true" to wait for all messages */
-#define PLAN_FIRST_SEQ "first_seq" /* CLONE: messages before this one were consumed */
+#define PLAN_TAIL "tail" /* ERASE, and a COPY from the tail mirror: that mirror's name */
+#define PLAN_TAIL_RECORD "tail_record" /* CLONE, COPY: core/tail_record.h, as a JSON object */
+#define PLAN_CATCH_UP "catch_up"       /* CLONE: "true" to wait for all messages */
+#define PLAN_FIRST_SEQ "first_seq"     /* CLONE: messages before this one were consumed */
 /* CLONE: skip what this consumer acked */
 #define PLAN_SOLE_CONSUMER "sole_consumer"
 #define PLAN_COMPARES "compares"   /* REMOVE without a DRAIN: compare the streams itself */
@@ -160,7 +161,8 @@ enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, co
 enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* Like plan_renew(), to set or remove a mirror's PLAN_HOME, which plan_find_home() reads. */
+/* Like plan_renew(), to set or remove a mirror's PLAN_HOME, which plan_find_home() reads.
+ * Removing it also removes the record of the tail (tail_record.h). */
 enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err);
 struct json_span plan_find_home(struct json_span config);

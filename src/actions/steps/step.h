@@ -190,6 +190,8 @@ enum step_check step_check_promoted(struct step_ctx *ctx);
 /* ---- step_copy.c and step_mirror.c ---- */
 
 #define STEP_REFUSED "refused" /* the value of a COPY that has saved messages to a file */
+/* The value of an ERASE that has copied from the origin itself: the origin's last sequence. */
+#define STEP_RECONCILED "reconciled"
 /* STREAM.PURGE of a tail mirror that was reconciled, up to last_seq; with 0, all of it. */
 enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t last_seq,
                                struct api_reply *reply, struct err *err);

@@ -23,6 +23,7 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/tail_record.h"
 #include "step.h"
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
@@ -68,11 +69,30 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
 }
 
 /* Append the planned config with this start sequence; with is_single, it has one replica. */
+/* Append the step's body, with the record of the tail if it recreates a failover's mirror. */
+static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct tail_record record;
+    if (!tail_record_parse(json_span_text(plan_step_value(step, PLAN_TAIL_RECORD)), &record)) {
+        strbuf_put(out, step->body);
+        return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    }
+    const struct plan_step erase = {.account = step->account, .stream = step->expect};
+    const struct step_ctx of_origin = {.step = &erase, .values = ctx->values};
+    if (step_value(&of_origin, STEP_RECONCILED) != NULL) {
+        record.is_reconciled = record.is_imported = true;
+        record.imported_seq = json_u64(json_span_text(step_value(&of_origin, STEP_RECONCILED)), "");
+    }
+    return tail_record_store(&record, json_span_text(step->body), out, err);
+}
+
 static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq, bool is_single,
                                  struct strbuf *out, struct err *err)
 {
-    struct strbuf mirror;
+    struct strbuf mirror, body;
     strbuf_init(&mirror, alloc_heap());
+    strbuf_init(&body, alloc_heap());
     struct json_out json = json_out_object(&mirror);
     json_text(&json, "name", ctx->step->expect);
     if (first_seq > 1) {
@@ -89,8 +109,9 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
         number_print_i64(max_bytes, state_of(ctx)->max_bytes);
         edits[count++] = (struct edit){"max_bytes", max_bytes};
     }
-    enum fs_status status =
-        edit_object(ctx->step->body, strlen(ctx->step->body), edits, count, out, err);
+    enum fs_status status = put_body(ctx, &body, err);
+    status = status == ST_OK ? edit_object(body.text, body.length, edits, count, out, err) : status;
+    strbuf_destroy(&body);
     strbuf_destroy(&mirror);
     return status;
 }

@@ -130,12 +130,23 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
                          ctx->text);
 }
 
+static enum fs_status keep_reconciled(struct step_ctx *ctx, struct err *err)
+{
+    const struct step_copy *copy = ctx->state;
+    struct copying_state state;
+    char last[NUMBER_TEXT_BYTES];
+    copying_state(copy->copying, &state);
+    number_print_u64(last, state.held.last_seq);
+    return step_keep(ctx, STEP_RECONCILED, last, err);
+}
+
 /* Copy from the origin, then purge its tail mirror, so that no message is copied twice. */
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char tail[NATS_SUBJECT_BYTES / 2];
     enum fs_status status = check_replicas(ctx, err);
     status = status == ST_OK ? step_copy_all(ctx, err) : status;
+    status = status == ST_OK ? keep_reconciled(ctx, err) : status;
     if (status == ST_OK && json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_TAIL)), "",
                                          tail, sizeof(tail))) {
         status = step_empty_tail(ctx, tail, 0, reply, err);

@@ -12,6 +12,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/tail_record.h"
 #include "plan_impl.h"
 
 #define MEMBERS_MOST 20 /* the most config members that one step changes */
@@ -35,10 +36,8 @@ static bool is_empty(const char *object)
     return json_next(&in) == JSON_OBJECT && !json_key(&in) && !in.has_failed;
 }
 
-/* Append the config with its metadata edited. An empty `metadata` is omitted. */
-static enum fs_status edit_metadata(const char *config, size_t config_bytes,
-                                    const struct edit *edits, size_t count, struct strbuf *out,
-                                    struct err *err)
+enum fs_status edit_metadata(const char *config, size_t config_bytes, const struct edit *edits,
+                             size_t count, struct strbuf *out, struct err *err)
 {
     struct edit edit = {"metadata", NULL};
     struct json_span metadata = json_get(json_span(config, config_bytes), edit.name);
@@ -223,17 +222,20 @@ struct json_span plan_find_home(struct json_span config)
 enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err)
 {
-    struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_HOME, NULL}};
+    struct edit edits[] = {
+        {"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_HOME, NULL}, {TAIL_RECORD_KEY, NULL}};
+    size_t count = ARRAY_COUNT(edits);
     struct json_span value = plan_find_home(json_span(config, config_bytes));
     struct strbuf home;
     strbuf_init(&home, out->alloc);
     if (json_type(value, "") == JSON_STRING) {
         strbuf_put_bytes(&home, value.text, value.length);
         edits[2].value = home.text;
+        count--; /* the record of the tail is only removed together with PLAN_HOME */
     }
-    enum fs_status status = home.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : edit_metadata(reported, reported_bytes, edits,
-                                                            ARRAY_COUNT(edits), out, err);
+    enum fs_status status = home.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(reported, reported_bytes, edits, count, out, err);
     strbuf_destroy(&home);
     return status;
 }

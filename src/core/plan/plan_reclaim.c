@@ -25,6 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unseen.h"
@@ -78,7 +79,13 @@ static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream
     uint64_t unconsumed = consumes && origin != NULL ? origin->first_seq : 0;
     json_uint(out, "replicated_seq", replicated);
     /* The origin's messages up to this one need no reconciling: they were replicated, or consumed. */
-    json_uint(out, "settled_seq", unconsumed > replicated ? unconsumed - 1 : replicated);
+    uint64_t settled = unconsumed > replicated ? unconsumed - 1 : replicated;
+    json_uint(out, "settled_seq", settled);
+    if (origin != NULL) {
+        int64_t later = wide_signed(origin->last_seq) - wide_signed(settled);
+        json_int(out, "lost_at_least", wide_clamp(later, 0, wide_count(origin->msgs)));
+        json_int(out, "origin_created_ns", origin->created_ns);
+    }
     json_uint(out, "first_seq", plan_first_copied(ctx, stream, plan_raws_of(ctx, stream).own));
     json_bool(out, "was_caught_up",
               origin != NULL && origin->last_seq > 0 && origin->last_seq <= replicated);
@@ -558,6 +565,21 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     mark_steps(plan, first, stream);
 }
 
+/* A named value and not part of the body, because the plan's hash must not change with samples. */
+static void add_tail_record(struct plan *plan, const struct plan_stream *stream,
+                            struct plan_step *step)
+{
+    const struct tail_record record = {
+        .after_seq = recorded(stream, "settled_seq"),
+        .lost_at_least = recorded(stream, "lost_at_least"),
+        .origin_created_ns = wide_signed(recorded(stream, "origin_created_ns")),
+        .has_gates = json_is_true(json_span_text(stream->record), "gates")};
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    tail_record_put(&record, &text);
+    add_value(step, PLAN_TAIL_RECORD, plan_keep_end(plan, &text));
+}
+
 /* Replace the interim stream with a mirror of the new stream, which has all its messages. */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -570,8 +592,10 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
         plan_add_removal(ctx, &pair, stream->earlier.stage == MOVE_SWAPPED ? &compares : NULL,
                          plan_list_recorded_readers(plan, stream, "mirror_consumers"));
     }
-    (void)add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
-                    JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
+    struct plan_step *step =
+        add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
+                  JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
+    add_tail_record(plan, stream, step);
     plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
     mark_steps(plan, first, stream);
 }

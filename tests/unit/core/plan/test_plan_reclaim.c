@@ -173,6 +173,8 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     assert_string_equal(plan_world_step(plan, "hold.X")->body,
                         "{\"max_bytes\":1000,\"future\":18446744073709551615,\"subjects\":{held}}");
     assert_string_equal(value_of("hold.X", "held"), "[\"_HELD.FARSHORE_TAIL_X.90\"]");
+    struct json_span record = json_span_text(value_of("mirror.X_M", PLAN_TAIL_RECORD));
+    assert_true(json_u64(record, "after_seq") == 90 && json_u64(record, "lost_at_least") == 10);
     assert_true(json_is_text(body_of("consumer.X.w"), "config.deliver_policy", "all"));
     assert_string_equal(value_of("consumer.X.w", "ack_seq"),
                         "90"); /* 91 to 95 will be new messages */
