@@ -1,6 +1,6 @@
 fs_module(cli
     USES drill console setup failover webhooks report replay session discovery
-         connect config actions feeds lab record ui net core base
+         connect config actions feeds lab record store ui net core base
     LIBS EV::EV)
 
 # farshore-lab is farshore plus the code that runs a lab; see lab/lab_program.h.

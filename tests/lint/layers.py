@@ -27,6 +27,7 @@ DIRECT = {
     "actions": ["providers"],
     "lab": ["net"],
     "record": ["core"],
+    "store": ["core"],
     "ui": ["core"],
     "config": ["net"],
     "connect": ["config", "actions"],
@@ -39,7 +40,7 @@ DIRECT = {
     "webhooks": ["report"],
     "console": ["failover", "webhooks", "lab"],
     "drill": ["failover", "setup", "lab"],
-    "cli": ["console", "drill", "discovery"],
+    "cli": ["console", "drill", "discovery", "store"],
 }
 MODULES = {}
 for name, direct in DIRECT.items():
@@ -54,7 +55,7 @@ LIBRARIES = {
     "ares.h": {"net"},
     "curl/": {"net"},
     "expat.h": {"providers"},
-    "openssl/": {"net", "providers", "record", "actions", "lab"},
+    "openssl/": {"net", "providers", "record", "store", "actions", "lab"},
     "yaml.h": {"net", "config"},
     "curses.h": {"ui"},
     "ncurses.h": {"ui"},

@@ -31,7 +31,4 @@ bool copy_is_by_server(const struct stream_message *message);
 /* True if the message came from a source stream. Republished, it would be stored in that source. */
 bool copy_is_sourced(const struct stream_message *message);
 
-/* Append it as one line of JSON (docs/OPERATIONS.md "Reconcile"), with all of its headers. */
-void copy_put_line(const struct stream_message *message, struct strbuf *out);
-
 #endif

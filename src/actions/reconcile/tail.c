@@ -141,7 +141,7 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
     json_text(&out, "account_key", plan_step_key(exporter->step));
     json_text(&out, "stream", exporter->step->stream);
     size_t joint = exporter->line.length;
-    copy_put_line(message, &exporter->line);
+    stream_message_put_line(message, &exporter->line);
     if (!exporter->line.has_failed) {
         exporter->line.text[joint] = ','; /* the message's object continues this one */
     }

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "s2_block.h"
+#include "farshore/core/s2_block.h"
 
 #define TAR_BLOCK 512
 #define TAR_SIZE 124 /* offset of the size field in a header */
@@ -132,7 +132,7 @@ static enum fs_status take_block(struct snapshot_content *content, struct err *e
 {
     const uint8_t *codes = content->frame + SUM_BYTES;
     size_t count = content->frame_length - SUM_BYTES, length = 0, begin = 0;
-    if (!s2_block_length(codes, count, &length, &begin)) {
+    if (!s2_block_length(codes, count, S2_BLOCK_MOST, &length, &begin)) {
         return err_set(err, ST_CORRUPT, "the snapshot is damaged");
     }
     if (!reserve(&content->block, &content->block_room, length + 1)) {

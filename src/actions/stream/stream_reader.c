@@ -423,18 +423,6 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
     return status;
 }
 
-bool stream_message_next(const struct stream_message *message, size_t *at, const char **name,
-                         const char **value)
-{
-    if (*at >= message->header_bytes) {
-        return false;
-    }
-    *name = message->headers + *at;
-    *value = *name + strlen(*name) + 1;
-    *at += strlen(*name) + strlen(*value) + 2;
-    return true;
-}
-
 const char *stream_message_header(const struct stream_message *message, const char *name)
 {
     const char *found = NULL, *value = NULL;

@@ -16,6 +16,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_message.h"
 
 struct stream_range {
     const char *region; /* whose connection to use */
@@ -25,17 +26,6 @@ struct stream_range {
     bool is_bare;                /* without payloads */
     bool is_queue;               /* one STREAM.MSG.GET for each message, instead of a consumer */
     struct json_span filters_of; /* optional consumer config whose subject filters apply */
-};
-
-/* Borrowed until the next call. */
-struct stream_message {
-    uint64_t seq;
-    int64_t at_ns; /* UTC, when it was stored */
-    const char *subject;
-    const char *headers; /* "name\0value\0" each */
-    size_t header_bytes;
-    const char *body;
-    size_t length;
 };
 
 struct stream_reader;
@@ -53,10 +43,6 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
 /* How many messages the stream has from range->first on. Not for streams that delete what was consumed. */
 enum fs_status stream_reader_count(struct api *api, const struct stream_range *range, uint64_t *out,
                                    struct err *err);
-
-/* The next header of a message; *at begins with 0. False: there is none. */
-bool stream_message_next(const struct stream_message *message, size_t *at, const char **name,
-                         const char **value);
 
 /* The value of a message's header; NULL if none. */
 const char *stream_message_header(const struct stream_message *message, const char *name);

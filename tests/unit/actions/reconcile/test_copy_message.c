@@ -84,14 +84,14 @@ static void a_line_has_all_of_a_message(void **state)
                                            PACKED("A\0b\0Odd\0\xff"),
                                            .body = "\0ab",
                                            .length = 3};
-    copy_put_line(&message, &out);
+    stream_message_put_line(&message, &out);
     assert_string_equal(
         out.text,
         "{\"seq\":7,\"time\":\"2025-11-23T03:12:44.123456789Z\",\"subject\":"
         "\"orders.\\\"1\\\"\",\"headers\":[[\"A\",\"b\"],[\"Odd\",{\"base64\":\"/w==\"}]],"
         "\"data\":\"AGFi\"}\n");
     strbuf_reset(&out);
-    copy_put_line(
+    stream_message_put_line(
         &(struct stream_message){.subject = "a", .headers = "", .body = "abcd", .length = 4}, &out);
     assert_string_equal(out.text,
                         "{\"seq\":0,\"time\":\"1970-01-01T00:00:00.000000000Z\",\"subject\":"

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/s2_block.h"
 #include "actions/stream/snapshot_content.h"
+#include "farshore/core/s2_block.h"
 
 static char archive[8 * 512];
 static size_t length;
@@ -93,7 +93,7 @@ static void blocks_are_undone(void **state)
     uint8_t out[24] = {0};
     size_t bytes = 0, at = 0;
     (void)state;
-    assert_true(s2_block_length(squeezed, sizeof(squeezed), &bytes, &at));
+    assert_true(s2_block_length(squeezed, sizeof(squeezed), S2_BLOCK_MOST, &bytes, &at));
     assert_int_equal(bytes, 23);
     assert_true(s2_block_decode(squeezed + at, sizeof(squeezed) - at, out, bytes));
     assert_string_equal((const char *)out, "abcdabcdabcdaaaxaxaxaxa");

@@ -4,9 +4,9 @@
  * Facts: a code's low two bits are its type; the other six hold its length, or the size of a length
  *        field. A copy with distance 0 repeats the previous distance, which is S2's extension to
  *        Snappy.
- * See:   snapshot_content.c; tests/fuzz/fuzz_actions_snapshot_content.c
+ * See:   snapshot_content.c; store_bytes.c; tests/fuzz/fuzz_actions_snapshot_content.c
  */
-#include "s2_block.h"
+#include "farshore/core/s2_block.h"
 
 #include <string.h>
 
@@ -80,7 +80,8 @@ static bool put_short_copy(struct decoder *decoder, unsigned code)
     return put_copy(decoder, length + beyond[more] + 4);
 }
 
-bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_t *begin)
+bool s2_block_length(const uint8_t *in, size_t length, size_t most, size_t *out_length,
+                     size_t *begin)
 {
     uint64_t value = 0;
     for (size_t i = 0; i < length && i < 5; i++) {
@@ -88,7 +89,7 @@ bool s2_block_length(const uint8_t *in, size_t length, size_t *out_length, size_
         if (in[i] < 0x80) {
             *out_length = (size_t)value;
             *begin = i + 1;
-            return value <= S2_BLOCK_MOST;
+            return value <= most;
         }
     }
     return false;

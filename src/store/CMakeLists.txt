@@ -1,0 +1,3 @@
+fs_module(store
+    USES core base
+    LIBS PkgConfig::CRYPTO)

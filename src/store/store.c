@@ -1,0 +1,114 @@
+/*
+ * store.c - a stream's stored config, and the Raft groups that the meta group has assigned.
+ */
+#include "store.h"
+
+#include "store_cipher.h"
+#include "store_raft.h"
+
+enum fs_status store_read_config(const char *folder, const char *account, const char *stream,
+                                 const char *key, struct strbuf *out, struct err *err)
+{
+    struct store_cipher cipher = {0};
+    struct strbuf data;
+    strbuf_init(&data, alloc_heap());
+    enum fs_status status = store_read_file(folder, "meta.inf", &data, err);
+    if (status == ST_NOT_FOUND) {
+        status = err_set(err, ST_NOT_FOUND, "%s has no meta.inf", folder);
+    } else if (status == ST_OK && !json_is_valid(json_span_buf(&data))) {
+        status = store_cipher_open(&cipher, &(struct store_folder){folder, account, stream, key},
+                                   "meta.key", "", err);
+    }
+    if (status == ST_OK &&
+        (!store_cipher_unseal(&cipher, &data) || !json_is_valid(json_span_buf(&data)) ||
+         json_type(json_span_buf(&data), "") != JSON_OBJECT)) {
+        status = err_set(err, ST_CORRUPT, "%s/meta.inf is damaged", folder);
+    }
+    if (status == ST_OK) {
+        strbuf_put_bytes(out, data.text, data.length);
+        status = out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    }
+    store_cipher_close(&cipher);
+    strbuf_destroy(&data);
+    return status;
+}
+
+struct group_walk {
+    void (*take)(void *context, const char *account, const char *stream, const char *group);
+    void *context;
+    struct strbuf inflated;
+};
+
+/* A stream's assignment has its config under "stream"; a consumer's has the stream's name there. */
+static void take_assignment(const struct group_walk *walk, struct json_span assignment)
+{
+    char account[STORE_NAME_BYTES], stream[STORE_NAME_BYTES], group[STORE_NAME_BYTES];
+    if (!(json_get_text(assignment, "client.svc", account, sizeof(account)) ||
+          json_get_text(assignment, "client.acc", account, sizeof(account))) ||
+        !(json_get_text(assignment, "stream.name", stream, sizeof(stream)) ||
+          json_get_text(assignment, "stream", stream, sizeof(stream)))) {
+        return;
+    }
+    if (json_get_text(assignment, "group.name", group, sizeof(group))) {
+        walk->take(walk->context, account, stream, group);
+    }
+    /* The snapshot's member has no JSON tag in the server's source, hence the capital. */
+    for (struct json_list list = json_list(assignment, "Consumers"); json_list_object(&list);) {
+        if (json_get_text(list.item, "group.name", group, sizeof(group))) {
+            walk->take(walk->context, account, stream, group);
+        }
+    }
+}
+
+static bool take_snapshot(struct group_walk *walk, struct store_bytes data)
+{
+    if (data.length == 0) {
+        return true;
+    }
+    if (!store_inflate_block(data, &walk->inflated)) {
+        return false;
+    }
+    struct json_list list = json_list(json_span_buf(&walk->inflated), "");
+    while (json_list_object(&list)) {
+        take_assignment(walk, list.item);
+    }
+    return json_is_valid(json_span_buf(&walk->inflated));
+}
+
+static bool take_entry(void *context, enum store_entry_kind kind, struct store_bytes data)
+{
+    struct group_walk *walk = context;
+    strbuf_reset(&walk->inflated);
+    if (kind != STORE_ENTRY_OPERATION) {
+        return kind != STORE_ENTRY_SNAPSHOT || take_snapshot(walk, data);
+    }
+    uint64_t op = store_take_number(&data, 1);
+    if (op == STORE_OP_ASSIGN_COMPRESSED_CONSUMER) {
+        /* Older servers wrote a bare block, and newer ones write a framed stream. */
+        if (!store_inflate_frames(data, &walk->inflated)) {
+            strbuf_reset(&walk->inflated);
+            (void)store_inflate_block(data, &walk->inflated);
+        }
+        data = store_bytes_of(&walk->inflated);
+    } else if (op != STORE_OP_ASSIGN_STREAM && op != STORE_OP_ASSIGN_CONSUMER &&
+               op != STORE_OP_UPDATE_STREAM) {
+        return true;
+    }
+    take_assignment(walk, store_bytes_json(data));
+    return json_is_valid(store_bytes_json(data));
+}
+
+enum fs_status store_read_groups(const char *meta_folder, const char *key,
+                                 void (*take)(void *context, const char *account,
+                                              const char *stream, const char *group),
+                                 void *context, struct err *err)
+{
+    struct group_walk walk = {.take = take, .context = context};
+    strbuf_init(&walk.inflated, alloc_heap());
+    enum fs_status status = store_raft_visit(
+        meta_folder, "_meta_", key,
+        (struct store_raft_visitor){.take = take_entry, .context = &walk, .wants_history = true},
+        err);
+    strbuf_destroy(&walk.inflated);
+    return status;
+}
