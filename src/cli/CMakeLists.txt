@@ -1,5 +1,5 @@
 fs_module(cli
-    USES drill console setup failover webhooks report replay session discovery
+    USES drill console gate setup failover webhooks report replay session discovery
          connect config actions feeds lab record store ui net core base
     LIBS EV::EV)
 

@@ -27,6 +27,7 @@
     COMMAND(cmd_run) \
     COMMAND(cmd_approve) \
     COMMAND(cmd_keep) \
+    COMMAND(cmd_gate) \
     COMMAND(cmd_lab) \
     COMMAND(cmd_drill) \
     COMMAND(cmd_replay) \

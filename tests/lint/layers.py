@@ -37,10 +37,11 @@ DIRECT = {
     "report": ["replay", "actions"],
     "failover": ["report", "session"],
     "setup": ["connect", "feeds", "report"],
+    "gate": ["connect", "feeds", "store"],
     "webhooks": ["report"],
     "console": ["failover", "webhooks", "lab"],
     "drill": ["failover", "setup", "lab"],
-    "cli": ["console", "drill", "discovery", "store"],
+    "cli": ["console", "drill", "discovery", "gate", "store"],
 }
 MODULES = {}
 for name, direct in DIRECT.items():

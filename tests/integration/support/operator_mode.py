@@ -139,11 +139,11 @@ class SuperCluster:
     """Regions of real servers, joined by gateways, with JetStream. The constructor returns once there is a meta leader.
 
     regions maps each name to its number of servers, which are called REGION-n1 and so on. A region called "arbiter"
-    stores no streams. more_config is added to every server's configuration.
+    stores no streams. more_config is added to every server's configuration, and jetstream to its block of that name.
     """
 
-    def __init__(self, regions=None, accounts=("ORDERS", "BILLING"), has_tls=True, more_config=""):
-        self.servers = Servers()
+    def __init__(self, regions=None, accounts=("ORDERS", "BILLING"), has_tls=True, more_config="", jetstream=""):
+        self.servers, self.jetstream = Servers(), jetstream
         self.dir = self.servers.dir
         self.regions = {region: [f"{region}-n{number + 1}" for number in range(count)]
                         for region, count in (regions or {"east": 1, "west": 1, "arbiter": 1}).items()}
@@ -182,7 +182,8 @@ class SuperCluster:
 listen: "127.0.0.1:{ports["client"]}"
 http: "127.0.0.1:{ports["monitor"]}"
 server_tags: ["region:{region}"]
-jetstream {{store_dir: "{self.dir}/{name}", max_mem: 64MB, max_file: {"0" if region == "arbiter" else "2GB"}}}
+jetstream {{store_dir: "{self.dir}/{name}", max_mem: 64MB, max_file: {"0" if region == "arbiter" else "2GB"}
+{self.jetstream}}}
 cluster {{name: "{region}", listen: "127.0.0.1:{ports["route"]}", routes: {json.dumps(self.urls(region, "route"))}}}
 gateway {{
   name: "{region}"

@@ -1,0 +1,2 @@
+fs_module(gate
+    USES store connect config feeds net core base)

@@ -1,0 +1,241 @@
+/*
+ * gate_aside.c - rename what a returning server must not start.
+ *
+ * How:   the Raft groups go first, because only the meta state tells whose they are. The meta state
+ *        follows, and the streams go last, because they are what makes the gate act again.
+ * Rules: the meta group's peer list and term stay. Without them, servers that return together would
+ *        take themselves for a new, smaller meta group, and could elect a leader with no streams.
+ *        Of a fenced origin only meta.inf goes. The server then opens its messages when the meta
+ *        leader assigns it, with the fenced config.
+ * See:   gate_aside.h; tests/unit/gate/test_gate.c
+ */
+#include "gate_aside.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
+#include "store/store.h"
+
+#define PATH(out, ...) make_path((out), TEXT_PARTS(__VA_ARGS__))
+
+struct mover {
+    const struct gate_store *store;
+    bool (*place)(const char *from, const char *to);
+    char **folders; /* of each replaced stream: where it goes; else NULL */
+    enum fs_status status;
+    struct err *err;
+};
+
+/* Join the parts with slashes; "" if they do not fit, on which every file operation fails. */
+static char *make_path(char out[FILE_PATH_BYTES], const char *const *parts)
+{
+    size_t length = 0;
+    for (size_t i = 0; parts[i] != NULL && length < FILE_PATH_BYTES; i++) {
+        length += (size_t)snprintf(out + length, FILE_PATH_BYTES - length, "%s%s", i > 0 ? "/" : "",
+                                   parts[i]);
+    }
+    out[length < FILE_PATH_BYTES ? length : 0] = '\0';
+    return out;
+}
+
+static bool exists(const char *path)
+{
+    struct stat info;
+    return lstat(path, &info) == 0;
+}
+
+/* Each rename is on disk before the next, so that a power loss keeps their order. */
+static bool rename_synced(const char *from, const char *to)
+{
+    char left[FILE_PATH_BYTES], entered[FILE_PATH_BYTES];
+    path_parent(left, from);
+    path_parent(entered, to);
+    return rename(from, to) == 0 && dir_sync(entered) && dir_sync(left);
+}
+
+static bool link_tree(const char *from, const char *to) /* NOLINT(misc-no-recursion) */
+{
+    char inner_from[FILE_PATH_BYTES], inner_to[FILE_PATH_BYTES];
+    DIR *dir = opendir(from);
+    if (dir == NULL) {
+        return errno == ENOTDIR && link(from, to) == 0;
+    }
+    bool is_done = dir_make(to);
+    for (const struct dirent *entry; is_done && (entry = readdir(dir)) != NULL;) {
+        is_done = entry->d_name[0] == '.' || link_tree(PATH(inner_from, from, entry->d_name),
+                                                       PATH(inner_to, to, entry->d_name));
+    }
+    int cause = errno;
+    closedir(dir);
+    errno = cause;
+    return is_done;
+}
+
+/* Does nothing after a failure, if the source is missing, or if the target exists. */
+static void place(struct mover *mover, const char *from, const char *to)
+{
+    char parent[FILE_PATH_BYTES];
+    path_parent(parent, to);
+    if (mover->status == ST_OK && exists(from) && !exists(to) &&
+        (!dir_make_all(parent) || !mover->place(from, to))) {
+        mover->status =
+            err_set_errno(mover->err, ST_IO, errno, "cannot move %.200s to %.200s", from, to);
+    }
+}
+
+/* A time as the name of a folder: 20261123T031244.123Z. */
+static void print_stamp(char out[DURATION_TEXT_BYTES], int64_t at_ns)
+{
+    char iso[DURATION_TEXT_BYTES];
+    size_t length = time_print_iso(iso, at_ns), kept = 0;
+    for (size_t i = 0; i <= length; i++) {
+        out[kept] = iso[i];
+        kept += iso[i] != '-' && iso[i] != ':' ? 1 : 0;
+    }
+}
+
+/*
+ * A replaced stream's folder is named after the creation of its successor, so that a gate that was
+ * killed continues in it. If it is complete, the same stream has come back, as from a backup.
+ */
+static void choose_folder(const struct gate_store *store, const struct gate_stream *stream,
+                          char out[FILE_PATH_BYTES])
+{
+    char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
+    print_stamp(stamp, stream->successor->created_ns);
+    unsigned number = 0;
+    do {
+        (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
+        (void)PATH(out, store->aside, "streams", stream->account, stream->name, name);
+    } while (exists(PATH(last, out, "stream")));
+}
+
+static enum fs_status write_record(const struct gate_stream *stream, const char *folder,
+                                   struct err *err)
+{
+    char path[FILE_PATH_BYTES];
+    struct file_draft draft;
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    struct json_out out = json_out_object(&text);
+    json_int(&out, "version", 1);
+    if (stream->mirror != NULL && stream->mirror->has_after_seq) {
+        json_uint(&out, "after_seq", stream->mirror->after_seq);
+    }
+    json_close(&out, '}');
+    bool is_open = !text.has_failed && dir_make_all(folder) &&
+                   file_draft_open(&draft, PATH(path, folder, "replaced.json"), ".part");
+    bool is_written = is_open && file_write_all(draft.fd, text.text, text.length) &&
+                      file_draft_commit(&draft, FILE_SYNC_NAME);
+    enum fs_status status =
+        is_written ? ST_OK : err_set_errno(err, ST_IO, errno, "cannot write to %.400s", folder);
+    if (is_open) {
+        file_draft_discard(&draft);
+    }
+    strbuf_destroy(&text);
+    return status;
+}
+
+static void prepare_folders(struct mover *mover)
+{
+    const struct gate_store *store = mover->store;
+    char folder[FILE_PATH_BYTES];
+    for (size_t i = 0; i < store->stream_count && mover->status == ST_OK; i++) {
+        if (store->streams[i].fate == GATE_REPLACED) {
+            choose_folder(store, &store->streams[i], folder);
+            mover->folders[i] = strdup(folder);
+            mover->status = mover->folders[i] != NULL
+                                ? write_record(&store->streams[i], folder, mover->err)
+                                : err_set(mover->err, ST_NO_MEMORY, "out of memory");
+        }
+    }
+}
+
+static void place_group(void *context, const char *account, const char *name, const char *group)
+{
+    struct mover *mover = context;
+    const struct gate_store *store = mover->store;
+    char groups[FILE_PATH_BYTES], from[FILE_PATH_BYTES], to[FILE_PATH_BYTES];
+    bool is_name = (group[0] == 'S' || group[0] == 'C') && strchr(group, '/') == NULL;
+    path_parent(groups, store->meta);
+    for (size_t i = 0; i < store->stream_count && is_name; i++) {
+        if (mover->folders[i] != NULL && strcmp(store->streams[i].name, name) == 0 &&
+            strcmp(store->streams[i].account, account) == 0) {
+            place(mover, PATH(from, groups, group), PATH(to, mover->folders[i], "raft", group));
+        }
+    }
+}
+
+/* A snapshot without the log after it is a valid older state; the reverse is not. */
+static void place_meta_state(struct mover *mover, const char *stamp)
+{
+    static const char *const parts[] = {"msgs", "snapshots"};
+    const struct gate_store *store = mover->store;
+    char from[FILE_PATH_BYTES], to[FILE_PATH_BYTES];
+    for (size_t i = 0; i < 2 && store->meta[0] != '\0'; i++) {
+        place(mover, PATH(from, store->meta, parts[i]),
+              PATH(to, store->aside, "meta", stamp, parts[i]));
+    }
+}
+
+/* stamp: of the folder for the configs of fenced origins; NULL leaves those alone. */
+static void place_streams(struct mover *mover, const char *stamp)
+{
+    const struct gate_store *store = mover->store;
+    char from[FILE_PATH_BYTES], to[FILE_PATH_BYTES];
+    for (size_t i = 0; i < store->stream_count; i++) {
+        const char *account = store->streams[i].account, *name = store->streams[i].name;
+        if (mover->folders[i] != NULL) {
+            place(mover, PATH(from, store->root, account, "streams", name),
+                  PATH(to, mover->folders[i], "stream"));
+        } else if (store->streams[i].fate == GATE_FENCED && stamp != NULL) {
+            place(mover, PATH(from, store->root, account, "streams", name, "meta.inf"),
+                  PATH(to, store->aside, "meta", stamp, "fenced", account, name, "meta.inf"));
+        }
+    }
+}
+
+static enum fs_status place_all(struct mover *mover, const char *key, const char *stamp,
+                                bool *are_groups_known)
+{
+    const struct gate_store *store = mover->store;
+    mover->folders = calloc(store->stream_count + 1, sizeof(*mover->folders));
+    if (mover->folders == NULL) {
+        return err_set(mover->err, ST_NO_MEMORY, "out of memory");
+    }
+    prepare_folders(mover);
+    *are_groups_known = store->meta_ns == 0 || mover->status != ST_OK ||
+                        store_read_groups(store->meta, key, place_group, mover, NULL) == ST_OK;
+    if (stamp != NULL) {
+        place_meta_state(mover, stamp);
+    }
+    place_streams(mover, stamp);
+    for (size_t i = 0; i < store->stream_count; i++) {
+        free(mover->folders[i]);
+    }
+    free((void *)mover->folders);
+    return mover->status;
+}
+
+enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
+                              bool *are_groups_known, struct err *err)
+{
+    char stamp[DURATION_TEXT_BYTES];
+    struct mover mover = {.store = store, .place = rename_synced, .err = err};
+    print_stamp(stamp, clock_wall_ns());
+    return place_all(&mover, key, stamp, are_groups_known);
+}
+
+enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err)
+{
+    bool are_groups_known = false;
+    struct mover mover = {.store = store, .place = link_tree, .err = err};
+    return place_all(&mover, key, NULL, &are_groups_known);
+}

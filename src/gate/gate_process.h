@@ -1,0 +1,12 @@
+/*
+ * gate_process.h - find a process that uses a JetStream store. nats-server takes no lock on it.
+ */
+#ifndef FARSHORE_GATE_GATE_PROCESS_H
+#define FARSHORE_GATE_GATE_PROCESS_H
+
+#include <sys/types.h>
+
+/* root is STORE/jetstream. Returns 0 if no such process is visible to this user. */
+pid_t gate_find_process(const char *root);
+
+#endif

@@ -1,0 +1,187 @@
+/*
+ * gate_replies.c - decode the servers' JSZ replies, and decide when there are enough of them.
+ *
+ * See: gate_replies.h; tests/unit/gate/test_gate.c
+ */
+#include "gate_replies.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/core/plan_step.h"
+#include "farshore/core/tail_record.h"
+#include "farshore/feeds/survey.h"
+
+#define IN_CONTACT_NS (3 * NS_PER_S) /* the meta leader sends a heartbeat each second */
+
+void gate_replies_begin(struct gate_replies *replies, const char *region, const char *name)
+{
+    *replies = (struct gate_replies){.region = region, .name = name};
+    ready_facts_begin(&replies->others, alloc_heap());
+}
+
+void gate_replies_end(struct gate_replies *replies)
+{
+    ready_facts_end(&replies->others);
+    free(replies->servers);
+    free(replies->mirrors);
+    *replies = (struct gate_replies){0};
+}
+
+static const char *keep(struct gate_replies *replies, const char *text)
+{
+    const char *copy = ready_text(&replies->others, text);
+    return copy != NULL ? copy : "";
+}
+
+/* Room for one more row; NULL without memory. */
+static void *grow(struct gate_replies *replies, void *rows, size_t count, size_t size)
+{
+    void *more = reallocarray(rows, count + 1, size);
+    replies->others.has_failed = replies->others.has_failed || more == NULL;
+    return more;
+}
+
+static void take_mirror(void *context, const struct jsz_account *account, struct json_reader *in)
+{
+    struct gate_replies *replies = context;
+    struct jsz_stream stream;
+    struct tail_record tail;
+    char home[PLAN_HOME_BYTES], origin[JSZ_NAME_BYTES];
+    if (!jsz_read_stream(in, &stream) ||
+        !json_get_text(stream.config, "mirror.name", origin, sizeof(origin)) ||
+        !json_get_text(plan_find_home(stream.config), "", home, sizeof(home)) ||
+        !json_is_text(json_span_text(home), "cluster", replies->region)) {
+        return;
+    }
+    struct gate_mirror *rows =
+        grow(replies, replies->mirrors, replies->mirror_count, sizeof(*rows));
+    if (rows != NULL) {
+        bool has_record = tail_record_read(stream.config, &tail);
+        replies->mirrors = rows;
+        rows[replies->mirror_count++] = (struct gate_mirror){
+            .account = keep(replies, account->key[0] != '\0' ? account->key : account->name),
+            .origin = keep(replies, origin),
+            .created_ns = stream.created_ns,
+            .has_after_seq = has_record,
+            .after_seq = has_record ? tail.after_seq : 0};
+    }
+}
+
+static bool wants_account(void *context, const struct jsz_account *account)
+{
+    (void)context;
+    (void)account;
+    return true;
+}
+
+static void take_leader(struct gate_replies *replies, const struct jsz_server *server,
+                        struct json_span peers)
+{
+    char *text = strndup(peers.length > 0 ? peers.text : "", peers.length);
+    replies->others.has_failed = replies->others.has_failed || text == NULL;
+    replies->leader = keep(replies, server->name);
+    replies->leader_version = keep(replies, server->version);
+    replies->leader_peers = keep(replies, text);
+    replies->leader_time_ns = server->time_ns;
+    free(text);
+}
+
+void gate_replies_take(struct gate_replies *replies, const char *text, size_t length)
+{
+    struct jsz_reply reply;
+    struct jsz_summary summary;
+    if (!jsz_decode_reply(json_span(text, length), &reply) || reply.server.name[0] == '\0' ||
+        gate_replies_find(replies, reply.server.name) != NULL) {
+        return;
+    }
+    bool is_other = strcmp(reply.server.cluster, replies->region) != 0;
+    const struct jsz_visitor visitor = {.context = replies,
+                                        .on_account = is_other ? wants_account : NULL,
+                                        .on_stream = is_other ? take_mirror : NULL};
+    if (!jsz_decode(reply.data, &visitor, &summary) || summary.is_disabled || !summary.has_meta ||
+        (is_other && !survey_decode_jsz(text, length, NULL, &replies->others))) {
+        return;
+    }
+    struct gate_server *rows =
+        grow(replies, replies->servers, replies->server_count, sizeof(*rows));
+    if (rows == NULL) {
+        return;
+    }
+    replies->servers = rows;
+    rows[replies->server_count++] =
+        (struct gate_server){keep(replies, reply.server.name), keep(replies, reply.server.cluster),
+                             keep(replies, summary.meta.leader)};
+    if (summary.meta.size > replies->meta_size) {
+        replies->meta_size = summary.meta.size;
+    }
+    if (strcmp(summary.meta.leader, reply.server.name) == 0) {
+        take_leader(replies, &reply.server, summary.meta.peers);
+    }
+}
+
+const struct gate_server *gate_replies_find(const struct gate_replies *replies, const char *name)
+{
+    for (size_t i = 0; i < replies->server_count; i++) {
+        if (text_equal(replies->servers[i].name, name)) {
+            return &replies->servers[i];
+        }
+    }
+    return NULL;
+}
+
+/* leader: count only its followers, and the leader itself; NULL counts all. */
+static int64_t count_others(const struct gate_replies *replies, const char *leader)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < replies->server_count; i++) {
+        const struct gate_server *server = &replies->servers[i];
+        bool is_counted = strcmp(server->region, replies->region) != 0 &&
+                          (leader == NULL || strcmp(server->leader, leader) == 0);
+        count += is_counted ? 1 : 0;
+    }
+    return count;
+}
+
+int64_t gate_replies_count_others(const struct gate_replies *replies)
+{
+    return count_others(replies, NULL);
+}
+
+static bool have_live_peers_replied(const struct gate_replies *replies)
+{
+    struct json_reader in = json_reader(json_span_text(replies->leader_peers));
+    struct jsz_peer peer;
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        /* A new leader reports a peer that it has never had contact with as active 0 s ago. */
+        if (jsz_read_peer(&in, &peer) && !peer.is_offline && peer.active_ns > 0 &&
+            peer.active_ns < IN_CONTACT_NS && !text_equal(peer.name, replies->name) &&
+            gate_replies_find(replies, peer.name) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool gate_replies_are_complete(const struct gate_replies *replies, bool is_final)
+{
+    int64_t others = gate_replies_count_others(replies);
+    if (others == 0 || replies->others.has_failed) {
+        return false;
+    }
+    if ((int64_t)replies->server_count >= replies->meta_size - 1) {
+        return true;
+    }
+    if (replies->leader != NULL) {
+        return (int64_t)replies->server_count > replies->meta_size / 2 &&
+               have_live_peers_replied(replies);
+    }
+    return is_final && others >= replies->meta_size / 2;
+}
+
+bool gate_replies_have_quorum(const struct gate_replies *replies)
+{
+    return replies->leader != NULL &&
+           count_others(replies, replies->leader) > replies->meta_size / 2;
+}

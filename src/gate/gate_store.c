@@ -1,0 +1,229 @@
+/*
+ * gate_store.c - list the streams on a server's disk, and compare them with the other regions'.
+ *
+ * Source: nats-server jetstream.go: STORE/jetstream/ACCOUNT/streams/STREAM, and the Raft groups in
+ *         STORE/jetstream/SYSTEM_ACCOUNT/_js_/GROUP.
+ * See:    gate_store.h; tests/unit/gate/test_gate.c
+ */
+#include "gate_store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "store/store.h"
+
+#define SKEW_NS (10 * NS_PER_S) /* between a file's time and the meta leader's clock */
+
+static bool is_folder(const char *path, struct stat *info)
+{
+    return stat(path, info) == 0 && S_ISDIR(info->st_mode);
+}
+
+enum fs_status gate_store_locate(struct gate_store *store, const char *dir, struct err *err)
+{
+    char base[PATH_MAX];
+    struct stat outer, inner;
+    *store = (struct gate_store){0};
+    ready_facts_begin(&store->texts, alloc_heap());
+    if (realpath(dir, base) == NULL || !is_folder(base, &outer)) {
+        return err_set(err, ST_NOT_FOUND,
+                       "--store %.300s is not a folder; give the store_dir of the server's "
+                       "configuration, and create it if the server has never run",
+                       dir);
+    }
+    enum fs_status status = path_join(store->root, sizeof(store->root), base, "jetstream", err);
+    if (status == ST_OK && !is_folder(store->root, &inner) &&
+        strcmp(path_name(base), "jetstream") == 0) {
+        text_copy(store->root, sizeof(store->root), base);
+        path_parent(base, base);
+    }
+    /* A rename cannot leave its file system. */
+    bool is_mounted =
+        is_folder(store->root, &inner) && is_folder(base, &outer) && inner.st_dev != outer.st_dev;
+    return status != ST_OK
+               ? status
+               : path_join(store->aside, sizeof(store->aside), is_mounted ? store->root : base,
+                           is_mounted ? ".set-aside" : "set-aside", err);
+}
+
+struct listing {
+    struct gate_store *store;
+    const char *key, *account;
+    struct err *err;
+};
+
+/* Call take for each entry without a leading dot. A missing folder is empty. */
+static enum fs_status list(struct listing *listing, const char *folder,
+                           enum fs_status (*take)(struct listing *listing, const char *path))
+{
+    char path[FILE_PATH_BYTES];
+    DIR *dir = opendir(folder);
+    if (dir == NULL) {
+        return errno == ENOENT || errno == ENOTDIR
+                   ? ST_OK
+                   : err_set_errno(listing->err, ST_IO, errno, "cannot read %.400s", folder);
+    }
+    enum fs_status status = ST_OK;
+    for (const struct dirent *entry; status == ST_OK && (entry = readdir(dir)) != NULL;) {
+        if (entry->d_name[0] != '.') {
+            status = path_join(path, sizeof(path), folder, entry->d_name, listing->err);
+            status = status == ST_OK ? take(listing, path) : status;
+        }
+    }
+    closedir(dir);
+    return status;
+}
+
+/* 0 if there is no such file. */
+static int64_t modified_ns(const char *folder, const char *name)
+{
+    char path[FILE_PATH_BYTES];
+    struct stat info;
+    return path_join(path, sizeof(path), folder, name, NULL) == ST_OK && stat(path, &info) == 0
+               ? info.st_mtim.tv_sec * NS_PER_S + info.st_mtim.tv_nsec
+               : 0;
+}
+
+static enum fs_status take_stream(struct listing *listing, const char *folder)
+{
+    struct gate_store *store = listing->store;
+    struct err why = {0};
+    struct strbuf config;
+    struct gate_stream *rows = reallocarray(store->streams, store->stream_count + 1, sizeof(*rows));
+    if (rows == NULL) {
+        return err_set(listing->err, ST_NO_MEMORY, "out of memory");
+    }
+    store->streams = rows;
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status =
+        store_read_config(folder, listing->account, path_name(folder), listing->key, &config, &why);
+    rows[store->stream_count++] = (struct gate_stream){
+        .account = listing->account,
+        .name = ready_text(&store->texts, path_name(folder)),
+        .config = status == ST_OK ? ready_text(&store->texts, config.text) : NULL,
+        .folder_ns = modified_ns(folder, "meta.key")};
+    store->encrypted_count += status == ST_REFUSED ? 1 : 0;
+    strbuf_destroy(&config);
+    if (status == ST_IO) {
+        return err_set(listing->err, status, "%s", why.text);
+    }
+    return store->texts.has_failed ? err_set(listing->err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}
+
+static enum fs_status take_meta_file(struct listing *listing, const char *path)
+{
+    char folder[FILE_PATH_BYTES];
+    path_parent(folder, path);
+    int64_t at_ns = modified_ns(folder, path_name(path));
+    listing->store->meta_ns = at_ns > listing->store->meta_ns ? at_ns : listing->store->meta_ns;
+    return ST_OK;
+}
+
+static enum fs_status list_below(struct listing *listing, const char *folder, const char *name,
+                                 enum fs_status (*take)(struct listing *listing, const char *path))
+{
+    char path[FILE_PATH_BYTES];
+    enum fs_status status = path_join(path, sizeof(path), folder, name, listing->err);
+    return status == ST_OK ? list(listing, path, take) : status;
+}
+
+static enum fs_status take_account(struct listing *listing, const char *folder)
+{
+    struct gate_store *store = listing->store;
+    listing->account = ready_text(&store->texts, path_name(folder));
+    if (listing->account == NULL) {
+        return err_set(listing->err, ST_NO_MEMORY, "out of memory");
+    }
+    enum fs_status status = list_below(listing, folder, "streams", take_stream);
+    if (status == ST_OK && modified_ns(folder, "_js_/_meta_") != 0) {
+        (void)path_join(store->meta, sizeof(store->meta), folder, "_js_/_meta_", NULL);
+        status = list_below(listing, store->meta, "msgs", take_meta_file);
+        status = status == ST_OK ? list_below(listing, store->meta, "snapshots", take_meta_file)
+                                 : status;
+    }
+    return status;
+}
+
+enum fs_status gate_store_read(struct gate_store *store, const char *key, struct err *err)
+{
+    struct listing listing = {.store = store, .key = key, .err = err};
+    return list(&listing, store->root, take_account);
+}
+
+void gate_store_end(struct gate_store *store)
+{
+    free(store->streams);
+    ready_facts_end(&store->texts);
+    *store = (struct gate_store){0};
+}
+
+/* A stream that only moved keeps its creation time, and may still have a replica in this region. */
+static bool is_replaced_by(const struct gate_stream *stream, const struct ready_stream *other)
+{
+    int64_t created_ns = 0;
+    if (json_get_time(json_span_text(stream->config), "Created", &created_ns)) {
+        return other->created_ns > created_ns;
+    }
+    return other->created_ns > stream->folder_ns + SKEW_NS;
+}
+
+static const struct ready_stream *find_owner(const struct gate_stream *stream, const char *account,
+                                             const struct ready_stream *namesake,
+                                             const struct ready_facts *others)
+{
+    const struct ready_stream *const skip[2] = {namesake, NULL};
+    const struct ready_stream *owner = NULL;
+    char subject[1024];
+    for (struct json_list subjects = json_list(json_span_text(stream->config), "subjects");
+         owner == NULL && json_list_string(&subjects);) {
+        if (json_get_text(subjects.item, "", subject, sizeof(subject))) {
+            owner = ready_find_overlap(others, account, subject, skip);
+        }
+    }
+    return owner;
+}
+
+static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
+                                             const struct ready_stream *origin)
+{
+    for (size_t i = 0; i < replies->mirror_count; i++) {
+        const struct gate_mirror *mirror = &replies->mirrors[i];
+        if (strcmp(mirror->origin, origin->name) == 0 &&
+            strcmp(mirror->account, origin->account) == 0) {
+            return mirror;
+        }
+    }
+    return NULL;
+}
+
+static void compare_stream(struct gate_stream *stream, const struct gate_replies *replies)
+{
+    char account[JSZ_NAME_BYTES], name[JSZ_NAME_BYTES];
+    (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
+    (void)text_clean(name, sizeof(name), stream->name, strlen(stream->name));
+    const struct ready_stream *namesake = ready_find_stream(&replies->others, account, name);
+    bool is_replaced = namesake != NULL && is_replaced_by(stream, namesake);
+    stream->mirror = is_replaced ? find_mirror(replies, namesake) : NULL;
+    stream->successor =
+        is_replaced ? namesake : find_owner(stream, account, namesake, &replies->others);
+    stream->fate = is_replaced                 ? GATE_REPLACED
+                   : stream->successor != NULL ? GATE_FENCED
+                                               : GATE_CURRENT;
+}
+
+bool gate_store_compare(struct gate_store *store, const struct gate_replies *replies)
+{
+    bool is_stale = false;
+    for (size_t i = 0; i < store->stream_count; i++) {
+        compare_stream(&store->streams[i], replies);
+        is_stale = is_stale || store->streams[i].fate != GATE_CURRENT;
+    }
+    /* The mirror's creation is in the meta log, so a server that knows of it has written since. */
+    for (size_t i = 0; i < replies->mirror_count && store->meta_ns != 0; i++) {
+        is_stale = is_stale || replies->mirrors[i].created_ns > store->meta_ns + NS_PER_S;
+    }
+    return is_stale;
+}

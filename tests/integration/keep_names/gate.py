@@ -1,0 +1,223 @@
+"""`farshore gate` before the start of real servers.
+
+usage: gate.py FARSHORE
+"""
+import glob
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import parts
+from deployment import ORIGINS, Deployment, check, server_version
+from operator_mode import retry
+from servers import TERM, die_with_parent, wait_for_port
+
+ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
+
+
+def gate_command(site, name, *options):
+    return [site.program, "--config", site.config, "gate", "--store", os.path.join(site.dir, name),
+            "--region", name.rpartition("-")[0], "--name", name, *options]
+
+
+def gate(site, name, *options):
+    done = subprocess.run(gate_command(site, name, *options), env=site.env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, timeout=300, check=False)
+    print(done.stdout, end="")
+    return done
+
+
+def files(site, name):
+    """Each file's size and time."""
+    paths = glob.glob(os.path.join(site.dir, name, "**"), recursive=True)
+    return {path: (os.stat(path).st_size, os.stat(path).st_mtime_ns) for path in paths}
+
+
+def local_subjects(site, name):
+    """Of each stream that the server runs."""
+    accounts = site.monitor(name, "jsz?streams=true&config=true").get("account_details", ())
+    return {stream["name"]: stream["config"].get("subjects", []) for account in accounts for stream in account.get("stream_detail", ())}
+
+
+def strand(site):
+    """Leaves 20 messages and a stream without a mirror in east, and kills it."""
+    site.add_stream("SHOP", "east", "LOCAL", subjects=["local"])
+    site.publish("local", ["kept"], "east")
+    site.publish("orders.new", ["first"], "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    site.lose("west")
+    site.publish("orders.new", [f"tail-{n}" for n in range(20)], "east")
+    time.sleep(2)  # for the observer's next sample
+    site.kill("east")
+    site.start("west")
+    site.wait_for_meta_leader()
+
+
+def start_cut_off(site):
+    """Starts east while no other server runs, and checks that it does not take the old subjects."""
+    others = [site.servers.running[name] for name in site.servers.running]
+    for process in others:
+        process.send_signal(signal.SIGSTOP)
+    site.start("east")
+    time.sleep(2)
+    served = {name: local_subjects(site, name) for name in site.regions["east"]}
+    for process in others:
+        process.send_signal(signal.SIGCONT)
+    check("east has no stream on the old subjects, although it is cut off", "orders.>" not in json.dumps(served), served)
+    site.wait_for_meta_leader()
+    retry("the stream that was never failed over", lambda: site.payloads("LOCAL") == ['"kept"'])
+
+
+def pass_gates(site, *options):
+    for name in site.regions["east"]:
+        done = gate(site, name, *options)
+        check(f"the gate of {name} sets folders aside", done.returncode == 0 and "is now in" in done.stdout, done)
+        before = files(site, name)
+        done = gate(site, name, *options)
+        check("a second run changes nothing", done.returncode == 0 and files(site, name) == before, done)
+
+
+def export(site, *options):
+    """Returns the options that import the files."""
+    words = []
+    for name in site.regions["east"]:
+        words += ["--import", os.path.join(site.dir, name + ".jsonl")]
+        with open(words[-1], "w", encoding="utf-8") as file:
+            done = subprocess.run([site.program, "gate", "export", "--store", os.path.join(site.dir, name), *options],
+                                  env=site.env, stdout=file, check=False)
+        check(f"{name} exports its folders", done.returncode == 0)
+    return words
+
+
+def check_tail(site):
+    orders = [json.loads(text) for text in site.payloads("ORDERS")]
+    check("each unreplicated message is back once", orders == ["first", *(f"tail-{n}" for n in range(20))], orders)
+
+
+def kept_names(farshore):
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        done = gate(site, "east-n1")
+        check("the gate refuses a running server", done.returncode == 2 and "is running" in done.stdout, done)
+        site.servers.signal("west-n1", TERM)
+        before = files(site, "west-n1")
+        done = gate(site, "west-n1")
+        check("an ordinary restart passes and changes no file",
+              done.returncode == 0 and "waiting" not in done.stdout and files(site, "west-n1") == before, done)
+        site.start("west")
+        site.wait_for_meta_leader()
+        strand(site)
+        site.finish("failover")
+        pass_gates(site)
+        start_cut_off(site)
+        site.finish("reconcile", *export(site))
+        check_tail(site)
+
+
+def encrypted(farshore):
+    """Replicated streams, whose Raft groups are found with the key. The last server's gate has none."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False, servers=2, jetstream='cipher: chachapoly, key: "a test key"') as site:
+        site.env["JS_KEY"] = "a test key"
+        strand(site)
+        site.finish("failover")
+        for name, options, warnings in (("east-n1", ("--key-env", "JS_KEY"), 0), ("east-n2", (), 2)):
+            done = gate(site, name, *options)
+            groups = glob.glob(os.path.join(site.dir, name, "set-aside/streams/*/ORDERS/*/raft/*"))
+            check(f"the gate of {name} sets ORDERS aside, and its Raft groups if it has the key",
+                  "ORDERS was replaced" in done.stdout and done.stdout.count("WARNING") == warnings and len(groups) == 2 - warnings, done)
+        start_cut_off(site)
+        site.finish("reconcile", *export(site, "--key-env", "JS_KEY"))
+        check_tail(site)
+
+
+def fenced(farshore):
+    with Deployment(farshore, origins=ORDERS, has_tails=False, keeps_names=False) as site:
+        strand(site)
+        site.finish("failover")
+        pass_gates(site)
+        start_cut_off(site)
+        retry("the fenced origin", lambda: local_subjects(site, "east-n1").get("ORDERS") == ["_FENCED.ORDERS.>"])
+        site.finish("reconcile")
+        check("the origin kept its messages for reconcile", len(site.payloads("ORDERS_MIRROR")) == 21)
+
+
+def in_memory(farshore):
+    """Only the meta state knows of the stream."""
+    with Deployment(farshore, origins={"ORDERS": {"subjects": ["orders.>"], "storage": "memory"}}) as site:
+        strand(site)
+        site.finish("failover")
+        pass_gates(site)
+        start_cut_off(site)
+
+
+def frozen(farshore):
+    with Deployment(farshore, origins=ORDERS) as site:
+        site.wait_until_observed()
+        process = site.servers.running.pop("east-n1")
+        site.children.append(process)
+        process.send_signal(signal.SIGSTOP)
+        site.wait_for_meta_leader()
+        site.finish("failover")
+        before = files(site, "east-n1")
+        done = gate(site, "east-n1")
+        check("the gate refuses the store of a frozen server",
+              done.returncode == 2 and f"process {process.pid}" in done.stdout and files(site, "east-n1") == before, done)
+
+
+def start_after_gates(site, names, *options):
+    """As a service manager would: all gates at once, and each server when its own has passed. Returns their outputs."""
+    gates = {name: subprocess.Popen(gate_command(site, name, *options), env=site.env, stdout=subprocess.PIPE, text=True,
+                                    preexec_fn=die_with_parent) for name in names}
+    outputs = {}
+
+    def have_all_passed():
+        for name, process in gates.items():
+            if name not in outputs and process.poll() == 0:
+                outputs[name] = process.stdout.read()
+                site.servers.start(name)
+                wait_for_port(site.ports[name]["client"])
+        return len(outputs) == len(gates)
+
+    retry("all gates", have_all_passed)
+    return outputs
+
+
+def cold_start(farshore):
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        strand(site)
+        site.kill("west")
+        site.kill("arbiter")
+        strict = subprocess.Popen(gate_command(site, "east-n1", "--strict"), env=site.env, stdout=subprocess.PIPE, text=True)
+        site.children.append(strict)
+        check("--strict waits, and says why", "waiting: no other region responds" in strict.stdout.readline())
+        strict.kill()
+        strict.wait()
+        outputs = start_after_gates(site, site.ports, "--wait", "3s")
+        check("a cold start needs no person", any("starts unchecked" in text for text in outputs.values()), outputs)
+        site.wait_for_meta_leader()
+        check_tail(site)
+
+        site.lose("east")
+        site.finish("failover")
+        site.kill("arbiter")
+        retry("the loss of the quorum", lambda: not site.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
+        before = files(site, "east-n1/jetstream")
+        done = gate(site, "east-n1", "--wait", "3s")
+        check("without a quorum of the others the store stays as it is, and the messages are linked",
+              done.returncode == 0 and "no meta quorum" in done.stdout and files(site, "east-n1/jetstream") == before
+              and glob.glob(os.path.join(site.dir, "east-n1/set-aside/streams/*/ORDERS/*/stream/msgs/*.blk")), done)
+
+
+def main():
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    for part in parts.select([kept_names, encrypted, fenced, in_memory, frozen, cold_start]):
+        part(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()

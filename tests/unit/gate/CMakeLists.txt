@@ -1,0 +1,1 @@
+fs_test(gate ONE_THREAD WRAP rename)
