@@ -1,0 +1,471 @@
+/*
+ * store_export.c - export the unreplicated messages of the streams that a gate has set aside.
+ *
+ * A survey reads a stream's blocks backwards as far as after_seq, and then its Raft log, because
+ * deletions come after their messages. A second pass writes the messages.
+ *
+ * Facts: all versions apply a stream's subject transform after the proposal, so the log has the
+ *        published subject.
+ * See:   docs/FORMATS.md "The gate export"; tests/unit/store/test_store.c
+ */
+#include "store_export.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/file.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_message.h"
+#include "store.h"
+#include "store_checksum.h"
+#include "store_log.h"
+#include "store_subject.h"
+
+#define SUBJECT_BYTES 4096
+#define GROUPS_MOST 16 /* a stream gets a new group only when it is scaled or moved */
+
+struct stream_export {
+    FILE *out;
+    const char *path; /* …/ACCOUNT/STREAM/STAMP */
+    char stream_path[FILE_PATH_BYTES];
+    struct store_folder folder;
+    struct strbuf config;
+    char source[SUBJECT_BYTES], dest[SUBJECT_BYTES]; /* the subject transform */
+
+    struct store_blocks blocks;
+    size_t first_block; /* the first one that can have a message after after_seq */
+    struct store_deleted deleted;
+    struct strbuf purges;
+    struct store_log stored; /* what the blocks show; each log's replay starts from a copy */
+    struct {
+        char path[FILE_PATH_BYTES];
+        struct store_log log;
+    } groups[GROUPS_MOST];
+    size_t group_count;
+    uint64_t first_seq, last_seq;
+
+    struct strbuf published, subject, headers, line;
+    uint64_t written_seq, count;
+    enum fs_status status;
+    struct err err;
+};
+
+static void note(struct stream_export *export, enum fs_status status)
+{
+    export->status = store_first_failure(export->status, status);
+}
+
+/* ---- the survey ---- */
+
+static enum fs_status read_settings(struct stream_export *export)
+{
+    const struct store_folder *folder = &export->folder;
+    enum fs_status status = store_read_config(folder->path, folder->owner, folder->name,
+                                              folder->key, &export->config, &export->err);
+    if (status != ST_OK) {
+        return status;
+    }
+    struct json_span config = json_span_buf(&export->config);
+    if (json_has(config, "subject_transform.dest") &&
+        !(json_get_text(config, "subject_transform.dest", export->dest, SUBJECT_BYTES) &&
+          (!json_has(config, "subject_transform.src") ||
+           json_get_text(config, "subject_transform.src", export->source, SUBJECT_BYTES)))) {
+        return err_set(&export->err, ST_CORRUPT, "the subject transform in meta.inf is malformed");
+    }
+    export->stored.refuses_when_full =
+        json_is_text(config, "discard", "new") &&
+        (json_u64(config, "max_msgs") > 0 || json_u64(config, "max_bytes") > 0 ||
+         json_is_true(config, "discard_new_per_subject"));
+
+    /* Without after_seq all messages are exported, which loses none. */
+    status = store_read_file(export->path, "replaced.json", &export->line, &export->err);
+    struct json_span replaced = json_span_buf(&export->line);
+    if (status == ST_OK && json_is_valid(replaced) && json_u64(replaced, "version") == 1) {
+        export->deleted.after_seq = json_u64(replaced, "after_seq");
+    } else if (status != ST_NOT_FOUND) {
+        note(export, err_set(&export->err, ST_CORRUPT,
+                             "replaced.json is damaged, or from a newer farshore"));
+    }
+    return ST_OK;
+}
+
+/* The server also carries on without an index that is missing or damaged. */
+static void read_index(struct stream_export *export)
+{
+    struct store_cipher cipher = {0};
+    struct strbuf *data = &export->line;
+    if (store_read_file(export->folder.path, "msgs/index.db", data, NULL) == ST_OK &&
+        store_checksum_strip(export->folder.name, data) &&
+        store_cipher_open(&cipher, &export->folder, "meta.key", "", NULL) == ST_OK &&
+        store_cipher_unseal(&cipher, data)) {
+        struct store_index index = store_deleted_add_index(&export->deleted, store_bytes_of(data));
+        export->stored.is_before_2_12 = index.version == 1 || index.version == 2;
+        export->first_seq = index.first_seq;
+    }
+    store_cipher_close(&cipher);
+}
+
+struct block_survey {
+    struct stream_export *export;
+    uint64_t lowest_seq; /* of a message; 0 none */
+};
+
+static void survey_record(void *context, const struct store_record *record)
+{
+    struct block_survey *survey = context;
+    struct store_log *stored = &survey->export->stored;
+    stored->last_seq = record->seq > stored->last_seq ? record->seq : stored->last_seq;
+    if (record->kind != STORE_ERASED && record->seq > stored->anchor_seq) {
+        stored->anchor_seq = record->seq;
+        stored->anchor_ns = record->at_ns;
+    }
+    if (record->kind == STORE_TOMBSTONE) {
+        store_deleted_add(stored->deleted, record->seq, record->seq);
+    } else if (record->kind == STORE_MESSAGE && survey->lowest_seq == 0) {
+        survey->lowest_seq = record->seq;
+    }
+}
+
+/* Returns the block's lowest message, or 0. */
+static uint64_t survey_block(struct stream_export *export, size_t index)
+{
+    struct block_survey survey = {.export = export};
+    /* The second pass reports damage, if it is in a block that matters. */
+    (void)store_blocks_visit(&export->blocks, index, index + 1,
+                             (struct store_visitor){survey_record, &survey}, NULL);
+    return survey.lowest_seq;
+}
+
+static void survey_blocks(struct stream_export *export)
+{
+    uint64_t lowest = 0;
+    note(export, store_blocks_open(&export->blocks, &export->folder, &export->err));
+    export->first_block = export->blocks.count;
+    while (export->first_block > 0 && (lowest == 0 || lowest - 1 > export->deleted.after_seq)) {
+        uint64_t found = survey_block(export, --export->first_block);
+        lowest = found != 0 ? found : lowest;
+    }
+    for (size_t i = 0; i < export->first_block; i++) {
+        uint64_t found = survey_block(export, i);
+        if (found != 0) {
+            lowest = found;
+            break;
+        }
+    }
+    lowest = lowest != 0 ? lowest : export->stored.last_seq + 1;
+    export->first_seq = lowest > export->first_seq ? lowest : export->first_seq;
+}
+
+static void list_groups(struct stream_export *export)
+{
+    char raft[FILE_PATH_BYTES];
+    struct store_list list = {0};
+    note(export, path_join(raft, sizeof(raft), export->path, "raft", &export->err));
+    note(export, store_list_open(&list, raft, &export->err));
+    for (size_t i = 0; i < list.count; i++) {
+        const char *name = list.entries[i]->d_name;
+        if (strncmp(name, "S-", 2) != 0) {
+            continue;
+        }
+        if (export->group_count == GROUPS_MOST) {
+            note(export, err_set(&export->err, ST_FULL, "it has over %d Raft logs", GROUPS_MOST));
+            break;
+        }
+        char *path = export->groups[export->group_count].path;
+        note(export, path_join(path, FILE_PATH_BYTES, raft, name, &export->err));
+        export->group_count += dir_has(path, "msgs");
+    }
+    store_list_close(&list);
+}
+
+/* Returns the last sequence of the blocks and the logs. */
+static uint64_t replay_logs(struct stream_export *export, struct store_visitor visitor)
+{
+    uint64_t last_seq = export->stored.last_seq;
+    for (size_t i = 0; i < export->group_count; i++) {
+        const char *path = export->groups[i].path;
+        struct store_log log = export->groups[i].log;
+        log.last_seq = last_seq;
+        log.visitor = visitor;
+        note(export,
+             store_log_replay(&log, path, path_name(path), export->folder.key, &export->err));
+        last_seq = log.last_seq;
+    }
+    return last_seq;
+}
+
+static void ignore_record(void *context, const struct store_record *record)
+{
+    (void)context;
+    (void)record;
+}
+
+static void survey_logs(struct stream_export *export)
+{
+    for (size_t i = 0; i < export->group_count; i++) {
+        const char *path = export->groups[i].path;
+        export->groups[i].log = export->stored;
+        note(export, store_log_survey(&export->groups[i].log, path, path_name(path),
+                                      export->folder.key, &export->err));
+    }
+    export->last_seq = replay_logs(export, (struct store_visitor){ignore_record, NULL});
+}
+
+/* ---- the lines ---- */
+
+static void write_line(struct stream_export *export)
+{
+    if (export->line.has_failed || export->published.has_failed || export->subject.has_failed ||
+        export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed) {
+        note(export, err_set(&export->err, ST_NO_MEMORY, "out of memory"));
+    } else {
+        (void)fwrite(export->line.text, 1, export->line.length, export->out);
+    }
+}
+
+static struct json_out begin_line(struct stream_export *export)
+{
+    strbuf_reset(&export->line);
+    return json_out_object(&export->line);
+}
+
+static void end_line(struct stream_export *export, struct json_out *json)
+{
+    json_close(json, '}');
+    strbuf_put_char(&export->line, '\n');
+    write_line(export);
+}
+
+static void put_trimmed(struct strbuf *out, const char *from, const char *to)
+{
+    while (from < to && (*from == ' ' || *from == '\t')) {
+        from++;
+    }
+    while (from < to && (to[-1] == ' ' || to[-1] == '\t')) {
+        to--;
+    }
+    strbuf_put_bytes(out, from, (size_t)(to - from));
+    strbuf_put_bytes(out, "", 1);
+}
+
+/* From the wire's form to "name\0value\0" each. False if a line is no header, and was dropped. */
+static bool convert_headers(struct store_bytes in, struct strbuf *out)
+{
+    static const char not_stored[] =
+        "Nats-Request-Info:"; /* the server removes it from a proposal */
+    bool is_good = true;
+    for (bool is_first = true; in.length > 0; is_first = false) {
+        const char *line = (const char *)in.at, *end = memmem(line, in.length, "\r\n", 2);
+        size_t length = end != NULL ? (size_t)(end - line) : in.length;
+        const char *colon = memchr(line, ':', length);
+        (void)store_take(&in, length + 2);
+        if (is_first || length == 0 ||
+            (length >= strlen(not_stored) && memcmp(line, not_stored, strlen(not_stored)) == 0)) {
+            continue;
+        }
+        if (colon == NULL || memchr(line, '\0', length) != NULL) {
+            is_good = false;
+            continue;
+        }
+        put_trimmed(out, line, colon);
+        put_trimmed(out, colon + 1, line + length);
+    }
+    return is_good;
+}
+
+static void write_message(struct stream_export *export, const struct store_record *record)
+{
+    strbuf_reset(&export->headers);
+    if (!convert_headers(record->headers, &export->headers)) {
+        note(export, err_set(&export->err, ST_CORRUPT,
+                             "message %" PRIu64 " is exported without a malformed header line",
+                             record->seq));
+    }
+    const struct stream_message message = {
+        .seq = record->seq,
+        .at_ns = record->at_ns > 0 ? record->at_ns : 0,
+        .subject = export->subject.text,
+        .headers = export->headers.text,
+        .header_bytes = export->headers.has_failed ? 0 : export->headers.length,
+        .body = (const char *)record->body.at,
+        .length = record->body.length,
+    };
+    struct json_out json = begin_line(export);
+    json_text(&json, "account", export->folder.owner);
+    json_text(&json, "account_key", export->folder.owner);
+    json_text(&json, "stream", export->folder.name);
+    size_t joint = export->line.length;
+    stream_message_put_line(&message, &export->line);
+    if (!export->line.has_failed) {
+        export->line.text[joint] = ','; /* the message's object continues this one */
+    }
+    write_line(export);
+    export->written_seq = record->seq;
+    export->count++;
+}
+
+static void export_record(struct stream_export *export, const struct store_record *record,
+                          const char *dest)
+{
+    if (record->kind != STORE_MESSAGE || record->seq <= export->written_seq ||
+        store_deleted_has(&export->deleted, record->seq)) {
+        return;
+    }
+    strbuf_reset(&export->published);
+    strbuf_reset(&export->subject);
+    strbuf_put_bytes(&export->published, (const char *)record->subject.at, record->subject.length);
+    if (!store_subject_transform(export->source, dest, export->published.text, &export->subject)) {
+        note(export, err_set(&export->err, ST_UNSUPPORTED,
+                             "messages from %" PRIu64 " on are only in the Raft log, and are left "
+                             "out: farshore cannot apply the subject transform \"%s\"",
+                             record->seq, dest));
+    } else if (!store_log_is_purged(&export->purges, record->seq, export->subject.text)) {
+        write_message(export, record);
+    }
+}
+
+static void export_stored(void *context, const struct store_record *record)
+{
+    export_record(context, record, "");
+}
+
+static void export_proposed(void *context, const struct store_record *record)
+{
+    struct stream_export *export = context;
+    export_record(export, record, export->dest);
+}
+
+static void write_stream(struct stream_export *export)
+{
+    struct json_span config = json_span_buf(&export->config);
+    int64_t created_ns = 0;
+    (void)json_get_time(config, "Created", &created_ns);
+    struct json_out json = begin_line(export);
+    json_uint(&json, "folder", 1);
+    json_text(&json, "account_key", export->folder.owner);
+    json_text(&json, "stream", export->folder.name);
+    stream_message_put_time(json_out_key(&json, "origin_created"), created_ns);
+    json_uint(&json, "after_seq", export->deleted.after_seq);
+    json_uint(&json, "first_seq", export->first_seq);
+    json_uint(&json, "last_seq", export->last_seq);
+    json_uint(&json, "stored_seq", export->stored.last_seq);
+    json_uint(&json, "replicas", json_u64(config, "num_replicas"));
+    end_line(export, &json);
+
+    export->written_seq = export->deleted.after_seq;
+    note(export, store_blocks_visit(&export->blocks, export->first_block, export->blocks.count,
+                                    (struct store_visitor){export_stored, export}, &export->err));
+    (void)replay_logs(export, (struct store_visitor){export_proposed, export});
+
+    json = begin_line(export);
+    json_uint(&json, "end", 1);
+    json_uint(&json, "messages", export->count);
+    if (export->status != ST_OK) {
+        json_bool(&json, "incomplete", true);
+    }
+    end_line(export, &json);
+}
+
+/* ---- the folders ---- */
+
+static void export_stream(struct stream_export *export)
+{
+    list_groups(export);
+    if (!dir_has(export->path, "stream") && export->group_count == 0) {
+        return; /* a gate was stopped before it had moved anything here */
+    }
+    enum fs_status status =
+        path_join(export->stream_path, FILE_PATH_BYTES, export->path, "stream", &export->err);
+    status = status == ST_OK ? read_settings(export) : status;
+    note(export, status);
+    if (status == ST_OK) {
+        read_index(export);
+        survey_blocks(export);
+        survey_logs(export);
+        write_stream(export);
+    }
+}
+
+struct tree_walk {
+    const char *key;
+    FILE *out;
+    const char *names[3]; /* ACCOUNT, STREAM and STAMP */
+    size_t failures;
+    enum fs_status status;
+};
+
+static void report(struct tree_walk *walk, const char *path, const struct err *err)
+{
+    char text[FILE_PATH_BYTES + ERR_TEXT_BYTES + 32], clean[sizeof(text)];
+    (void)snprintf(text, sizeof(text), "cannot export all of %s: %s", path, err->text);
+    (void)text_clean(clean, sizeof(clean), text, strlen(text));
+    (void)fprintf(stderr, "farshore: %s\n", clean);
+    walk->failures++;
+    walk->status = store_first_failure(walk->status, err->status);
+}
+
+static void export_folder(struct tree_walk *walk, const char *path)
+{
+    struct stream_export *export = calloc(1, sizeof(*export));
+    if (export == NULL) {
+        report(walk, path, &(struct err){ST_NO_MEMORY, "out of memory"});
+        return;
+    }
+    struct strbuf *const buffers[] = {&export->config,  &export->purges,  &export->published,
+                                      &export->subject, &export->headers, &export->line};
+    for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
+        strbuf_init(buffers[i], alloc_heap());
+    }
+    export->out = walk->out;
+    export->path = path;
+    export->folder =
+        (struct store_folder){export->stream_path, walk->names[0], walk->names[1], walk->key};
+    export->stored = (struct store_log){.deleted = &export->deleted, .purges = &export->purges};
+    export_stream(export);
+    if (export->status != ST_OK) {
+        report(walk, path, &export->err);
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
+        strbuf_destroy(buffers[i]);
+    }
+    store_deleted_destroy(&export->deleted);
+    store_blocks_close(&export->blocks);
+    free(export);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the tree has three levels */
+static void walk_tree(struct tree_walk *walk, const char *parent, const char *name, size_t depth)
+{
+    char path[FILE_PATH_BYTES];
+    struct store_list list = {0};
+    struct err err = {0};
+    if (path_join(path, sizeof(path), parent, name, &err) != ST_OK) {
+        report(walk, parent, &err);
+    } else if (depth == ARRAY_COUNT(walk->names)) {
+        export_folder(walk, path);
+    } else if (store_list_open(&list, path, &err) != ST_OK) {
+        report(walk, path, &err);
+    }
+    for (size_t i = 0; depth < ARRAY_COUNT(walk->names) && i < list.count; i++) {
+        walk->names[depth] = list.entries[i]->d_name;
+        walk_tree(walk, path, walk->names[depth], depth + 1);
+    }
+    store_list_close(&list);
+}
+
+enum fs_status store_export(const char *set_aside_folder, const char *key, FILE *out,
+                            struct err *err)
+{
+    struct tree_walk walk = {.key = key, .out = out};
+    walk_tree(&walk, set_aside_folder, "streams", 0);
+    if (fflush(out) != 0 || ferror(out) != 0) {
+        return err_set_errno(err, ST_IO, errno, "cannot write the export");
+    }
+    return walk.failures == 0
+               ? ST_OK
+               : err_set(err, walk.status, "the export is incomplete: %zu %s not be read in full",
+                         walk.failures, walk.failures == 1 ? "folder could" : "folders could");
+}

@@ -1,0 +1,21 @@
+/*
+ * store_export.h - export the unreplicated messages of the streams that a gate has set aside.
+ */
+#ifndef FARSHORE_STORE_STORE_EXPORT_H
+#define FARSHORE_STORE_STORE_EXPORT_H
+
+#include <stdio.h>
+
+#include "farshore/base/err.h"
+
+/*
+ * Write docs/FORMATS.md "The gate export" for each folder under SET_ASIDE_FOLDER/streams. key is the
+ * JetStream encryption key, or NULL.
+ *
+ * A folder that cannot be read completely is reported on stderr and makes the result a failure. All
+ * that can be read is still written.
+ */
+enum fs_status store_export(const char *set_aside_folder, const char *key, FILE *out,
+                            struct err *err);
+
+#endif
