@@ -180,15 +180,17 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strbuf_put(line, "\nNext: restore the old region; the sources then catch up by themselves");
         return;
     }
-    if (end->result == RESULT_DONE && verb->when_done != NULL) {
-        strbuf_printf(line, "\nNext: %s", verb->when_done);
+    const char *next =
+        end->has_gates && verb->when_done_gated != NULL ? verb->when_done_gated : verb->when_done;
+    if (end->result == RESULT_DONE && next != NULL) {
+        strbuf_printf(line, "\nNext: %s", next);
     }
     if (end->result == RESULT_DONE && verb == verb_of(VERB_FAILOVER) &&
         strstr(end->run, "_reclaim-") == NULL) {
         strbuf_put(line, "\nClients that name a stream stay down: see `farshore plan reclaim`");
     }
-    if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && verb->when_done != NULL) {
-        strbuf_printf(line, "\nIn any case: %s", verb->when_done);
+    if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && next != NULL) {
+        strbuf_printf(line, "\nIn any case: %s", next);
     }
 }
 

@@ -14,6 +14,7 @@
 
 #include "commands.h"
 #include "connect/operator.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -21,6 +22,7 @@
 #include "session/session_state.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_create.h"
+#include "setup/setup_gate.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
 #include "setup/setup_tail.h"
@@ -31,7 +33,7 @@
 
 struct setup_args {
     bool yes, mirrors, tail_mirrors;
-    const char *tail_mirror_size;
+    const char *tail_mirror_size, *region, *store;
 };
 
 #define OWN(member) OPTION_IN(struct setup_args, member)
@@ -46,6 +48,9 @@ static const struct option_spec own_table[] = {
      OWN(tail_mirrors)},
     {"--tail-mirror-size", "SIZE", "max_bytes of each new tail mirror (64MiB)",
      OWN(tail_mirror_size)},
+    {"--region", "REGION", "gate: the region whose servers get the file", OWN(region)},
+    {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
+     OWN(store)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -102,6 +107,50 @@ static int print_unit(void)
     bool is_whole = flush_text(&out);
     strbuf_destroy(&out);
     return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+}
+
+/* The index of the word in the list, or `count` if it is not there. */
+static size_t find_word(const char *word, const char *const *words, size_t count)
+{
+    size_t at = 0;
+    while (at < count && !text_equal(word, words[at])) {
+        at++;
+    }
+    return at;
+}
+
+static int print_gate(const struct options *options, const struct config *config)
+{
+    static const char *const parts[] = {[SETUP_GATE_CONFIG] = "config",
+                                        [SETUP_GATE_SYSTEMD] = "systemd",
+                                        [SETUP_GATE_HELM] = "helm"};
+    const struct setup_args *args = options->own;
+    const char *part = options->operand_count > 1 ? options->operands[1] : NULL;
+    char program[PATH_MAX] = "";
+    (void)!readlink("/proc/self/exe", program, sizeof(program) - 1);
+    const struct setup_gate gate = {
+        .config = config,
+        .part = (enum setup_gate_part)find_word(part, parts, SETUP_GATE_ALL),
+        .region = args->region,
+        .store = args->store != NULL ? args->store : SETUP_GATE_STORE,
+        .program = setup_service_program(program)};
+    if (part != NULL && gate.part == SETUP_GATE_ALL) {
+        return unknown_word("part of setup gate", part, parts, SETUP_GATE_ALL);
+    }
+    struct err err = {0};
+    if (setup_gate_check(&gate, &err) != ST_OK) {
+        return usage_error("setup gate: %s", err.text);
+    }
+    struct strbuf out;
+    strbuf_init(&out, alloc_heap());
+    int code = EXIT_CONFIG;
+    if (setup_gate_put(&gate, &out, &err) == ST_OK) {
+        code = flush_text(&out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+    } else {
+        fprintf(stderr, "farshore: setup gate: %s\n", err.text);
+    }
+    strbuf_destroy(&out);
+    return code;
 }
 
 /* Users that lack an account or a stream's subjects would fail only during a failover. */
@@ -303,22 +352,37 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     return code;
 }
 
-static int run_setup(const struct options *options)
+/* Returns 0 or EXIT_USAGE. */
+static int check_usage(const struct options *options, const char *word)
 {
+    static const char *const words[] = {"users", "unit", "gate"};
     const struct setup_args *args = options->own;
-    static const char *const words[] = {"users", "unit"};
-    const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
-    if (options->operand_count > 1) {
-        return usage_error("setup: unexpected argument '%s'", options->operands[1]);
+    bool is_gate = text_equal(word, "gate");
+    if (options->operand_count > (is_gate ? 2 : 1)) {
+        return usage_error("setup: unexpected argument '%s'", options->operands[is_gate ? 2 : 1]);
     }
-    if (word != NULL && strcmp(word, words[0]) != 0 && strcmp(word, words[1]) != 0) {
-        return unknown_word("setup subcommand", word, words, 2);
+    if (word != NULL && find_word(word, words, ARRAY_COUNT(words)) == ARRAY_COUNT(words)) {
+        return unknown_word("setup subcommand", word, words, ARRAY_COUNT(words));
+    }
+    if (!is_gate && (args->region != NULL || args->store != NULL)) {
+        return usage_error("setup: only `setup gate` takes --region and --store");
     }
     if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
     if (word != NULL && args->tail_mirrors) {
         return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
+    }
+    return 0;
+}
+
+static int run_setup(const struct options *options)
+{
+    const struct setup_args *args = options->own;
+    const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
+    int code = check_usage(options, word);
+    if (code != 0) {
+        return code;
     }
     const char *size = args->tail_mirror_size;
     int64_t tail_bytes = 0;
@@ -341,9 +405,13 @@ static int run_setup(const struct options *options)
                                       .wants_tails = args->tail_mirrors,
                                       .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
-    int code = load_config(options, &config);
-    code = code == 0 ? take_config(&ctx, &config) : code;
-    code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
+    code = load_config(options, &config);
+    if (code == 0 && text_equal(word, "gate")) {
+        code = print_gate(options, &config);
+    } else {
+        code = code == 0 ? take_config(&ctx, &config) : code;
+        code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
+    }
     setup_mirrors_end(&ctx.state.tails);
     setup_mirrors_end(&ctx.state.mirrors);
     setup_facts_end(&ctx.state.facts);
@@ -354,7 +422,7 @@ static int run_setup(const struct options *options)
 
 const struct command cmd_setup = {
     .name = "setup",
-    .arguments = "[users|unit]",
+    .arguments = "[users|unit|gate [config|systemd|helm]]",
     .summary = "create the buckets, the journal and mirrors",
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
@@ -363,9 +431,11 @@ const struct command cmd_setup = {
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
-        "are never changed, so it is safe to run again. Two subcommands only print a file:\n"
+        "are never changed, so it is safe to run again. Three subcommands only print files:\n"
         "  users  least-privilege users, as nsc commands or as server configuration\n"
         "  unit   the observer's systemd unit\n"
+        "  gate   what starts the servers through `farshore gate`: its configuration, and for\n"
+        "         each region a systemd drop-in and Helm values; name one to get that file alone\n"
         "docs/SETUP.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
         "  1  something is missing, and its creation was not confirmed\n"

@@ -1,5 +1,5 @@
 fs_module(setup
-    USES config actions feeds core base)
+    USES connect config actions feeds net core base)
 
 fs_embed(builtin_units.h packaging/systemd service farshore-observe)
 target_include_directories(fs_setup PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -18,4 +18,7 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out);
 /* Append the observer's unit. program is the path of this executable, or "". */
 void setup_advise_unit(const char *program, struct strbuf *out);
 
+/* The path at which a service finds farshore: `program` if that is installed, else the usual one. */
+const char *setup_service_program(const char *program);
+
 #endif

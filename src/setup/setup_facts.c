@@ -117,6 +117,7 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     }
     facts->servers = facts->primary_servers = facts->standby_servers = facts->lock_servers = 0;
     summarise(facts, &found);
+    facts->primary_has_gates = ready_all_have_gates(&found, facts->primary);
     ready_facts_end(&found);
 }
 

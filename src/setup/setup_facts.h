@@ -42,6 +42,7 @@ struct setup_facts {
     char lowest_version[64];          /* "" if unknown */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
+    bool primary_has_gates;
 };
 
 /* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */

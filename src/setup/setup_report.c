@@ -130,7 +130,14 @@ static void report_tail(const struct setup_mirror *tail, struct strbuf *out)
 static void report_tails(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_mirrors *tails = &state->tails;
-    size_t missing = count_in(tails, SETUP_MIRROR_MISSING);
+    size_t missing = 0;
+    for (size_t i = 0; i < tails->count; i++) {
+        const struct setup_mirror *row = &tails->rows[i];
+        bool is_gated = state->facts.primary_has_gates &&
+                        text_equal(row->region, state->facts.primary) &&
+                        !text_equal(row->origin->storage, "memory");
+        missing += row->state == SETUP_MIRROR_MISSING && !is_gated ? 1 : 0;
+    }
     if (tails->existing > 0) {
         strbuf_printf(out, LINE "%zu %s a tail mirror\n", "ok", tails->existing,
                       tails->existing == 1 ? "stream has" : "streams have");

@@ -30,16 +30,21 @@ static const struct {
 #include "builtin_units.h"
 };
 
-void setup_advise_unit(const char *program, struct strbuf *out)
+const char *setup_service_program(const char *program)
 {
     /* The sandbox hides a build directory under a home or under /tmp. */
     bool is_installed = (strncmp(program, "/usr/", strlen("/usr/")) == 0 ||
                          strncmp(program, "/opt/", strlen("/opt/")) == 0) &&
                         program[strspn(program, PLAIN_PATH)] == '\0';
+    return is_installed ? program : USUAL_PROGRAM;
+}
+
+void setup_advise_unit(const char *program, struct strbuf *out)
+{
     const char *unit = units[0].text;
     const char *command = strstr(unit, EXEC_START "farshore ");
     FS_ASSERT(command != NULL);
     strbuf_put(out, instructions);
     strbuf_printf(out, "%.*s" EXEC_START "%s%s", (int)(command - unit), unit,
-                  is_installed ? program : USUAL_PROGRAM, command + strlen(EXEC_START "farshore"));
+                  setup_service_program(program), command + strlen(EXEC_START "farshore"));
 }

@@ -24,6 +24,7 @@ struct evt_past_server {
     int64_t push_age_ns;  /* since its last unsolicited STATSZ; -1 never */
     const char *raw;      /* that STATSZ, verbatim; NULL none */
     bool lacks_consumers; /* it never listed its consumers */
+    enum tri has_gate;
 };
 
 /* A stream that is not a mirror. */

@@ -21,6 +21,7 @@ struct evt_server {
     enum ask_kind kind;
     int64_t rtt_ns; /* from our request to this reply; -1 for a push */
     bool has_jetstream;
+    enum tri has_gate; /* by its tags */
 };
 
 struct evt_stats {

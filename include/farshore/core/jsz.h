@@ -18,12 +18,16 @@
 
 #define JSZ_NAME_BYTES 256 /* a stream name has at most 255 bytes */
 
+/* The server tag with which a server declares that it starts through `farshore gate`. */
+#define GATE_SERVER_TAG "farshore:gate"
+
 /* The "server" member of every reply in the system account. */
 struct jsz_server {
     char name[JSZ_NAME_BYTES], id[JSZ_NAME_BYTES], cluster[JSZ_NAME_BYTES];
     char host[JSZ_NAME_BYTES], domain[JSZ_NAME_BYTES];
     char version[64];
     bool has_jetstream;
+    bool has_gate;   /* it has GATE_SERVER_TAG */
     uint64_t seq;    /* counts the server's own system messages */
     int64_t time_ns; /* UTC by its own clock; 0 unknown */
 };

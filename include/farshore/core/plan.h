@@ -140,6 +140,7 @@ struct plan {
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
     struct custom_plan custom;
     bool is_without_dns, is_without_kubernetes, keeps_names;
+    bool has_gates;  /* every JetStream server of `from` starts through a gate */
     bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
     bool has_failed;       /* out of memory; the plan must not be run */

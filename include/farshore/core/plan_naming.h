@@ -15,7 +15,7 @@
 
 #include "farshore/core/names.h"
 
-/* The last known state of a dead origin's tail mirror (tail_mirror.h). */
+/* What saves a dead origin's unreplicated messages: gates, else its tail mirror (tail_mirror.h). */
 enum plan_tail_state {
     PLAN_TAIL_MISSING,
     PLAN_TAIL_UNKNOWN, /* it exists, and was never sampled */
@@ -39,6 +39,7 @@ struct plan_naming {
 
     /* Set only if the name is reclaimed. */
     enum plan_tail_state tail;
+    bool has_tail_mirror;
     /* Upper bounds for the messages that only the origin has; -1 if unknown. */
     int64_t recoverable, unrecoverable;
     const char *ahead; /* another copy that may have more than the promoted one; NULL if none */

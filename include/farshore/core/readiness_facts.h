@@ -71,7 +71,8 @@ struct ready_stream {
 struct ready_consumer {
     const char *account, *stream, *name;
     const char *deliver_policy;
-    uint64_t ack_seq; /* its ack floor in the stream */
+    uint64_t ack_seq;  /* its ack floor in the stream */
+    uint64_t replicas; /* 0: as many as its stream */
     bool is_push;
     bool is_paced; /* priority groups or the replay policy original decide when it delivers */
 };
@@ -81,8 +82,9 @@ struct ready_server {
     const char *version, *domain; /* NULL unless has_listed */
     int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
-    int64_t offset_ns;                                    /* its clock minus ours */
-    int64_t error_ns; /* half the round trip: the offset may be off by this much */
+    bool has_gate;     /* it declares that it starts through `farshore gate` */
+    int64_t offset_ns; /* its clock minus ours */
+    int64_t error_ns;  /* half the round trip: the offset may be off by this much */
     int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;
     int64_t memory_used_bytes, memory_reserved_bytes, memory_limit_bytes;
     int64_t ha_assets, ha_assets_limit; /* its Raft groups; a limit of 0 is none, or not reported */
@@ -205,6 +207,9 @@ void ready_facts_settle(struct ready_facts *facts);
 /* NULL when there is none. After ready_facts_settle(). */
 const struct ready_stream *ready_find_stream(const struct ready_facts *facts, const char *account,
                                              const char *name);
+
+/* Has a JetStream server of the region responded, and does each one that did have a gate? */
+bool ready_all_have_gates(const struct ready_facts *facts, const char *region);
 
 /* The stream's consumers, which follow each other; *count may be 0. After ready_facts_settle(). */
 const struct ready_consumer *ready_find_consumers(const struct ready_facts *facts,

@@ -23,6 +23,9 @@ extern const struct name_table names_return_host;
 /* False if the servers are already running, or the quorum that they need is missing. */
 bool return_has_commands(const struct return_view *view);
 
+/* True if gates set streams aside, whose messages `gate export` then reads for `reconcile`. */
+bool return_has_exports(const struct return_view *view);
+
 /* Append newline-terminated shell commands that restart the region's servers safely, to be pasted
  * as one block. */
 void return_commands(const struct model *model, size_t region, enum return_host host,

@@ -62,8 +62,9 @@ struct verb {
     /* Add its steps, in order. */
     void (*add_steps)(struct plan_ctx *ctx);
 
-    const char *help;      /* in `farshore help plan`; NULL: another verb's line covers it */
-    const char *when_done; /* what to do next, printed after a run; NULL nothing */
+    const char *help;            /* in `farshore help plan`; NULL: another verb's line covers it */
+    const char *when_done;       /* what to do next, printed after a run; NULL nothing */
+    const char *when_done_gated; /* instead, if the old region has gates; NULL the same */
 
     /* Its form in the console, which the verb's name opens at the prompt and in a keymap. */
     const char *form_help; /* on the help page; NULL: it has no form */

@@ -58,6 +58,7 @@ struct server_view {
     struct value rtt_ns, connections, slow_consumers, cpu_milli_pct, mem_bytes;
     int64_t connections_delta_60s;
     bool has_listed_streams; /* listed its streams at least once */
+    enum tri has_gate;       /* it declares that it starts through `farshore gate` */
     bool has_jetstream, is_meta_leader, is_lameduck,
         is_via_other; /* answers only through another region */
 };

@@ -16,10 +16,13 @@
 #include "farshore/core/names.h"
 #include "farshore/core/return_shown.h"
 
+/* Does every JetStream server of the region start through a gate? False while that is unknown. */
+bool view_has_gates(const struct model *model, size_t region);
+
 enum return_moment {
     RETURN_AS_ALWAYS, /* no stream of it is known to be elsewhere */
     RETURN_READY,     /* silent: nothing was started yet */
-    RETURN_UNDER_WAY, /* exactly one server responds */
+    RETURN_UNDER_WAY, /* exactly one server responds; with gates: some do, and none has old streams */
     RETURN_LATE,      /* several respond, and not all show the fence */
     RETURN_SHOWN,     /* each of its servers answers and shows the fence */
     RETURN_UNKNOWN,   /* a run moved streams away from it, and which ones is not known here */
@@ -39,6 +42,7 @@ struct return_view {
     uint32_t singles;             /* of them: with one replica, so writable on a lone server */
     const char *single;           /* one of those; NULL none */
     enum tri has_quorum;          /* of the meta group */
+    bool has_gates;
 };
 
 void view_return(const struct model *model, size_t region, struct return_view *out);
@@ -46,7 +50,8 @@ void view_return(const struct model *model, size_t region, struct return_view *o
 struct return_server_view {
     const char *name, *version;
     bool is_alive;
-    enum tri has_gateway;  /* to another region */
+    enum tri has_gateway; /* to another region */
+    enum tri has_gate;
     enum tri is_current;   /* with the meta group, according to its leader */
     bool is_reported;      /* it listed its streams since it is back */
     uint32_t fenced, open; /* of its streams; a deleted one that it lists is open */

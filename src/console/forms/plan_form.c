@@ -249,6 +249,10 @@ static void add_summary_row(void *context, const struct summary_row *row)
     bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
     struct strbuf text;
 
+    /* 80x24 has no row to spare, but with gates the recovery of messages depends on this one. */
+    if (row->kind == SUMMARY_AFTERWARDS && !plan->has_gates) {
+        return;
+    }
     if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
         add_dns_records(plan, RECORDS_SHOWN, summary->form);
     }

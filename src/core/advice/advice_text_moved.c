@@ -112,6 +112,7 @@ void step_text_away(const struct situation *now, const struct step_region *regio
         COST(out, ", and follow `farshore plan return` to start its servers");
     }
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
+    COST(out, ADVICE_STOP_FROZEN);
 }
 
 void step_text_starting(const struct situation *now, const struct step_region *region,

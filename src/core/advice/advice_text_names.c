@@ -42,7 +42,8 @@ void step_text_reclaim(const struct situation *now, const struct step_region *re
         add_streams(out->cost, region->buckets);
         LINE_ADD(out->cost, ADVICE_BYTES, "; ");
     }
-    LINE_ADD(out->cost, ADVICE_BYTES, "follow `farshore plan return` to start ", region->name);
+    LINE_ADD(out->cost, ADVICE_BYTES, "follow `farshore plan return` to start ", region->name,
+             ADVICE_STOP_FROZEN);
 }
 
 void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
@@ -87,10 +88,13 @@ void step_text_held(const struct situation *now, const struct step_region *regio
     (void)now;
     LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
              ", then fail back or demote it: ");
-    add_streams(out->text, region->held);
+    add_streams(out->text, region->set_aside.count > 0 ? region->set_aside : region->held);
     LINE_ADD(out->text, ADVICE_BYTES, " may lack messages that only ", region->name, " has");
     LINE_ADD(out->cost, ADVICE_BYTES,
-             "those messages are in its tail mirrors: delete nothing there by hand");
+             region->set_aside.count > 0
+                 ? "on each of its servers run `farshore gate export --store DIR > FILE`, and give "
+                   "reconcile every file with --import FILE"
+                 : "those messages are in its tail mirrors: delete nothing there by hand");
 }
 
 void step_text_failback(const struct situation *now, const struct step_region *region,

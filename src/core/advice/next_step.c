@@ -134,10 +134,11 @@ static bool is_healthy(const struct step_region *region)
     return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }
 
-/* A tail mirror stays held after a reconcile, until a failback or a demote replaces it. */
+/* Held tail mirrors and set-aside folders outlast a reconcile, so only the last run shows one. */
 static bool fits_held(const struct situation *now, const struct step_region *region)
 {
-    return region->held.count > 0 && is_healthy(region) && !now->is_reconciled;
+    return region->held.count + region->set_aside.count > 0 && is_healthy(region) &&
+           !now->is_reconciled;
 }
 
 static bool fits_failback(const struct situation *now, const struct step_region *region)

@@ -68,6 +68,7 @@ struct step_region {
     const char *renamed_queue;     /* one that is both renamed and such a queue; NULL none */
     struct stream_count displaced; /* continue elsewhere under their names, unprotected */
     struct stream_count held;      /* whose tail mirrors here wait for reconcile */
+    struct stream_count set_aside; /* displaced ones whose files the gates here set aside */
 };
 
 struct situation {

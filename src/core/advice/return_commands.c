@@ -195,19 +195,22 @@ static void put_fenced_function(const struct command_ctx *ctx, const char *get)
 }
 
 /*
- * Shell code that backs up a server's store and deletes its meta group state. No server is started
- * unless that succeeded on all. When repeated, it finds no state, and succeeds if the backup
- * exists.
+ * Shell code that backs up a server's store, and moves its meta group's log and snapshots aside. The
+ * peer list stays: servers without it could elect a meta leader of their own. No server is started
+ * unless that succeeded on all. A repetition finds no log, and changes nothing.
  */
 #define META "-type d -path '*/_js_/_meta_' -prune"
-#define DELETE_META_STATE                                                                          \
+#define MOVE_LOG "mkdir -p msgs snapshots before.$now && mv msgs snapshots before.$now"
+#define MOVE_META_STATE                                                                            \
     "forget() { ssh $1 \"sudo sh -s $store\" <<'END'\n"                                            \
-    "meta=$(find $1 " META ")\n"                                                                   \
-    "if [ -n \"$meta\" ]; then cp -a $1 $1.before.$(date +%s) && rm -r $meta\n"                    \
-    "else ls -d $1.before.* >/dev/null; fi\n"                                                      \
+    "meta=$(find $1 " META ") now=$(date +%s).$$\n"                                                \
+    "[ -n \"$meta\" ] || exit 1\n"                                                                 \
+    "[ -d \"$meta/msgs\" ] || exit 0\n"                                                            \
+    "cp -a $1 $1.before.$now && cd \"$meta\" &&\n"                                                 \
+    "    " MOVE_LOG "\n"                                                                           \
     "END\n}\n"
 #define REPORT_FAILURES                                                                            \
-    "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group state not deleted on:$bad\"\n"
+    "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group log not moved on:$bad\"\n"
 #define IF_NO_FAILURES "[ -n \"$bad\" ] || "
 
 static void put_machines(const struct command_ctx *ctx, const char *start, const char *stop)
@@ -219,7 +222,7 @@ static void put_machines(const struct command_ctx *ctx, const char *start, const
     PUT(ctx, "\"\n");
     put_fenced_function(ctx, "curl -fs \"http://$1:8222");
     if (is_single) {
-        PUT(ctx, DELETE_META_STATE,
+        PUT(ctx, MOVE_META_STATE,
             "bad=\nfor s in $servers; do forget $s || bad=\"$bad $s\"; done\n" REPORT_FAILURES);
     } else {
         PUT(ctx, "for s in $servers; do\n    ", start,
@@ -230,10 +233,10 @@ static void put_machines(const struct command_ctx *ctx, const char *start, const
         "for s in $servers; do until fenced $s; do sleep 1; done; done\n");
 }
 
-/* For each stopped pod, mount its volume in a temporary pod that deletes the meta group state. */
+/* For each stopped pod, mount its volume in a temporary pod that moves the meta group's log. */
 static void put_cleanup_pods(const struct command_ctx *ctx)
 {
-    PUT(ctx, "claim=nats-js bad=\nfor i in $pods; do\n",
+    PUT(ctx, "claim=nats-js now=$(date +%s) bad=\nfor i in $pods; do\n",
         "    kubectl -n $ns run forget-$i --rm -i --restart=Never --image=busybox "
         "--overrides=\"$(cat "
         "<<END\n",
@@ -241,8 +244,9 @@ static void put_cleanup_pods(const struct command_ctx *ctx)
         "\"$claim-$sts-$i\"}}],\n",
         " \"containers\":[{\"name\":\"forget\",\"image\":\"busybox\",\"volumeMounts\":[{\"name\":"
         "\"store\",\"mountPath\":\"/store\"}],\n",
-        "  \"command\":[\"sh\",\"-c\",\"find /store " META
-        " -exec rm -r {} +\"]}]}}\nEND\n)\" || bad=\"$bad $i\"\ndone\n" REPORT_FAILURES);
+        "  \"command\":[\"sh\",\"-c\",\"for meta in \\$(find /store " META
+        "); do cd \\$meta && " MOVE_LOG
+        " || exit 1; done\"]}]}}\nEND\n)\" || bad=\"$bad $i\"\ndone\n" REPORT_FAILURES);
 }
 
 static void put_kubernetes(const struct command_ctx *ctx)
@@ -272,6 +276,54 @@ static void put_kubernetes(const struct command_ctx *ctx)
         "for i in $pods; do until fenced $sts-$i; do sleep 1; done; done\n");
 }
 
+/* ---- with gates ---- */
+
+/* Export from each server in $servers; `export` is the command for the server $s. */
+static void put_exports(const struct command_ctx *ctx, const char *export)
+{
+    if (!return_has_exports(&ctx->view)) {
+        return;
+    }
+    PUT(ctx, "bad=; set --\nfor s in $servers; do\n    ", export, " > $s.jsonl\n",
+        "    case $? in\n"
+        "    0) set -- \"$@\" --import $s.jsonl ;;\n"
+        "    1) echo \"NO EXPORT FROM $s: right only if it set no stream aside\" ;;\n"
+        "    *) bad=\"$bad $s\" ;;\n"
+        "    esac\ndone\n"
+        "[ -z \"$bad\" ] || echo \"NOTHING RECONCILED: the export failed on:$bad\"\n",
+        IF_NO_FAILURES "farshore plan reconcile \"$@\"\n");
+}
+
+/* A restart also sends a server that still runs through its gate. */
+static void put_gated(const struct command_ctx *ctx, enum return_host host)
+{
+    if (host == RETURN_KUBERNETES) {
+        PUT(ctx, "ns=nats store=/data ");
+        put_pods(ctx);
+        PUT(ctx, "servers=$(for i in $pods; do echo $sts-$i; done)\n"
+                 "kubectl -n $ns scale statefulset $sts --replicas=");
+        strbuf_put_u64(ctx->out, ctx->view.servers);
+        PUT(ctx, "\nkubectl -n $ns rollout status statefulset $sts\n");
+        put_exports(ctx,
+                    "kubectl -n $ns exec $s -c farshore -- farshore gate export --store $store");
+        return;
+    }
+    explain_placeholders(ctx);
+    PUT(ctx, "store=/var/lib/nats servers=\"");
+    put_names(ctx);
+    PUT(ctx, "\"\nfor s in $servers; do ");
+    if (host == RETURN_SYSTEMD) {
+        PUT(ctx, "ssh $s sudo systemctl restart nats-server; done\n");
+        put_exports(ctx, "ssh $s sudo farshore gate export --store $store");
+        return;
+    }
+    PUT(ctx,
+        "ssh $s \"farshore gate --config /etc/farshore-gate/gate.yaml --store $store --region ",
+        shell_word_is_plain(ctx->view.region) ? ctx->view.region : "REGION",
+        " &&\n    { nohup nats-server -c /etc/nats/nats.conf >/dev/null 2>&1 & }\"; done\n");
+    put_exports(ctx, "ssh $s farshore gate export --store $store");
+}
+
 static void read_region(struct command_ctx *ctx)
 {
     struct return_server_view server;
@@ -287,6 +339,10 @@ void return_commands(const struct model *model, size_t region, enum return_host 
 {
     struct command_ctx ctx = {.model = model, .region = region, .out = out};
     read_region(&ctx);
+    if (ctx.view.has_gates) {
+        put_gated(&ctx, host);
+        return;
+    }
     switch (host) {
     case RETURN_SYSTEMD:
         put_machines(&ctx, "ssh $s sudo systemctl start nats-server",

@@ -67,6 +67,12 @@ static void put_late(const struct model *model, size_t region, const struct retu
             ": it is in contact with the meta group, but still has subjects that were failed over");
         return;
     }
+    if (view->has_gates) {
+        STRBUF_PUT(
+            out, "keep clients away until each running server ", proof_of(view, "shows the fence"),
+            ": a server has its old streams, so it woke or started without its gate's check");
+        return;
+    }
     STRBUF_PUT(
         out,
         "too late to start the servers one at a time. Keep clients away, stop no server, and start "
@@ -79,6 +85,12 @@ static void put_under_way(const struct model *model, size_t region, const struct
                           struct strbuf *out)
 {
     struct return_server_view server;
+    if (view->has_gates) {
+        STRBUF_PUT(out, view->alive < view->servers
+                            ? "start the other servers, in any order"
+                            : "wait until each server has caught up with the meta group");
+        return;
+    }
     bool is_shown = find_server(model, region, false, &server) && server.is_reported &&
                     server.open == 0 &&
                     (server.fenced > 0 || (view->deleted > 0 && view->shown > 0));
@@ -94,6 +106,23 @@ static void put_under_way(const struct model *model, size_t region, const struct
     } else {
         STRBUF_PUT(out,
                    "wait: the running server does not show the fence yet. Start no other server");
+    }
+}
+
+static void put_ready(const struct return_view *view, struct strbuf *out)
+{
+    if (!view->has_gates) {
+        STRBUF_PUT(
+            out, "install a gate on each server before it starts (`farshore setup gate`); or ",
+            view->singles > 0 ? "move each server's meta group log aside, then start the servers"
+                              : "start each server once alone, then all of them");
+    } else if (view->has_quorum == TRI_YES) {
+        STRBUF_PUT(
+            out,
+            "start the servers, in any order: each has a gate. Stop frozen or cut-off ones first");
+    } else {
+        STRBUF_PUT(out,
+                   "restore the meta quorum before you start the servers: their gates need it");
     }
 }
 
@@ -115,9 +144,7 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
             view.run_host != NULL ? view.run_host : "the machine of that run");
         break;
     case RETURN_READY:
-        STRBUF_PUT(out, view.singles > 0
-                            ? "delete each server's meta group state, then start the servers"
-                            : "start each server once alone, then all of them");
+        put_ready(&view, out);
         break;
     case RETURN_UNDER_WAY:
         put_under_way(model, region, &view, out);
@@ -127,8 +154,11 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
         break;
     case RETURN_SHOWN:
         STRBUF_PUT(out, "nothing is left to do here: each server ",
-                   proof_of(&view, "shows the fence"),
-                   ", and clients may return. Next: `farshore plan reconcile`");
+                   proof_of(&view, "shows the fence"), ", and clients may return. Next: ",
+                   return_has_exports(&view)
+                       ? "`farshore gate export --store DIR > FILE` on each server, then `farshore "
+                         "plan reconcile --import FILE` with every file"
+                       : "`farshore plan reconcile`");
         break;
     }
 }
@@ -172,13 +202,29 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
     }
 }
 
+static void put_gated_procedure(const struct return_view *view, struct strbuf *out)
+{
+    STRBUF_PUT(
+        out, "\n1. Stop each server of ", view->region,
+        " that is frozen or cut off, before it wakes: it would pass no gate.\n"
+        "2. Start the servers, in any order. Their gates set the old streams aside.\n",
+        return_has_exports(view)
+            ? "3. Run `farshore gate export` on each server, and give every file to\n"
+              "   `farshore plan reconcile` with --import. An encrypted store needs its key.\n"
+            : "3. Run `farshore plan reconcile`.\n");
+}
+
 static void put_procedure(const struct return_view *view, struct strbuf *out)
 {
     STRBUF_PUT(
         out,
         "\nA server starts with the subjects that it had when it went down, and accepts writes on "
         "them\n",
-        "once its streams have a leader, even before it learns of the failover.\n\n",
+        "once its streams have a leader, even before it learns of the failover.\n"
+        "So stop a frozen or cut-off server before it wakes.\n\n"
+        "The safe way is a gate on each server: `farshore setup gate` prints what to install, and "
+        "the\n"
+        "servers may then start in any order. Without gates:\n\n",
         "1. Keep clients, DNS and load balancers away from ", view->region,
         " until each of its servers ", proof_of(view, "shows the fence"), ".\n",
         "2. Make sure that no server starts by itself: at boot, by Kubernetes, or by a "
@@ -191,8 +237,8 @@ static void put_procedure(const struct return_view *view, struct strbuf *out)
     }
     STRBUF_PUT(
         out, "3. ", view->single, view->singles > 1 ? " and others have" : " has",
-        " one replica, so a single server becomes its leader at once. Delete each\n",
-        "   server's meta group state before you start it. This needs\n",
+        " one replica, so a single server becomes its leader at once. Move each\n",
+        "   server's meta group log and snapshots aside before you start it. This needs\n",
         "   - a meta quorum without ", view->region, ": ",
         tri_text(view->has_quorum, "present", "MISSING, do not proceed"), "\n",
         "   - gateways that connect within seconds: 30 s after its start, a server\n",
@@ -201,7 +247,8 @@ static void put_procedure(const struct return_view *view, struct strbuf *out)
         "Version 2.12 may still accept a few writes: make sure that no client is connected.\n");
 }
 
-static void put_commands(const struct model *model, size_t region, struct strbuf *out)
+static void put_commands(const struct model *model, size_t region, bool has_gates,
+                         struct strbuf *out)
 {
     static const char *const heads[] = {
         [RETURN_SYSTEMD] = "systemd",
@@ -210,14 +257,21 @@ static void put_commands(const struct model *model, size_t region, struct strbuf
         [RETURN_PROCESSES] = "bare processes",
     };
     for (unsigned host = 0; host < RETURN_HOSTS; host++) {
-        STRBUF_PUT(out, "\n# ", heads[host], "\n");
+        STRBUF_PUT(out, "\n# ", has_gates && host == RETURN_KUBERNETES ? "Kubernetes" : heads[host],
+                   "\n");
         return_commands(model, region, (enum return_host)host, out);
     }
 }
 
 bool return_has_commands(const struct return_view *view)
 {
-    return view->moment == RETURN_READY && (view->singles == 0 || view->has_quorum == TRI_YES);
+    bool needs_quorum = view->singles > 0 || view->has_gates;
+    return view->moment == RETURN_READY && (!needs_quorum || view->has_quorum == TRI_YES);
+}
+
+bool return_has_exports(const struct return_view *view)
+{
+    return view->has_gates && view->deleted > 0;
 }
 
 void return_text(const struct model *model, size_t region, struct strbuf *out)
@@ -240,9 +294,9 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     }
     put_servers(model, region, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
-        put_procedure(&view, out);
+        (view.has_gates ? put_gated_procedure : put_procedure)(&view, out);
     }
-    if (view.deleted > 0) {
+    if (view.deleted > 0 && (!view.has_gates || view.moment == RETURN_LATE)) {
         STRBUF_PUT(
             out,
             "\nAfter the return, check that the applications still consume. An old consumer in ",
@@ -256,6 +310,6 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
                    "servers=\"\", or their pods' ordinals into pods=\"\".\n");
     }
     if (return_has_commands(&view)) {
-        put_commands(model, region, out);
+        put_commands(model, region, view.has_gates, out);
     }
 }

@@ -19,6 +19,7 @@
 #include "farshore/core/plan_names.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
+#include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
 #include "next_step.h"
 #include "topology_advice.h"
@@ -245,6 +246,10 @@ static void read_displaced(const struct model *model, struct situation *out)
         home->successor = here;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->created_ns);
         count_stream(&home->displaced, row->stream);
+        if (!json_is_text(json_span_text(row->raw_config), "storage", "memory") &&
+            view_has_gates(model, former)) {
+            count_stream(&home->set_aside, row->stream);
+        }
         if (!is_copied_elsewhere(model, row)) {
             here->served = here->serves++ == 0 ? row->stream : here->served;
         }

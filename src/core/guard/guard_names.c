@@ -49,7 +49,8 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
         naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
-        naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted");
+        naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted",
+        ctx->plan->has_gates ? "; a gate cannot save a stream in memory" : "");
 }
 
 /* Report gaps in the mirror under the plain id G33, so that a routine G33:STREAM waiver for tail
@@ -79,14 +80,24 @@ static void check_tails(struct guard_ctx *ctx)
              " is back: each origin is reconciled before it is deleted");
         return;
     }
+    bool is_gated = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (needs_tail_check(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
+        is_gated = is_gated || stream->naming.tail == PLAN_TAIL_GATE;
+        if (needs_tail_check(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING &&
+            stream->naming.tail != PLAN_TAIL_GATE) {
             (stream->naming.tail == PLAN_TAIL_GAPS ? find_skipped : find_unrecoverable)(ctx,
                                                                                         stream);
         }
     }
-    if (!guard_has_found(ctx)) {
+    if (guard_has_found(ctx)) {
+        return;
+    }
+    if (is_gated) {
+        FIND(ctx, GUARD_GO, 0, "the gates of ", plan->from,
+             " set the origins' files aside for `reconcile`; a frozen or cut-off server passes no "
+             "gate, so stop it before it wakes");
+    } else {
         FIND(ctx, GUARD_GO, 0, "each origin has a tail mirror, which `reconcile` reads after ",
              plan->from, " returns");
     }
@@ -103,9 +114,11 @@ const struct guard guard_tails = {
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
               "clients that name the stream stay down until then.",
-    .go = "Each origin that is deleted has a tail mirror that was following it, or its region is "
+    .go = "Each origin that is deleted is stored in files in a region whose servers all have a "
+          "gate, or has a tail mirror that was following it, or its region is "
           "back and it is reconciled first.",
-    .warn = "A tail mirror is missing, lagging, too small or was never observed. The finding "
+    .warn = "No gate covers the origin, and its tail mirror is missing, lagging, too small or was "
+            "never observed. The finding "
             "counts the messages, and is waived for each stream. Or a mirror has skipped messages, "
             "for example because its origin restarted its sequences; that is waived as G33.",
 };

@@ -59,6 +59,7 @@ struct server_row {
     char *name, *id, *version, *host, *bye_id, *raw_stats;
     uint32_t region;
     bool has_jetstream, is_lameduck, has_shut_down;
+    enum tri has_gate;     /* it declares that it starts through `farshore gate` */
     bool is_disabled;      /* it had JetStream and has shut it off */
     int64_t last_mono_ns;  /* last reply over any connection */
     int64_t past_mono_ns;  /* last reply that another process handed over; NEVER */

@@ -10,6 +10,15 @@
 
 #include <string.h>
 
+/* Servers report their tags in lower case. */
+static void read_tags(struct json_reader *in, void *target)
+{
+    struct jsz_server *server = target;
+    for (struct json_list tags = json_list(json_read_span(in), ""); json_list_string(&tags);) {
+        server->has_gate = server->has_gate || json_is_text(tags.item, "", GATE_SERVER_TAG);
+    }
+}
+
 const struct json_field jsz_server_fields[] = {
     {"name", JSON_AS_NAME(struct jsz_server, name)},
     {"id", JSON_AS_NAME(struct jsz_server, id)},
@@ -18,6 +27,7 @@ const struct json_field jsz_server_fields[] = {
     {"domain", JSON_AS_NAME(struct jsz_server, domain)},
     {"ver", JSON_AS_TEXT(struct jsz_server, version)},
     {"jetstream", JSON_AS_BOOL(struct jsz_server, has_jetstream)},
+    {"tags", JSON_AS_CALL(read_tags)},
     {"seq", JSON_AS_U64(struct jsz_server, seq)},
     {"time", JSON_AS_TIME(struct jsz_server, time_ns)},
     {0},

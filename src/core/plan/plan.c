@@ -16,6 +16,7 @@
 #include "core/fate/sourcing.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_return.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
@@ -217,6 +218,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
         plan->standby_servers = plan_count_servers(model, ctx.to);
+        plan->has_gates = view_has_gates(model, ctx.from);
         if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {
             plan_take_virtual(&ctx);
         } else if (verb->select != NULL) {

@@ -127,7 +127,7 @@ static bool is_one_enough(struct plan_ctx *ctx)
         uint64_t replicas = 0;
         bool is_reported = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
         /* A tail mirror has only one replica, which may be on any server. */
-        bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING;
+        bool has_tail = ctx->plan->streams[i].naming.has_tail_mirror;
         is_enough = is_enough && (!is_reported || replicas >= servers) && !has_tail;
     }
     return is_enough;
@@ -364,7 +364,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
         const struct plan_stream *stream = &plan->streams[i];
         is_any = is_any || needs_fence(plan, stream);
         has_tails = has_tails || (plan_reclaims(stream) && !plan_is_past_origin(stream) &&
-                                  stream->naming.tail != PLAN_TAIL_MISSING);
+                                  stream->naming.has_tail_mirror);
     }
     /* Announcements and the fence watchdog's per-server checks need the system account. */
     bool has_system = model_has_system_account(ctx->model);

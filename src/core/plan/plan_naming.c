@@ -167,7 +167,7 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     if (plan_continues(stream) && stream->naming.is_reclaimed) {
         *config =
             plan_keep_json(ctx->plan, json_get(json_span_text(stream->record), "tail_config"));
-        return stream->naming.tail != PLAN_TAIL_MISSING ? plan_keep(ctx->plan, name) : NULL;
+        return stream->naming.has_tail_mirror ? plan_keep(ctx->plan, name) : NULL;
     }
     const struct stream_row *row = row_of(ctx, stream->account, name);
     const struct plan_origin *listed = plan_find_listed(ctx->facts, stream->account, name);
@@ -242,18 +242,22 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct stream_row *tail = name != NULL ? row_of(ctx, stream->account, name) : NULL;
     int64_t all = count_unreplicated(ctx, stream, origin);
     int64_t sampled = origin != NULL ? wide_clamp(stream->loss.low, 0, origin->msgs) : 0;
-    naming->tail =
-        name != NULL ? evaluate_tail(origin, tail, config, all, sampled) : PLAN_TAIL_MISSING;
-    naming->recoverable = naming->tail == PLAN_TAIL_FOLLOWING               ? all
+    naming->has_tail_mirror = name != NULL;
+    /* A stream in memory leaves no files for a gate to set aside. */
+    naming->tail = ctx->plan->has_gates && !naming->is_in_memory ? PLAN_TAIL_GATE
+                   : name != NULL ? evaluate_tail(origin, tail, config, all, sampled)
+                                  : PLAN_TAIL_MISSING;
+    bool is_covered = naming->tail == PLAN_TAIL_GATE || naming->tail == PLAN_TAIL_FOLLOWING;
+    naming->recoverable = is_covered                                        ? all
                           : naming->tail == PLAN_TAIL_SMALL && tail != NULL ? tail->msgs
                           : naming->tail == PLAN_TAIL_MISSING               ? 0
                                                                             : -1;
-    naming->unrecoverable = naming->tail == PLAN_TAIL_FOLLOWING  ? 0
+    naming->unrecoverable = is_covered                           ? 0
                             : all < 0 || naming->recoverable < 0 ? all
                                                                  : all - naming->recoverable;
     int64_t skipped = count_skipped(ctx, stream, origin);
     if (skipped != 0 && origin != NULL) {
-        naming->tail = naming->tail == PLAN_TAIL_FOLLOWING ? PLAN_TAIL_GAPS : naming->tail;
+        naming->tail = is_covered ? PLAN_TAIL_GAPS : naming->tail;
         naming->unrecoverable = skipped < 0 ? origin->msgs
                                 : naming->unrecoverable < 0
                                     ? -1
@@ -363,8 +367,8 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     naming->obstacle = plan->keeps_names ? find_obstacle(ctx, stream, raws) : NULL;
     naming->is_reclaimed = plan->keeps_names && naming->obstacle == NULL;
     if (naming->is_reclaimed) {
-        take_tail(ctx, stream);
         take_size(ctx, stream, raws->own);
+        take_tail(ctx, stream);
         naming->ahead = find_ahead(ctx, stream);
         plan_take_readers(ctx, stream);
         stream->is_unread = raws->copy == NULL;

@@ -106,6 +106,9 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     json_int(&out, "replicas", naming->replicas);
     json_int(&out, "bytes", naming->bytes);
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
+    if (!naming->has_tail_mirror && naming->tail != PLAN_TAIL_MISSING) {
+        json_bool(&out, "lacks_tail_mirror", true);
+    }
     if (plan_tail_mirror(ctx, stream, &tail_config) != NULL && tail_config != NULL) {
         json_raw(&out, "tail_config", tail_config);
     }
@@ -124,13 +127,14 @@ void plan_recall_naming(struct plan_stream *stream)
     unsigned state = PLAN_TAIL_UNKNOWN;
     (void)json_get_text(record, "tail", tail, sizeof(tail));
     (void)name_value(&names_plan_tail_state, tail, &state);
-    *naming = (struct plan_naming){.is_reclaimed = true,
-                                   .tail = (enum plan_tail_state)state,
-                                   .recoverable = -1,
-                                   .unrecoverable = -1,
-                                   .is_in_memory = json_is_text(record, "config.storage", "memory"),
-                                   .replicas =
-                                       wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
+    *naming = (struct plan_naming){
+        .is_reclaimed = true,
+        .tail = (enum plan_tail_state)state,
+        .has_tail_mirror = state != PLAN_TAIL_MISSING && !json_is_true(record, "lacks_tail_mirror"),
+        .recoverable = -1,
+        .unrecoverable = -1,
+        .is_in_memory = json_is_text(record, "config.storage", "memory"),
+        .replicas = wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
     /* later, the space is already in use */
@@ -693,6 +697,8 @@ const struct verb verb_reclaim = {
     .add_steps = plan_add_failover,
     .help = "give promoted streams their original names; deletes the origins",
     .when_done = "when the old region is back, run `farshore plan failback`",
+    .when_done_gated = "when the old region is back, follow `farshore plan return`, then run "
+                       "`farshore plan failback`",
     .form_help = "form: give promoted streams their original names",
     .button = "Reclaim",
     .undo = "not possible after an origin is deleted",

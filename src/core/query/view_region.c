@@ -137,6 +137,7 @@ void view_server(const struct model *model, size_t index, struct server_view *ou
     out->mem_bytes = value_of(model, row->mem_bytes, row->stats_mono_ns, SLOW_SAMPLE_NS, is_up);
     out->connections_delta_60s = series_delta(&row->clients);
     out->has_jetstream = row->has_jetstream;
+    out->has_gate = row->has_gate;
     out->has_listed_streams = row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER;
     out->is_meta_leader = judge_is_meta_leader(model, server);
     out->is_lameduck = row->is_lameduck;

@@ -36,6 +36,22 @@ static enum tri has_gateway(const struct server_row *row)
     return row->gateways_mono_ns == NEVER ? TRI_UNKNOWN : TRI_NO;
 }
 
+bool view_has_gates(const struct model *model, size_t region)
+{
+    bool has_any = false;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        /* A server without an id never replied: only the meta leader has named it. */
+        if (row->name != NULL && row->region == region && (row->has_jetstream || row->id == NULL)) {
+            if (row->has_gate != TRI_YES) {
+                return false;
+            }
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
 bool view_return_server(const struct model *model, size_t region, size_t *at,
                         struct return_server_view *out)
 {
@@ -55,6 +71,7 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
         *out = (struct return_server_view){.name = row->name,
                                            .version = row->version,
                                            .is_alive = is_alive,
+                                           .has_gate = row->has_gate,
                                            .has_gateway = is_alive ? has_gateway(row) : TRI_UNKNOWN,
                                            .is_current = is_current,
                                            .is_reported = is_reported,
@@ -135,7 +152,7 @@ bool view_return_stream(const struct model *model, size_t region, size_t *at,
     return false;
 }
 
-static enum return_moment moment_of(const struct return_view *view)
+static enum return_moment moment_of(const struct return_view *view, bool is_any_open)
 {
     if (view->streams == 0) {
         return RETURN_AS_ALWAYS;
@@ -145,6 +162,9 @@ static enum return_moment moment_of(const struct return_view *view)
     }
     if (view->shown == view->servers) {
         return RETURN_SHOWN;
+    }
+    if (view->has_gates) {
+        return is_any_open ? RETURN_LATE : RETURN_UNDER_WAY;
     }
     return view->alive == 1 && view->servers > 1 && view->singles == 0 ? RETURN_UNDER_WAY
                                                                        : RETURN_LATE;
@@ -186,11 +206,14 @@ void view_return(const struct model *model, size_t region, struct return_view *o
 {
     struct return_server_view server;
     *out = (struct return_view){.region = model->regions[region].name,
-                                .has_quorum = model->meta.has_quorum};
+                                .has_quorum = model->meta.has_quorum,
+                                .has_gates = view_has_gates(model, region)};
+    bool is_any_open = false;
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         out->servers++;
         out->alive += server.is_alive ? 1 : 0;
         out->reported += server.is_reported ? 1 : 0;
+        is_any_open = is_any_open || server.open > 0;
     }
     count_streams(model, region, out);
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
@@ -199,11 +222,12 @@ void view_return(const struct model *model, size_t region, struct return_view *o
             server.fenced > 0 || (out->everywhere == 0 && server.is_current == TRI_YES);
         out->shown += server.is_reported && server.open == 0 && has_learnt ? 1 : 0;
     }
-    out->moment = moment_of(out);
+    out->moment = moment_of(out, is_any_open);
     struct run_view last;
     if (out->moment == RETURN_AS_ALWAYS && out->alive == 0 && view_last_run(model, &last) &&
         has_left(&last, out->region)) {
-        out->moment = RETURN_UNKNOWN;
+        /* A gate asks the other regions, so it needs no list of streams from here. */
+        out->moment = out->has_gates ? RETURN_READY : RETURN_UNKNOWN;
         out->run_host = last.host;
     }
 }

@@ -36,6 +36,7 @@
     X(ready_check_consumer_fit)                                                                    \
     X(ready_check_names)                                                                           \
     X(ready_check_tail_mirrors)                                                                    \
+    X(ready_check_gate)                                                                            \
     X(ready_check_reclaim)                                                                         \
     X(ready_check_logins)                                                                          \
     X(ready_check_clock)                                                                           \

@@ -202,6 +202,21 @@ static void settle_consumers(struct ready_facts *facts)
     facts->consumer_count = count;
 }
 
+bool ready_all_have_gates(const struct ready_facts *facts, const char *region)
+{
+    bool has_any = false;
+    for (uint32_t i = 0; region != NULL && i < facts->server_count; i++) {
+        const struct ready_server *server = &facts->servers[i];
+        if (server->has_jetstream && text_equal(server->region, region)) {
+            if (!server->has_gate) {
+                return false;
+            }
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
 const struct ready_consumer *ready_find_consumers(const struct ready_facts *facts,
                                                   const struct ready_stream *stream,
                                                   uint32_t *count)

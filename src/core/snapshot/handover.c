@@ -194,6 +194,7 @@ static void emit_servers(const struct model *model, const struct event_sink *out
                                                 .version = row->version,
                                                 .host = row->host,
                                                 .has_jetstream = row->has_jetstream,
+                                                .has_gate = row->has_gate,
                                                 .has_shut_down = row->has_shut_down,
                                                 .age_ns = age_of(model, contact_ns),
                                                 .push_age_ns = age_of(model, row->push_mono_ns),

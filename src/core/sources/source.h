@@ -72,6 +72,8 @@ extern const struct state_table region_table, server_table, stream_table, mirror
 #define U64(key, member) FIELD(key, member, .kind = FIELD_U64)
 #define ENUM(key, member, table) FIELD(key, member, .kind = FIELD_ENUM, .names = &(table))
 
+extern const struct name_table names_tri; /* of enum tri */
+
 /* Noisy numbers, which are rounded to the given step. */
 #define MOVES(key, member, of_unit, of_step)                                                       \
     FIELD(key, member, .kind = FIELD_I64, .unit = (of_unit), .step = (of_step))

@@ -43,6 +43,7 @@ static void apply_past_server(struct model *model, const struct event *any)
         model_set_text(model, &row->version, event->version);
         model_set_text(model, &row->host, event->host);
         row->has_jetstream = event->has_jetstream;
+        row->has_gate = event->has_gate;
         row->past_mono_ns = contact_ns;
         if (event->has_shut_down && !row->has_shut_down) {
             row->has_shut_down = true;
@@ -236,6 +237,7 @@ static const struct event_field past_server_fields[] = {
     I64("push_age_ns", past_server.push_age_ns, UNIT_NS),
     TEXT("raw", past_server.raw),
     BOOL("lacks_consumers", past_server.lacks_consumers),
+    ENUM("has_gate", past_server.has_gate, names_tri),
 };
 
 static const struct event_field past_stream_fields[] = {

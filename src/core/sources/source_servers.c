@@ -76,6 +76,7 @@ static void apply_server(struct model *model, const struct event *any)
     model_set_text(model, &row->version, event->version);
     model_set_text(model, &row->host, event->host);
     row->has_jetstream = event->has_jetstream;
+    row->has_gate = event->has_gate;
     int64_t at_mono_ns = time_of_answer(model, event);
     row->reply_mono_ns = at_mono_ns;
     note_sign_of_life(model, row, at_mono_ns);
@@ -283,6 +284,7 @@ static const struct event_field server_fields[] = {
     KEY_ENUM("kind", server.kind, names_ask_kind),
     MOVES("rtt_ns", server.rtt_ns, UNIT_NS, RTT_STEP),
     BOOL("has_jetstream", server.has_jetstream),
+    ENUM("has_gate", server.has_gate, names_tri),
 };
 
 static const struct event_field stats_fields[] = {
@@ -461,6 +463,7 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("links_mono_ns", wiring.links_mono_ns, STATE_TIME),
     COLUMN_ADDED("links_taken", wiring.links_taken, STATE_I64),
     COLUMN_ADDED("unknown_taken", wiring.unknown_taken, STATE_I64),
+    COLUMN_OF("has_gate", has_gate, STATE_WORD, .count = 1, .names = &names_tri, .is_added = true),
 };
 #undef ROW
 

@@ -184,7 +184,7 @@ static const struct event_info events[] = {
 static const char *const tri_words[] = {
     [TRI_UNKNOWN] = "unknown", [TRI_NO] = "no", [TRI_YES] = "yes"};
 
-static const struct name_table names_tri = {tri_words, ARRAY_COUNT(tri_words)};
+const struct name_table names_tri = {tri_words, ARRAY_COUNT(tri_words)};
 
 static uint32_t count_one(const struct model *model, uint32_t parent)
 {

@@ -110,6 +110,7 @@ static void put_server(const struct decode *decode)
                                            .kind = decode->context->kind,
                                            .rtt_ns = decode->context->rtt_ns,
                                            .has_jetstream = server->has_jetstream,
+                                           .has_gate = server->has_gate ? TRI_YES : TRI_NO,
                                        }});
 }
 

@@ -54,6 +54,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
     struct jsz_reply reply;
     bool is_reply = jsz_decode_reply(json_span(text, length), &reply);
     *out = (struct survey_server){.has_jetstream = reply.server.has_jetstream,
+                                  .has_gate = reply.server.has_gate,
                                   .time_ns = reply.server.time_ns};
     text_copy(out->name, sizeof(out->name), reply.server.name);
     text_copy(out->cluster, sizeof(out->cluster), reply.server.cluster);
@@ -169,6 +170,7 @@ static void add_consumer(struct ready_facts *facts, const struct ready_stream *s
         .name = ready_text(facts, consumer->name),
         .deliver_policy = ready_text(facts, policy),
         .ack_seq = consumer->ack_seq,
+        .replicas = json_u64(consumer->config, "num_replicas"),
         .is_push = json_has(consumer->config, "deliver_subject"),
         .is_paced = json_has(consumer->config, "priority_groups") ||
                     json_is_text(consumer->config, "replay_policy", "original")};
@@ -267,6 +269,7 @@ static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
     row->domain = ready_text(jsz->facts, reply->server.domain);
     row->meta_size = summary->meta.size;
     row->has_jetstream = true;
+    row->has_gate = reply->server.has_gate;
     row->has_listed = true;
     row->has_store = summary->limit_bytes > 0;
     row->store_used_bytes = summary->used_bytes;

@@ -17,7 +17,7 @@
 /* The envelope of a system reply. */
 struct survey_server {
     char name[SURVEY_TEXT_BYTES], cluster[SURVEY_TEXT_BYTES];
-    bool has_jetstream;
+    bool has_jetstream, has_gate;
     int64_t time_ns; /* UTC by its own clock; 0 if not reported */
     int64_t assets;  /* replicated streams and consumers on it, of a ping */
 };

@@ -31,6 +31,7 @@ static void take_ping(struct survey *survey, struct survey_link *link,
     }
     survey_note_ping(link, tag->region, message->mono_ns, trip_ns);
     row->has_jetstream = row->has_jetstream || server.has_jetstream;
+    row->has_gate = server.has_gate;
     survey_count_servers(survey->facts, region);
     if (server.assets > survey->assets[tag->region]) {
         survey->assets[tag->region] = server.assets;

@@ -17,6 +17,13 @@ static void put_count(struct strbuf *out, int64_t count)
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
 {
     const struct plan_naming *naming = &stream->naming;
+    if (naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE) {
+        strbuf_put(out, "keeps its name; the gates will set its unreplicated messages aside (");
+        put_count(out, naming->recoverable);
+        strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
+        strbuf_put(out, ", including the last moment before the crash, if the disks survive");
+        return;
+    }
     if (naming->is_reclaimed && naming->tail == PLAN_TAIL_FOLLOWING) {
         strbuf_put(out, "keeps its name; its tail mirror has the unreplicated messages (");
         put_count(out, naming->recoverable);

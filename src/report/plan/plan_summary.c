@@ -192,7 +192,7 @@ static void add_effects(struct summary *summary)
 
 /* ---- You lose ---- */
 
-/* What no tail mirror saves from the origins that the plan deletes; -1 unknown. */
+/* What no gate and no tail mirror saves from the origins that the plan deletes; -1 unknown. */
 static int64_t count_unrecoverable(const struct plan *plan)
 {
     int64_t sum = 0;
@@ -215,6 +215,16 @@ static uint32_t count_reclaimed(const struct plan *plan)
     return count;
 }
 
+static uint32_t count_gated(const struct plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_naming *naming = &plan->streams[i].naming;
+        count += naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE ? 1 : 0;
+    }
+    return count;
+}
+
 /* Follows a number of messages. */
 static void put_duration(const struct plan *plan, struct strbuf *out)
 {
@@ -226,8 +236,10 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(out, ", which can be recovered if %s returns%s", plan->from,
-                      count_reclaimed(plan) > 0 ? ", except perhaps the newest" : "");
+        strbuf_printf(out, ", which can be recovered if %s returns%s%s", plan->from,
+                      count_gated(plan) > 0 ? " with its disks, through its gates" : "",
+                      count_reclaimed(plan) > count_gated(plan) ? ", except perhaps the newest"
+                                                                : "");
     }
 }
 
@@ -281,6 +293,18 @@ static void add_loss(struct summary *summary)
         strbuf_put(out, "; consumers with an unknown ack floor skip all earlier messages");
     }
     end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
+}
+
+/* A server that wakes keeps its process, so neither a gate nor `plan return` comes before it. */
+static void add_frozen(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    if (!plan->is_virtual && plan->from != NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+        !verb_has(plan->verb, VERB_RECLAIMS)) {
+        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake%s",
+                      plan->from, plan->has_gates ? ": they pass no gate" : "");
+        end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
+    }
 }
 
 /* ---- Names ---- */
@@ -525,6 +549,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {
         add_names(&summary);
     }
+    add_frozen(&summary);
     if (plan->kube != NULL) {
         add_kube(&summary);
     }

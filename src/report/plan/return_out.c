@@ -80,6 +80,7 @@ static void put_servers(struct json_out *out, const struct model *model, size_t 
         json_int_or_null(out, "fenced", server.is_reported, server.fenced);
         json_int_or_null(out, "open", server.is_reported, server.open);
         json_bool(out, "restart", server.is_stuck);
+        json_tri(out, "gate", server.has_gate);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -114,7 +115,10 @@ static void put_json(const struct model *model, size_t region, int code, struct 
     json_text(&out, "moment", name_of(&names_return_moment, view.moment));
     json_int(&out, "exit_code", code);
     json_text(&out, "advice", text.text);
-    json_text(&out, "way", view.singles > 0 ? "without-meta" : "each-alone");
+    json_text(&out, "way",
+              view.has_gates     ? "gate"
+              : view.singles > 0 ? "without-meta"
+                                 : "each-alone");
     json_tri(&out, "quorum", view.has_quorum);
     put_streams(&out, model, region);
     put_servers(&out, model, region);
@@ -135,10 +139,11 @@ static void put_json(const struct model *model, size_t region, int code, struct 
 
 static int exit_code_of(const struct return_view *view)
 {
-    return view->moment == RETURN_UNKNOWN                      ? EXIT_UNKNOWN
-           : view->moment == RETURN_LATE                       ? 2
-           : view->moment == RETURN_READY && view->singles > 0 ? 1
-                                                               : 0;
+    bool is_risky = view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0;
+    return view->moment == RETURN_UNKNOWN             ? EXIT_UNKNOWN
+           : view->moment == RETURN_LATE              ? 2
+           : view->moment == RETURN_READY && is_risky ? 1
+                                                      : 0;
 }
 
 int return_print_plan(bool is_json, const struct model *model, size_t region)

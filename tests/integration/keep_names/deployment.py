@@ -251,7 +251,8 @@ class Deployment(SuperCluster):
         """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""
         for name in self.regions[region]:
             (folder,) = glob.glob(os.path.join(self.dir, name, "jetstream", "*", "_js_", "_meta_"))
-            shutil.rmtree(folder)
+            for part in ("msgs", "snapshots"):
+                shutil.rmtree(os.path.join(folder, part))
 
     # ---- farshore ----
 

@@ -153,7 +153,8 @@ void world_answer(struct world *world, unsigned server, const char *via)
                                          .via = via,
                                          .kind = ASK_STREAMS,
                                          .rtt_ns = WORLD_MS,
-                                         .has_jetstream = true};
+                                         .has_jetstream = true,
+                                         .has_gate = world->has_gate[server]};
     world_post(world, &event);
 }
 

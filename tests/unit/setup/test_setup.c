@@ -284,6 +284,10 @@ static void keep_names_without_the_option_is_only_a_warning(void **state)
     find_mirrors();
     expect_text("warning  1 stream has no tail mirror; --tail-mirrors lists it\n");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+    setup.facts.primary_has_gates = true;
+    strbuf_reset(&out);
+    setup_report(&setup, &out);
+    assert_null(strstr(out.text, "no tail mirror"));
 }
 
 static void a_lock_in_the_wrong_region_is_a_warning(void **state)

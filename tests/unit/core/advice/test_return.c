@@ -186,7 +186,8 @@ static void one_replica_needs_another_way(void **state)
     promote();
     assert_int_equal(view().singles, 1);
     assert_string_equal(view().single, "AGENTESE");
-    says(return_advice, "delete each server's meta group state");
+    says(return_advice, "install a gate on each server before it starts");
+    says(return_advice, "move each server's meta group log aside");
     says(return_text, "a meta quorum without rg1: present");
     commands_say(RETURN_PROCESSES, "_meta_");
     commands_say(RETURN_KUBERNETES, "_meta_");
@@ -256,17 +257,17 @@ static void nothing_starts_where_one_has_not_forgotten(void **state)
     put_tool(folder, "curl", "echo '\"_FENCED.'");
     snprintf(store, sizeof(store), "%s/store", folder);
     const char *printed = paste(folder, store);
-    assert_non_null(strstr(
-        printed, "NO SERVER STARTED: meta group state not deleted on: rg1-n1 rg1-n2 rg1-n3"));
+    assert_non_null(
+        strstr(printed, "NO SERVER STARTED: meta group log not moved on: rg1-n1 rg1-n2 rg1-n3"));
     assert_null(strstr(printed, "start\n"));
-    snprintf(command, sizeof(command), "mkdir -p %s/jetstream/SYS/_js_/_meta_/msgs", store);
+    snprintf(command, sizeof(command),
+             "m=%s/jetstream/SYS/_js_/_meta_; mkdir -p $m/msgs && touch $m/peers.idx", store);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
     assert_string_equal(paste(folder, store), "start\nstart\nstart\n");
-    snprintf(
-        command, sizeof(command),
-        "test ! -e %s/jetstream/SYS/_js_/_meta_ && test -e %s.before.*/jetstream/SYS/_js_/_meta_ "
-        "&& rm -r %s",
-        store, store, folder);
+    snprintf(command, sizeof(command),
+             "s=%s m=jetstream/SYS/_js_/_meta_; test ! -e $s/$m/msgs && test -e $s/$m/peers.idx && "
+             "test -e $s/$m/before.*/msgs && test -e $s.before.*/$m/msgs && rm -r %s",
+             store, folder);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
 }
 
@@ -304,6 +305,49 @@ static void a_server_name_that_is_no_host_name_is_never_run(void **state)
     strbuf_destroy(&commands);
 }
 
+/* ---- gates ---- */
+
+static void install_gates(unsigned count)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        world.has_gate[i] = i < count ? TRI_YES : TRI_NO;
+    }
+    world_seconds(&world, 2);
+}
+
+static void a_region_has_gates_only_if_every_server_has_one(void **state)
+{
+    (void)state;
+    assert_false(view().has_gates);
+    assert_int_equal(server(0).has_gate, TRI_UNKNOWN);
+    install_gates(2);
+    assert_false(view().has_gates);
+    install_gates(3);
+    lose_rg1();
+    assert_true(view().has_gates);
+    assert_false(view_has_gates(world.model, 1));
+}
+
+static void with_gates_the_servers_start_in_any_order(void **state)
+{
+    (void)state;
+    install_gates(3);
+    put_single("AGENTESE", 0, OWN);
+    lose_rg1();
+    promote();
+    says(return_advice, "in any order");
+    says(return_text, "frozen or cut off");
+    commands_say(RETURN_SYSTEMD, "do ssh $s sudo systemctl restart nats-server; done\n");
+    commands_say(RETURN_PROCESSES, "--region rg1 &&");
+    start_one(0);
+    start_one(1);
+    assert_int_equal(view().moment, RETURN_UNDER_WAY);
+    says(return_advice, "start the other servers");
+    list(1, OWN);
+    world_tick(&world);
+    assert_int_equal(view().moment, RETURN_LATE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +366,9 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_server_name_that_is_no_host_name_is_never_run, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_region_has_gates_only_if_every_server_has_one, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(with_gates_the_servers_start_in_any_order, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

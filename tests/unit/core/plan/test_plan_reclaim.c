@@ -328,6 +328,53 @@ static void each_fault_of_a_tail_mirror_is_a_warning_with_a_count(void **state)
     }
 }
 
+static void kill_gated_primary(unsigned gates)
+{
+    for (unsigned i = 0; i < gates; i++) {
+        world.has_gate[i] = TRI_YES;
+    }
+    world_seconds(&world, 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+}
+
+static void gates_need_no_tail_mirror_and_no_waiver(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_gated_primary(3);
+    expect("G33", GUARD_GO, "a frozen or cut-off server passes no gate");
+    assert_null(finding("G33:X"));
+    const struct plan_stream *stream = &plan->streams[0];
+    assert_int_equal(stream->naming.unrecoverable, 0);
+    assert_int_equal(stream->naming.recoverable, stream->loss.high);
+    assert_false(stream->naming.has_tail_mirror);
+    assert_true(json_is_text(json_span_text(stream->record), "tail", "gate"));
+    assert_true(json_is_true(json_span_text(stream->record), "lacks_tail_mirror"));
+}
+
+static void a_tail_mirror_is_still_held_where_there_are_gates(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    put_tail(1, 60, TAIL);
+    kill_gated_primary(3);
+    expect("G33", GUARD_GO, "the gates of rg1");
+    assert_non_null(plan_world_step(plan, "hold.X"));
+}
+
+static void gates_cover_neither_memory_nor_a_server_without_one(void **state)
+{
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_gated_primary(2);
+    expect("G33:X", GUARD_WARN, "X has no tail mirror");
+    end(state);
+    begin(state);
+    put_x(ORIGIN("X", LIMITS ",\"storage\":\"memory\""), 1);
+    kill_gated_primary(3);
+    expect("G33:X", GUARD_WARN, "a gate cannot save a stream in memory");
+}
+
 static void a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted(void **state)
 {
     static const struct {
@@ -595,6 +642,9 @@ int main(void)
         TEST(a_mirror_that_is_ahead_stops_the_plan),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),
+        TEST(gates_need_no_tail_mirror_and_no_waiver),
+        TEST(a_tail_mirror_is_still_held_where_there_are_gates),
+        TEST(gates_cover_neither_memory_nor_a_server_without_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

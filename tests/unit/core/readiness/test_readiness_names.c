@@ -247,6 +247,52 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     expect_text("reclaim", READY_WARN, "900 B of memory needed, 600 B free");
 }
 
+static void install_gates(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        facts.servers[i].has_gate = true;
+    }
+}
+
+static void one_replica_without_gates_is_a_warning_where_the_name_is_kept(void **state)
+{
+    (void)state;
+    ORIGIN->replicas = 3;
+    expect_text("gate", READY_GO, "0 of 3 in rg1, 0 of 3 in rg2");
+    ORIGIN->replicas = 1;
+    expect_text("gate", READY_WARN, "the stream has one replica");
+    expect_text("gate", READY_WARN, "`farshore setup gate`");
+    install_gates(2);
+    expect_text("gate", READY_WARN, "2 of 3 in rg1 (not rg1-n3)");
+    facts.keeps_names = false;
+    expect("gate", READY_GO);
+    facts.keeps_names = true;
+    install_gates(3);
+    expect_text("gate", READY_GO, "3 of 3 in rg1");
+}
+
+static void a_consumer_with_one_replica_is_named(void **state)
+{
+    (void)state;
+    ORIGIN->replicas = 3;
+    *ready_add_consumer(&facts) = (struct ready_consumer){.account = ORIGIN->account,
+                                                          .stream = "AGENTESE",
+                                                          .name = "solo",
+                                                          .deliver_policy = "all",
+                                                          .replicas = 1};
+    expect_text("gate", READY_WARN, "the consumer solo has one replica");
+}
+
+static void with_gates_only_a_stream_in_memory_needs_a_tail_mirror(void **state)
+{
+    (void)state;
+    remove_stream("FARSHORE_TAIL_AGENTESE");
+    install_gates(3);
+    expect_text("tails", READY_GO, "needs no tail mirror");
+    ORIGIN->storage = "memory";
+    expect_text("tails", READY_WARN, "--tail-mirrors");
+}
+
 #define WITHOUT(name) cmocka_unit_test_setup_teardown(name, without, end)
 #define WITH(name) cmocka_unit_test_setup_teardown(name, with, end)
 
@@ -265,6 +311,9 @@ int main(void)
         WITH(a_held_tail_mirror_waits_for_reconcile_with_any_setting),
         WITH(a_stream_beside_its_only_mirror_is_unprotected),
         WITH(the_second_copy_must_fit_each_server_and_the_account),
+        WITH(one_replica_without_gates_is_a_warning_where_the_name_is_kept),
+        WITH(a_consumer_with_one_replica_is_named),
+        WITH(with_gates_only_a_stream_in_memory_needs_a_tail_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,6 +142,11 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_string_equal(
         row_of(&plan, NULL, "You lose"),
         "3-312 messages, which can be recovered if rg1 returns, except perhaps the newest");
+    stream.naming.tail = PLAN_TAIL_GATE;
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "3-312 messages, which can be recovered if rg1 returns with its disks, through its gates");
+    assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
 }
 
 static void a_guard_passes_only_if_all_of_its_findings_do(void **state)

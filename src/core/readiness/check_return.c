@@ -1,21 +1,138 @@
 /*
- * check_tail_mirrors.c - would the messages that are not replicated survive their origin's deletion?
+ * check_return.c - after a failover, would the old region return without harm, and with the messages
+ * that were not replicated? The checks `gate` and `tails`.
  *
  * Facts: a source that cannot store a message reports no lag, no error and a fresh contact
  *        (nats-server 2.12.15), so its progress is compared with its origin's.
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
  */
+#include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_account_api.h"
+#include "farshore/core/view_return.h"
 #include "readiness_impl.h"
 
 /* A source has a heartbeat each second, and reconnects after 10 s without one. */
 #define SILENCE_MOST_NS (10 * NS_PER_S)
 
 struct tail_counts {
-    uint32_t origins, missing, broken, impossible, held;
+    uint32_t origins, missing, broken, impossible, held, gated;
 };
+
+/* ---- gates ---- */
+
+/* A silent server counts with the tags that it had last. */
+static bool has_gates(const struct ready_ctx *ctx, const char *region)
+{
+    for (size_t i = 0; i < view_regions(ctx->model); i++) {
+        const char *silent = NULL;
+        if (text_equal(ctx->model->regions[i].name, region) &&
+            ready_silent_servers(ctx, region, &silent) > 0 && !view_has_gates(ctx->model, i)) {
+            return false;
+        }
+    }
+    return ready_all_have_gates(ctx->facts, region);
+}
+
+/* Append "rg1: 2 of 3 servers have a gate (none on rg1-n3)". */
+static void list_servers(struct ready_ctx *ctx, const char *region)
+{
+    struct ready_number with, all;
+    const char *without = NULL;
+    uint32_t gated = 0, count = ready_silent_servers(ctx, region, &without);
+    bool has_silent = count > 0;
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
+        if (server->has_jetstream && text_equal(server->region, region)) {
+            ITEM(ctx, READY_GO, server->name, server->has_gate ? "has a gate" : "has no gate");
+            count++;
+            gated += server->has_gate ? 1 : 0;
+            without = without == NULL && !server->has_gate ? server->name : without;
+        }
+    }
+    EVIDENCE(ctx, ctx->check->evidence.length > 0 ? ", " : "servers with a gate: ",
+             ready_print(&with, gated), " of ", ready_print(&all, count), " in ", region);
+    if (gated > 0 && without != NULL) {
+        EVIDENCE(ctx, " (", has_silent ? "no response from " : "not ", without, ")");
+    }
+}
+
+/* With one replica there is no election, so the old copy serves before it learns of the failover. */
+static void list_single_replicas(struct ready_ctx *ctx, const struct ready_stream *origin)
+{
+    char name[READY_NAME_BYTES];
+    uint32_t count = 0;
+    const struct ready_consumer *consumers = ready_find_consumers(ctx->facts, origin, &count);
+    if (origin->replicas == 1) {
+        ITEM(
+            ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
+            stream_is_kv(origin->name)
+                ? "the bucket has one replica: on its return a lock can have two holders"
+            : stream_is_bucket(origin->name)
+                ? "the bucket has one replica: on its return it accepts writes that are then erased"
+                : "the stream has one replica: on its return it accepts writes that are then "
+                  "erased");
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (origin->replicas == 1 || consumers[i].replicas == 1) {
+            ITEM(ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
+                 "the consumer ", consumers[i].name,
+                 " has one replica: on its return it delivers old messages, and can stop its "
+                 "clients");
+        }
+    }
+}
+
+/* The origin that a failover would delete, and re-create under its name. */
+static bool is_replaced(const struct ready_ctx *ctx, const struct ready_stream *stream)
+{
+    const struct ready_stream *mirror = ready_any_mirror(ctx, stream);
+    return mirror != NULL && ready_keeps_name(ctx, stream, mirror) &&
+           ready_is_application(ctx, stream) && !ready_is_fenced(stream);
+}
+
+static void check_gate(struct ready_ctx *ctx)
+{
+    struct ready_number count;
+    if (!view_has_system_account(ctx->model)) {
+        ready_leave_unchecked(ctx, "the gates of the servers are");
+        return;
+    }
+    if (!ready_need_region(ctx, ctx->primary)) {
+        return;
+    }
+    ready_note_age(ctx, ctx->facts_age_ns);
+    for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
+        const struct ready_region *region = &ctx->facts->regions[i];
+        if (region->role == ROLE_PRIMARY || region->role == ROLE_STANDBY) {
+            list_servers(ctx, region->name);
+        }
+    }
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *stream = &ctx->facts->streams[i];
+        if (is_replaced(ctx, stream) && !has_gates(ctx, stream->region)) {
+            list_single_replicas(ctx, stream);
+        }
+    }
+    if (ready_count(ctx, READY_WARN) > 0) {
+        EVIDENCE(ctx,
+                 "; at risk with one replica: ", ready_print(&count, ready_count(ctx, READY_WARN)));
+        REMEDY(ctx, "give each server a gate: `farshore setup gate`; or give these three replicas");
+    } else if (!has_gates(ctx, ctx->primary)) {
+        EVIDENCE(ctx, "; without gates a return needs `plan return`");
+    }
+}
+
+const struct ready_check_def ready_check_gate = {
+    .id = "gate",
+    .title = "a region that returns by itself harms no application",
+    .run = check_gate,
+};
+
+/* ---- tail mirrors ---- */
 
 /* By how long the origin's last message is newer than the tail mirror's; 0 when none is missing. */
 static int64_t lag_ns(const struct ready_stream *origin, const struct ready_stream *tail)
@@ -74,6 +191,10 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
     ready_name_item(ctx, name, origin->account, origin->name);
     if (tail != NULL) {
         counts->broken += judge_existing(ctx, name, origin, tail) ? 0 : 1;
+    } else if (!text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)) {
+        counts->gated++;
+        ITEM(ctx, READY_GO, name, "needs no tail mirror: the gates of ", origin->region,
+             " set its files aside");
     } else if (obstacle != NULL) {
         counts->impossible++;
         ITEM(ctx, READY_WARN, name, "cannot have a tail mirror: ", obstacle);
@@ -108,7 +229,8 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     struct ready_number all;
     if (ctx->facts->keeps_names) {
         EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
-                 ready_print(&all, counts->origins), " origins have a working tail mirror");
+                 ready_print(&all, counts->origins), " origins have ",
+                 counts->gated > 0 ? "gates or " : "", "a working tail mirror");
     } else {
         EVIDENCE(ctx, "not needed: keep_names is off");
     }
@@ -144,12 +266,10 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
     ready_note_age(ctx, ctx->facts_age_ns);
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
-        const struct ready_stream *mirror = ready_any_mirror(ctx, stream);
         if (stream->tail.is_held) {
             counts.held++;
             judge_held(ctx, stream);
-        } else if (mirror != NULL && ready_keeps_name(ctx, stream, mirror) &&
-                   ready_is_application(ctx, stream) && !ready_is_fenced(stream)) {
+        } else if (is_replaced(ctx, stream)) {
             judge_origin(ctx, stream, &counts);
         }
     }
