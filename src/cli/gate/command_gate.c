@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "commands.h"
+#include "cli/commands.h"
 #include "config/secret.h"
 #include "farshore/base/duration.h"
 #include "gate/gate.h"
