@@ -11,6 +11,7 @@
 #include "farshore/base/duration.h"
 #include "gate/gate.h"
 #include "gate/gate_store.h"
+#include "store/store_export.h"
 
 #define EXIT_NOTHING_TO_EXPORT 1
 #define EXIT_REFUSED 2
@@ -47,9 +48,7 @@ static int export_folders(const struct gate_args *args, const char *key)
         (void)err_set(&err, ST_NOT_FOUND, "no stream was set aside in %.400s", store.aside);
         code = EXIT_NOTHING_TO_EXPORT;
     }
-    (void)key;
-    if (code == 0) {
-        (void)err_set(&err, ST_INVALID, "this build cannot read the folders yet");
+    if (code == 0 && store_export(store.aside, key, stdout, &err) != ST_OK) {
         code = EXIT_REFUSED;
     }
     gate_store_end(&store);
