@@ -88,14 +88,13 @@ static void connect_region(struct gate_query *query, size_t index)
     login_forget(&login);
 }
 
-/* The gate's own region may be cut off or stale, so it is a route only after a failed round. */
-static void connect_regions(struct gate_query *query, const char *own)
+/* The own region is a route too: gateways that ended at the stopped server take 1 s to reconnect. */
+static void connect_regions(struct gate_query *query)
 {
     const struct config_region *regions = query->config->regions.rows;
     for (size_t i = 0; i < query->config->regions.count; i++) {
-        bool is_route = query->round > 1 || strcmp(regions[i].name, own) != 0;
         query->links[i].is_queried = false;
-        if (is_route && query->links[i].nats.conn == NULL && config_region_has_urls(&regions[i])) {
+        if (query->links[i].nats.conn == NULL && config_region_has_urls(&regions[i])) {
             connect_region(query, i);
         }
     }
@@ -137,7 +136,7 @@ static void take_event(struct gate_query *query, const struct nats_event *event,
 void gate_query_round(struct gate_query *query, int64_t until_ns, struct gate_replies *replies)
 {
     query->round++;
-    connect_regions(query, replies->region);
+    connect_regions(query);
     while (!gate_replies_are_complete(replies, false)) {
         struct nats_event *event = NULL;
         send_requests(query);
