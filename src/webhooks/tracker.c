@@ -72,6 +72,7 @@ static enum notice_severity severity_of(enum verdict verdict, bool has_lasted)
 {
     switch (verdict) {
     case VERDICT_OK:
+    case VERDICT_RETIRED:
         return NOTICE_INFO;
     case VERDICT_DOWN:
     case VERDICT_FLAPPING:
@@ -117,7 +118,7 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
     }
     bool has_previous = row->topic.is_tracked || row->verdict != VERDICT_UNKNOWN;
     bool is_same = has_previous && row->verdict == region->verdict;
-    bool is_ok = region->verdict == VERDICT_OK;
+    bool is_ok = region->verdict == VERDICT_OK || region->verdict == VERDICT_RETIRED;
     struct notice notice = {.kind = NOTICE_VERDICT,
                             .severity = severity,
                             .is_resolved = is_ok,

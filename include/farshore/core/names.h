@@ -97,6 +97,7 @@ enum verdict {
     VERDICT_DOWN,
     VERDICT_BLIND,
     VERDICT_UNKNOWN,
+    VERDICT_RETIRED, /* silent, and given up with `retire`: not an outage */
 };
 
 /* How reliable a displayed value is. */

@@ -139,6 +139,7 @@ struct plan {
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
     struct custom_plan custom;
+    struct plan_retirement retirement;
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool has_gates;  /* every JetStream server of `from` starts through a gate */
     bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
@@ -206,7 +207,8 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
 /*
  * Append the confirmation phrase, such as "failover rg2 12 accept-unknown waive G4,G5". Waiver ids
  * are printed once each, in guard order. "accept-unknown" appears if the verb promotes and a
- * stream's loss is unknown; "delete-origins" appears if the plan deletes origins.
+ * stream's loss is unknown; "delete-origins" appears if the plan deletes origins, and
+ * "accept-data-loss" if it retires a region.
  */
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out);

@@ -16,6 +16,7 @@
 #include "farshore/core/names_run.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_record.h"
+#include "farshore/core/plan_retire.h"
 #include "farshore/core/readiness.h"
 
 struct plan_lock {
@@ -137,6 +138,7 @@ struct plan_facts {
     struct plan_logins logins;
     struct plan_room room;
     struct plan_moves moves;
+    struct plan_membership membership;    /* queried only for `retire` */
     const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */
     const struct ready_facts *survey;     /* a completed scan of the deployment, or NULL */
     const struct ready_report *readiness; /* NULL if not evaluated */

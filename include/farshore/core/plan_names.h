@@ -30,7 +30,8 @@
     VERB(VERB_RESTORE, restore)                                                                    \
     VERB(VERB_SYNC, sync)                                                                          \
     VERB(VERB_SCALE, scale)                                                                        \
-    VERB(VERB_SECRETS, secrets)
+    VERB(VERB_SECRETS, secrets)                                                                    \
+    VERB(VERB_RETIRE, retire)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -85,7 +86,9 @@
     STEP_KIND(DO_TRIAL, trial, "TRIAL")                                                            \
     STEP_KIND(DO_PRUNE, prune, "PRUNE")                                                            \
     STEP_KIND(DO_ALIGN, align, "ALIGN")                                                            \
-    STEP_KIND(DO_RETAIN, retain, "RETAIN")
+    STEP_KIND(DO_RETAIN, retain, "RETAIN")                                                         \
+    STEP_KIND(DO_DISCARD, discard, "DISCARD")                                                      \
+    STEP_KIND(DO_REMOVE_PEER, remove_peer, "REMOVE_PEER")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -38,6 +38,9 @@ enum phase {
     PHASE_READY,
     PHASE_UNFREEZE,
     PHASE_APPROVAL,
+    PHASE_DISCARD,
+    PHASE_PEERS,
+    PHASE_RETIRE,
     PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
     PHASE_CUSTOM_SECOND,
     PHASE_CUSTOM_THIRD,

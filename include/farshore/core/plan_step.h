@@ -40,6 +40,8 @@
  *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
  *              this applies to every consumer of the interim stream
  *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
+ *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
+ *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
@@ -86,6 +88,10 @@ struct plan_value {
 /* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048
+/* Members that `retire` adds to it. The first names the region that remains: any other one may
+ * become the stream's home. The second is the name of the mirror that a promoted stream is about to get. */
+#define PLAN_HOME_SURVIVOR "survivor"
+#define PLAN_HOME_ORIGIN "origin"
 
 /* Named values of the steps that restore a stream's name. */
 #define PLAN_INTERIM "interim"             /* steps after ERASE: the promoted mirror's name */

@@ -46,11 +46,13 @@ enum verb_trait {
     VERB_MOVES_WORKLOADS =
         1 << 19, /* it has the steps of kubernetes.steps; takes --without-kubernetes */
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
+    VERB_RETIRES = 1 << 21, /* it gives up the region `from`, with all that only that region has */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */
 #define VERB_CHANGES_ROLES                                                                         \
-    (VERB_PROMOTES | VERB_MOVES_LIVE | VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_ONLY_UNFENCES)
+    (VERB_PROMOTES | VERB_MOVES_LIVE | VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_ONLY_UNFENCES |  \
+     VERB_RETIRES)
 
 struct plan_ctx;
 

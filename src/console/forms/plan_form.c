@@ -137,7 +137,9 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
     char loss[128];
 
     describe_loss(&stream->loss, loss, sizeof(loss));
-    if (stream->naming.is_left) {
+    if (verb_has(plan->verb, VERB_RETIRES)) {
+        (void)snprintf(text, bytes, "%s for good; continues as %.60s", loss, stream->successor);
+    } else if (stream->naming.is_left) {
         (void)snprintf(text, bytes, "%.60s is not promoted", mirror);
     } else if (stream->is_promoted) {
         describe_promoted(plan, stream, text, bytes);

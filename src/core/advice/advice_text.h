@@ -68,6 +68,8 @@ void step_text_clearing(const struct situation *now, const struct step_region *r
                         struct step_view *out);
 void step_text_trouble(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
+void step_text_retired(const struct situation *now, const struct step_region *region,
+                       struct step_view *out);
 void step_text_move(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
 void step_text_healthy(const struct situation *now, const struct step_region *region,

@@ -158,3 +158,14 @@ void step_text_unprotected(const struct situation *now, const struct step_region
     add_alarm(now, ALARM_UNPROTECTED, out);
     LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of that region cannot be failed over");
 }
+
+void step_text_retired(const struct situation *now, const struct step_region *region,
+                       struct step_view *out)
+{
+    (void)now;
+    out->plan = "demote";
+    LINE_ADD(out->text, ADVICE_BYTES,
+             "build a new standby with empty disks, then run `farshore plan demote`: ",
+             region->name, " is retired");
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then every stream has all its copies in one region");
+}

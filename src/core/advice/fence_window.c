@@ -41,6 +41,7 @@ static bool is_alive(const struct model *model, uint32_t region)
     case VERDICT_SUSPECT:
     case VERDICT_FLAPPING:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
     case VERDICT_BLIND:
     case VERDICT_UNKNOWN:
         return false;

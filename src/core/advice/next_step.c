@@ -268,6 +268,12 @@ static bool fits_reclaim(const struct situation *now, const struct step_region *
            is_healthy(region->successor) && now->has_quorum == TRI_YES && now->has_lock != TRI_NO;
 }
 
+static bool fits_retired(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->verdict == VERDICT_RETIRED;
+}
+
 /* ---- DNS ---- */
 
 /* DNS points to a region that does not accept writes, and can be flipped to the one that does. */
@@ -284,7 +290,8 @@ static bool fits_blocked_of_dead(const struct situation *now, const struct step_
 
 static bool fits_flip_of_dead(const struct situation *now, const struct step_region *region)
 {
-    return region->verdict == VERDICT_DOWN && fits_flip(now, region);
+    return (region->verdict == VERDICT_DOWN || region->verdict == VERDICT_RETIRED) &&
+           fits_flip(now, region);
 }
 
 /* A DNS record points to an address that belongs to no region. */
@@ -493,6 +500,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_text_reclaim},
     {STEP_WAIT, SEV_WARN, fits_spreading, step_text_spreading},
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away},
+    {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper},
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link},
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
@@ -558,9 +566,9 @@ static bool is_for_run(const struct rule *rule)
     case STEP_REPAIR_LINK:
         break;
     }
-    return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_unprotected ||
-           rule->fits == fits_stalled || rule->fits == fits_blocked_of_dead ||
-           rule->fits == fits_blocked_foreign;
+    return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_retired ||
+           rule->fits == fits_unprotected || rule->fits == fits_stalled ||
+           rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

@@ -108,6 +108,7 @@ static const char *const verdict_words[] = {
     [VERDICT_DOWN] = "DOWN",
     [VERDICT_BLIND] = "BLIND",
     [VERDICT_UNKNOWN] = "UNKNOWN",
+    [VERDICT_RETIRED] = "RETIRED",
 };
 TABLE(names_verdict, verdict_words);
 

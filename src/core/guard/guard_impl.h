@@ -91,7 +91,11 @@ struct guard {
     GUARD(kube_argocd)                                                                             \
     GUARD(controllers)                                                                             \
     GUARD(custom_programs)                                                                         \
-    GUARD(custom_repeats)
+    GUARD(custom_repeats)                                                                          \
+    GUARD(failed_over)                                                                             \
+    GUARD(dead_peers)                                                                              \
+    GUARD(final_loss)                                                                              \
+    GUARD(joined)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

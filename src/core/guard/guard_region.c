@@ -21,9 +21,11 @@ static const char *from_name(const struct guard_ctx *ctx)
     return ctx->plan->from;
 }
 
+/* A retired region is as dead as one that is DOWN. */
 static enum verdict verdict_of(const struct guard_ctx *ctx)
 {
-    return ctx->model->regions[ctx->from].verdict;
+    enum verdict verdict = ctx->model->regions[ctx->from].verdict;
+    return verdict == VERDICT_RETIRED ? VERDICT_DOWN : verdict;
 }
 
 /* True if the plan only fences, and all its origins were replaced by promoted mirrors. */
@@ -74,6 +76,7 @@ static bool may_assert(enum verdict verdict)
     case VERDICT_PARTITION:
     case VERDICT_UNREACHABLE:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         break;
     }
     return false;
@@ -107,6 +110,7 @@ static const char *explain_not_dead(enum verdict verdict)
     case VERDICT_UNKNOWN:
         return "; if you know that it is dead, add --assert-death REASON";
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         break;
     }
     return "";

@@ -281,6 +281,8 @@ enum severity severity_of_verdict(enum verdict verdict)
     switch (verdict) {
     case VERDICT_OK:
         return SEV_OK;
+    case VERDICT_RETIRED:
+        return SEV_INFO;
     case VERDICT_DEGRADED:
     case VERDICT_SUSPECT:
         return SEV_WARN;

@@ -396,7 +396,8 @@ void dns_look(const struct model *model, const struct dns_row *record, struct dn
 
 static bool is_down(const struct model *model, uint32_t region)
 {
-    return region < model->region_count && model->regions[region].verdict == VERDICT_DOWN;
+    return region < model->region_count && (model->regions[region].verdict == VERDICT_DOWN ||
+                                            model->regions[region].verdict == VERDICT_RETIRED);
 }
 
 /* Called for every frame, so it uses the counts that moved_count() updates once per interval. */

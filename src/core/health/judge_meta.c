@@ -153,7 +153,8 @@ bool judge_peers_of(const struct model *model, uint32_t region, struct peer_repo
 /* True if the region may be up although we cannot reach it: other regions have not lost it. */
 static bool is_out_of_sight(const struct region_row *region)
 {
-    bool is_lost = region->verdict == VERDICT_DOWN || region->said.is_downable;
+    bool is_lost = region->verdict == VERDICT_DOWN || region->verdict == VERDICT_RETIRED ||
+                   region->said.is_downable;
     bool is_seen = region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
     return !is_lost && !is_seen;
 }

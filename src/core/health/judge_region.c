@@ -37,12 +37,14 @@ bool judge_is_suspect(const struct model *model, const struct region_row *row)
     if (model->region_count == 2 && (is_alone || row->verdict == VERDICT_PARTITION)) {
         return false;
     }
-    return is_alone || (row->verdict >= VERDICT_SUSPECT && row->verdict <= VERDICT_DOWN);
+    return is_alone || row->verdict == VERDICT_RETIRED ||
+           (row->verdict >= VERDICT_SUSPECT && row->verdict <= VERDICT_DOWN);
 }
 
 bool judge_is_dying(const struct region_row *row)
 {
     return row->verdict == VERDICT_SUSPECT || row->verdict == VERDICT_DOWN ||
+           row->verdict == VERDICT_RETIRED ||
            (row->verdict == VERDICT_FLAPPING && row->said.verdict == VERDICT_SUSPECT);
 }
 
@@ -228,6 +230,7 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
     case VERDICT_SUSPECT:
     case VERDICT_FLAPPING:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         verdict = verdict_of_silence(model, row, now);
         break;
     case VERDICT_UNREACHABLE:
@@ -253,6 +256,25 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
         row->trouble_mono_ns = model->mono_ns;
     }
     return verdict;
+}
+
+/* What a retired region did says nothing about the servers that replace it. */
+static void forget_troubles(struct region_row *row)
+{
+    row->trouble_mono_ns = NEVER;
+    row->was_apart = false;
+    for (size_t i = 0; i < FLAPS; i++) {
+        row->flaps[i] = NEVER;
+    }
+}
+
+/* A replacement that has joined the meta group can have an outage like any other region. */
+static bool is_given_up(const struct model *model, uint32_t region, enum verdict verdict)
+{
+    struct peer_reports peers;
+    bool is_silent = verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN ||
+                     (verdict == VERDICT_UNKNOWN && !judge_answers(model, region));
+    return model->regions[region].is_retired && is_silent && !judge_peers_of(model, region, &peers);
 }
 
 static void update_reason(struct model *model, uint32_t region, const struct witness *witnesses,
@@ -378,7 +400,11 @@ void judge_region(struct model *model, uint32_t region)
     row->seen_mono_ns = wide_later(row->seen_mono_ns, witness_last_life(witnesses, count));
     note_apart(model, row, &now);
     note_quiet(model, row, &now, witnesses, count);
+    if (row->is_retired) {
+        forget_troubles(row);
+    }
     enum verdict verdict = verdict_of(model, row, &now);
+    verdict = is_given_up(model, region, verdict) ? VERDICT_RETIRED : verdict;
     row->said = now;
     if (verdict != row->verdict) {
         change_verdict(model, region, verdict, witnesses, count);
@@ -464,7 +490,9 @@ void view_past(const struct model *model, size_t region_index, struct evt_past *
 {
     const struct region_row *row = &model->regions[region_index];
     *out = (struct evt_past){.region = row->name,
-                             .verdict = row->verdict,
+                             /* every process reads a retirement from the streams */
+                             .verdict =
+                                 row->verdict == VERDICT_RETIRED ? VERDICT_UNKNOWN : row->verdict,
                              .for_ns = wide_later(model->mono_ns - row->since.mono_ns, 0),
                              .silent_ns = -1,
                              .trouble_ns = -1,

@@ -252,7 +252,8 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     bool is_starting =
         reports.servers < reports.known && model_age(model, row->back_mono_ns) < START_NS;
     if (!has_fences) { /* a deleted stream shows no fence: a server must have caught up instead */
-        bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING;
+        /* The servers that replace a retired region have empty disks. */
+        bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING && !row->is_retired;
         bool is_clean = reports.servers > 0 && reports.reported == reports.servers &&
                         reports.current == reports.servers && !is_starting;
         return is_returning && !is_clean ? MOVED_UNREPORTED : MOVED_NOTHING;
@@ -292,6 +293,17 @@ static void probe_successor(struct model *model, const struct stream_row *row)
     }
 }
 
+static bool has_retired_home(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->is_home_retired && mirror->gone_mono_ns == NEVER) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_local_mirror(const struct model *model, const struct stream_row *row)
 {
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
@@ -313,6 +325,8 @@ static void count_displaced(struct model *model, struct stream_row *row)
         model_free_text(model, &row->former_region);
     } else {
         model->regions[former].displaced++;
+        model->regions[former].is_retired =
+            model->regions[former].is_retired || has_retired_home(model, row);
     }
 }
 
@@ -325,6 +339,7 @@ void moved_count(struct model *model)
         model->regions[i].successor_replicas = 0;
         model->regions[i].writers = 0;
         model->regions[i].displaced = 0;
+        model->regions[i].is_retired = false;
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];

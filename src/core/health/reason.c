@@ -227,6 +227,10 @@ void reason_build(struct model *model, uint32_t region, const struct witness *wi
                      : "most control probes fail: the region's state is unknown");
         return;
     }
+    if (row->verdict == VERDICT_RETIRED) {
+        put(row, "given up for good: its servers were removed from the meta group");
+        return;
+    }
     put_servers(model, row, region, witnesses, count);
     switch (row->verdict) {
     case VERDICT_PARTITION:
@@ -249,6 +253,7 @@ void reason_build(struct model *model, uint32_t region, const struct witness *wi
     case VERDICT_OK:
     case VERDICT_BLIND:
     case VERDICT_UNKNOWN:
+    case VERDICT_RETIRED:
         break;
     }
 }

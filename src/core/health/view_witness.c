@@ -144,6 +144,7 @@ static void change_of(const struct model *model, uint32_t region, const struct w
         line_add(text, VERDICT_CHANGE_BYTES, "a response over my connection");
         break;
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         line_add(text, VERDICT_CHANGE_BYTES, "any response from the region");
         break;
     case VERDICT_BLIND:

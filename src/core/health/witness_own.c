@@ -102,7 +102,7 @@ static bool is_excused(const struct model *model, const struct witness *control)
         return false;
     }
     enum verdict verdict = model->regions[control->source].verdict;
-    return verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN;
+    return verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN || verdict == VERDICT_RETIRED;
 }
 
 size_t witness_link_controls(const struct model *model, struct witness out[CONTROLS_MOST])

@@ -273,6 +273,7 @@ int witness_side(const struct witness *witness, enum verdict verdict)
         return is_up ? 0 : 1;
     case VERDICT_SUSPECT:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         return is_life ? -1 : 1;
     case VERDICT_PARTITION:
         return is_life == is_own ? 1 : -1;

@@ -120,6 +120,7 @@ struct region_row {
     struct since moved_since;
     uint32_t displaced; /* streams deleted here and recreated elsewhere */
     struct region_wiring wiring;
+    bool is_retired; /* by its streams' metadata, until a demote or a failback to a new region */
 };
 
 /* The number of a region's JetStream domain (wiring.h); for ROW_NONE the primary's, which is 0. */

@@ -99,10 +99,11 @@ struct stream_row {
     char *moved_from;           /* the region that it left without a known run; NULL none */
     int64_t moved_at_ns;        /* UTC */
     bool is_move_raised;
-    bool is_unprotected; /* it and all its mirrors are in one region */
-    bool is_interim;     /* a promoted mirror that hands its subjects on to the original name */
-    bool is_held_tail;   /* a tail mirror that holds messages of a deleted origin */
-    uint32_t domain;     /* see wiring.h */
+    bool is_unprotected;  /* it and all its mirrors are in one region */
+    bool is_interim;      /* a promoted mirror that hands its subjects on to the original name */
+    bool is_home_retired; /* a mirror whose metadata says that its former region was retired */
+    bool is_held_tail;    /* a tail mirror that holds messages of a deleted origin */
+    uint32_t domain;      /* see wiring.h */
     char *peers; /* in a stretch cluster: its replicas' servers, joined by blanks; NULL none */
     char *raft;  /* as in evt_stream; NULL none */
     struct stream_traits traits;

@@ -284,6 +284,8 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->steps, plan->capacities[1] * sizeof(*plan->steps));
     alloc_release(plan->alloc, plan->leads, plan->capacities[2] * sizeof(*plan->leads));
     alloc_release(plan->alloc, plan->fates, plan->capacities[3] * sizeof(*plan->fates));
+    alloc_release(plan->alloc, plan->retirement.leftovers,
+                  plan->retirement.leftover_capacity * sizeof(*plan->retirement.leftovers));
     destroy_kube(plan);
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));

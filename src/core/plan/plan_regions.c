@@ -68,7 +68,7 @@ static void choose_default_regions(struct plan_ctx *ctx)
     struct role_pair roles = model_roles(model);
     if (verb_has(ctx->request->verb,
                  /* these verbs start from the replaced origins */
-                 VERB_AFTER_FAILOVER | VERB_RECLAIMS)) {
+                 VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_RETIRES)) {
         bool is_turned =
             !has_failed_over(ctx, primary, standby) && has_failed_over(ctx, standby, primary);
         roles.primary = is_turned ? standby : primary;

@@ -31,10 +31,17 @@ static bool read_home(const char *config, char out[PLAN_HOME_BYTES])
            json_type(json_span_text(out), "cluster") == JSON_STRING;
 }
 
+/* Once the home is retired, any region but the surviving one can take its place. */
 static bool has_home(const char *config, const char *region)
 {
     char home[PLAN_HOME_BYTES];
-    return read_home(config, home) && json_is_text(json_span_text(home), "cluster", region);
+    if (!read_home(config, home)) {
+        return false;
+    }
+    struct json_span placement = json_span_text(home);
+    return json_has(placement, PLAN_HOME_SURVIVOR)
+               ? !json_is_text(placement, PLAN_HOME_SURVIVOR, region)
+               : json_is_text(placement, "cluster", region);
 }
 
 /* The row of an origin's tail mirror; NULL if none. */
@@ -97,6 +104,9 @@ static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *o
         return ctx->request->keeps_names &&
                (is_going_home || (is_from_home && origin->region == to));
     }
+    if (verb_has(verb, VERB_RETIRES)) {
+        return is_from_home && origin->region == to;
+    }
     return verb_has(verb, VERB_AFTER_FAILOVER) && is_from_home &&
            (origin->region == to || (origin->region == from && verb != VERB_DEMOTE));
 }
@@ -116,12 +126,15 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
             return mirror;
         }
     }
-    bool may_be_displaced = verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
-                            row->region == to && row->mirror == ROW_NONE;
+    bool is_after_failover = verb_has(ctx->request->verb, VERB_AFTER_FAILOVER);
+    bool has_left = moved_former_region(model, row) == from;
+    bool may_be_displaced =
+        (is_after_failover || (has_left && verb_has(ctx->request->verb, VERB_RETIRES))) &&
+        row->region == to && row->mirror == ROW_NONE;
     uint32_t mirror = may_be_displaced ? find_local_mirror(model, row) : ROW_NONE;
-    return mirror != ROW_NONE && model_roles(model).standby == to && !is_successor(model, row)
-               ? mirror
-               : ROW_NONE;
+    bool is_meant = mirror != ROW_NONE && (model_roles(model).standby == to || !is_after_failover ||
+                                           model->streams[mirror].is_home_retired);
+    return is_meant && !is_successor(model, row) ? mirror : ROW_NONE;
 }
 
 bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
@@ -200,7 +213,10 @@ static const char *placement_in(struct plan *plan, const struct pair *pair, cons
         return placement_of(plan, pair->origin, region);
     }
     if (has_home(pair->mirror.config, region) && read_home(pair->mirror.config, home)) {
-        return plan_keep(plan, home);
+        const struct edit edits[] = {{"cluster", plan_quote(plan, region)},
+                                     {PLAN_HOME_SURVIVOR, NULL}};
+        return json_has(json_span_text(home), PLAN_HOME_SURVIVOR) ? plan_edit(plan, home, edits, 2)
+                                                                  : plan_keep(plan, home);
     }
     return placement_of(plan, pair->mirror, region);
 }

@@ -118,6 +118,7 @@ void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, siz
     strbuf_put_u64(out, count_of(plan));
     strbuf_put(out, is_lossy && plan->loss.unknown > 0 ? " accept-unknown" : "");
     strbuf_put(out, deletes_origins(plan) ? " delete-origins" : "");
+    strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) ? " accept-data-loss" : "");
     char id[GUARD_ID_BYTES] = "";
     for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
          before = ",") {

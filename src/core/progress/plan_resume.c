@@ -110,6 +110,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
     }
     /* Once they are mirrors nothing is left to demote; what is left to do is in the steps. */
     if (is_any || plan->stream_count > 0 || verb_of(plan->verb)->select == NULL ||
+        verb_has(plan->verb, VERB_RETIRES) ||
         (verb_has(plan->verb, VERB_DEMOTES) && !verb_has(plan->verb, VERB_RETURNS_HOME))) {
         plan->lack = NULL;
     }

@@ -28,6 +28,7 @@ static enum ready_result result_of(enum verdict verdict)
     case VERDICT_PARTITION:
     case VERDICT_UNREACHABLE:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         return READY_STOP;
     case VERDICT_BLIND:
     case VERDICT_UNKNOWN:

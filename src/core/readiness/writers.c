@@ -82,7 +82,8 @@ static bool is_pair_dead(const struct model *model, uint32_t region)
     for (uint32_t i = 0; i < model->region_count; i++) {
         const struct region_row *row = &model->regions[i];
         bool is_paired = row->role == ROLE_PRIMARY || row->role == ROLE_STANDBY;
-        bool is_lost = row->verdict == VERDICT_SUSPECT || row->verdict == VERDICT_DOWN;
+        bool is_lost = row->verdict == VERDICT_SUSPECT || row->verdict == VERDICT_DOWN ||
+                       row->verdict == VERDICT_RETIRED;
         if (i != region && is_paired && is_lost && row->last_mono_ns == NEVER) {
             return true;
         }

@@ -200,6 +200,20 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
     free_stream(model, stream);
 }
 
+/* No server will ever report that a retired region's streams were deleted. */
+static void drop_retired_stream(struct model *model, uint32_t stream)
+{
+    struct stream_row *row = &model->streams[stream];
+    row->gone_mono_ns = row->gone_mono_ns == NEVER ? model->mono_ns : row->gone_mono_ns;
+    if (row->first_mirror != ROW_NONE) {
+        return;
+    }
+    if (row->mirror != ROW_NONE) {
+        forget_mirror(model, row->mirror);
+    }
+    free_stream(model, stream);
+}
+
 /* ---- servers ---- */
 
 static void unname_peers(struct peer_row *peers, uint32_t count, uint32_t server)
@@ -256,6 +270,9 @@ static bool has_left(const struct model *model, uint32_t server)
 {
     const struct server_row *row = &model->servers[server];
     bool is_away = row->state == SERVER_GONE || row->state == SERVER_DOWN;
+    if (model->regions[row->region].is_retired && row->state != SERVER_UP) {
+        return judge_lists_peer(model, server) == TRI_NO;
+    }
     return is_away && row->has_jetstream && judge_answers(model, row->region) &&
            model_age(model, row->since.mono_ns) >= FORGET_NS &&
            judge_lists_peer(model, server) == TRI_NO;
@@ -269,7 +286,12 @@ void forget_sweep(struct model *model)
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account != NULL && row->region < REGIONS) {
+        if (row->account == NULL || row->region >= REGIONS) {
+            continue;
+        }
+        if (model->regions[row->region].verdict == VERDICT_RETIRED) {
+            drop_retired_stream(model, i);
+        } else {
             sweep_stream(model, i, &since[row->region]);
         }
     }

@@ -20,6 +20,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_step.h"
 #include "farshore/core/tail_mirror.h"
 #include "forget.h"
 #include "source.h"
@@ -463,8 +464,11 @@ static void apply_stream_config(struct model *model, const struct event *any)
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* even before its mirror in another region is known */
+    /* An interrupted `retire` may have left the only record of a deleted origin's name there. */
+    bool has_home = event->raw != NULL && strstr(event->raw, "\"" PLAN_HOME "\"") != NULL;
     if (row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
-        sourcing_find(model, row, &(uint32_t){0}) > 0 || tail_mirror_origin(row->stream) != NULL) {
+        has_home || sourcing_find(model, row, &(uint32_t){0}) > 0 ||
+        tail_mirror_origin(row->stream) != NULL) {
         config_keep(model, row, event->raw, model->mono_ns);
     }
 }
@@ -734,6 +738,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("has_start", traits.has_start, STATE_BOOL),
     COLUMN_ADDED("has_filter", traits.has_filter, STATE_BOOL),
     COLUMN_ADDED("raft", raft, STATE_TEXT),
+    COLUMN_ADDED("is_home_retired", is_home_retired, STATE_BOOL),
 };
 #undef ROW
 

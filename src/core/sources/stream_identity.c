@@ -28,6 +28,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/plan_step.h"
 #include "source.h"
 
 /* A restarted server reports when it created its own replica, a moment after the stream's time. */
@@ -148,8 +149,10 @@ void identity_note_home(struct model *model, const struct mirror_row *mirror, co
     };
     char cluster[HOME_BYTES];
     struct stream_row *origin = &model->streams[mirror->origin];
-    if (!identity_is_same_region(model, mirror->stream, mirror->origin) ||
-        !json_decode(json_get(json_span_text(raw), "metadata"), fields, &config) ||
+    bool has_home = json_decode(json_get(json_span_text(raw), "metadata"), fields, &config);
+    model->streams[mirror->stream].is_home_retired =
+        has_home && json_has(json_span_text(config.home), PLAN_HOME_SURVIVOR);
+    if (!has_home || !identity_is_same_region(model, mirror->stream, mirror->origin) ||
         !json_get_text(json_span_text(config.home), "cluster", cluster, sizeof(cluster))) {
         return;
     }

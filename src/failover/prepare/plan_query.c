@@ -219,6 +219,7 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_consumers(api, plan, out);
         plan_fetch_origins(api, plan, out);
         plan_fetch_capacity(api, plan, out);
+        plan_fetch_membership(api, plan, out);
         query_all_owners(api, plan, out);
     } else {
         /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
@@ -242,6 +243,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->kube);
     free(received->keys);
     free(received->usages);
+    free(received->assigned);
     free(received->move_rows);
     free(received->origins);
     free(received->owners);
@@ -286,6 +288,7 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->logins = received->logins;
     facts->room = received->room;
     facts->moves = received->moves;
+    facts->membership = received->membership;
     facts->kube = received->kube;
     facts->origins = received->origins;
     facts->origin_count = received->origin_count;

@@ -26,6 +26,8 @@ struct plan_live_facts {
     struct plan_room room;
     struct plan_moves moves;            /* unfinished moves; replan */
     struct plan_move *move_rows;        /* storage for `moves` */
+    struct plan_membership membership;  /* replan */
+    struct plan_assigned *assigned;     /* storage for `membership` */
     struct kube_facts *kube;            /* the caller sets it from plan_kube_finish(); replan */
     struct plan_usage *usages;          /* storage for `room` */
     const char *lock_region;            /* as passed to plan_fetch() */
@@ -72,6 +74,11 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan,
 /* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
                       struct plan_live_facts *received);
+
+/* Fetch the meta group's peers and stream names, if the verb retires a region. Part of plan_fetch().
+ * `received` must have its logins. */
+void plan_fetch_membership(struct api *api, const struct plan *plan,
+                           struct plan_live_facts *received);
 
 /* Replace `received` with only the logins, the unseen origins and the unfinished moves. */
 void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);

@@ -65,6 +65,7 @@ unsigned verdict_rank(enum verdict verdict)
         [VERDICT_OK] = 0,          [VERDICT_UNKNOWN] = 0,   [VERDICT_DEGRADED] = 1,
         [VERDICT_BLIND] = 2,       [VERDICT_SUSPECT] = 3,   [VERDICT_FLAPPING] = 4,
         [VERDICT_UNREACHABLE] = 5, [VERDICT_PARTITION] = 6, [VERDICT_DOWN] = 7,
+        [VERDICT_RETIRED] = 0,
     };
     return (size_t)verdict < ARRAY_COUNT(ranks) ? ranks[verdict] : 0;
 }

@@ -80,6 +80,7 @@ bool review_is_life(enum verdict verdict)
     case VERDICT_SUSPECT:
     case VERDICT_FLAPPING:
     case VERDICT_DOWN:
+    case VERDICT_RETIRED:
         break;
     }
     return false;

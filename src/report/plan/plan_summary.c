@@ -147,6 +147,8 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         strbuf_printf(out, " to %s", plan->to);
     } else if (phase == PHASE_FENCE || phase == PHASE_UNFENCE) {
         strbuf_printf(out, " in %s", plan->from);
+    } else if (phase == PHASE_MIRRORS && verb_has(plan->verb, VERB_RETIRES)) {
+        strbuf_printf(out, " in %s", plan->to);
     } else if (phase == PHASE_MIRRORS) {
         bool removes_origins = summary->phases.steps[phase] > summary->phases.objects[phase];
         strbuf_put(out, removes_origins ? " in place of the old origins" : " again");
@@ -274,7 +276,10 @@ static void add_loss(struct summary *summary)
     bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
                     (loss->low > 0 || loss->high > 0 || loss->unknown > 0 || loss->is_unbounded ||
                      loss->bare > 0);
-    if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
+    if (plan->retirement.loss != NULL) {
+        has_loss = true;
+        strbuf_put(out, plan->retirement.loss);
+    } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
     } else if (count_reclaimed(plan) > 0) {
         has_loss = count_unrecoverable(plan) != 0;

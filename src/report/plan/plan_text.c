@@ -139,6 +139,9 @@ static void print_unreplicated(const struct plan *plan, bool is_verbose, struct 
 
 static const char *method_of(const struct plan *plan, const struct plan_stream *stream)
 {
+    if (verb_has(plan->verb, VERB_RETIRES)) {
+        return "failed over";
+    }
     return stream->naming.is_left         ? "not promoted"
            : stream->is_promoted          ? "promoted"
            : !stream->is_relocated        ? name_of(&names_plan_recipe, stream->recipe)
@@ -157,7 +160,8 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
     listing_begin(&listing, heads, plan->stream_count, is_verbose);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        bool has_loss = !stream->is_promoted && !stream->naming.is_left;
+        bool has_loss =
+            verb_has(plan->verb, VERB_RETIRES) || (!stream->is_promoted && !stream->naming.is_left);
         if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left ||
                                          (has_loss && !stream->loss.is_known))) {
             continue;
@@ -349,7 +353,7 @@ static void print_run_command(const struct plan *plan, const struct guard_report
 
 void plan_direction(const struct plan *plan, struct strbuf *out)
 {
-    bool is_demotion = verb_has(plan->verb, VERB_DEMOTES);
+    bool is_demotion = verb_has(plan->verb, VERB_DEMOTES | VERB_RETIRES);
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         strbuf_printf(out, "in %s", plan->to != NULL ? plan->to : "?");
         return;

@@ -395,6 +395,7 @@ static enum status_exit exit_of_verdict(enum verdict verdict)
 {
     switch (verdict) {
     case VERDICT_OK:
+    case VERDICT_RETIRED:
         return STATUS_OK;
     case VERDICT_DEGRADED:
     case VERDICT_SUSPECT:

@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""`retire` gives up a dead primary, and a region with empty disks takes its place.
+
+usage: retire.py FARSHORE
+"""
+import json
+import os
+import shutil
+import signal
+import sys
+import time
+
+import parts
+from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from operator_mode import retry, write_private
+from servers import free_ports
+
+PAIRS = {name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}
+BEFORE = [f"before-{number}" for number in range(5)]
+REMOVED_NAME_SECONDS = 300  # nats-server's peerRemoveTimeout
+
+
+def meta_size(site):
+    return site.monitor(site.wait_for_meta_leader(), "jsz")["meta_cluster"]["cluster_size"]
+
+
+def other_machine(site):
+    """The environment of a process that has no journal and no recording."""
+    return {key: os.path.join(site.dir, "other", key) for key in ("XDG_STATE_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME")}
+
+
+def verdicts(site, env=None):
+    status = site.json("status", env=env)
+    return {region["name"]: region["verdict"] for region in status["regions"]}, status
+
+
+def fail_over(site):
+    """Each origin is placed by a tag that only the servers of this east have."""
+    for name in site.origins:
+        config = {**site.info(name)["config"], "placement": {"cluster": "east", "tags": ["region:east"]}}
+        site.ask("STREAM.UPDATE." + name, config)
+    site.add_stream(ACCOUNT, "east", "SCRATCH", subjects=["scratch.>"], num_replicas=1)
+    site.publish("scratch.a", ["only in east"], "east")
+    site.publish("orders.new", BEFORE, "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed("region:east", "SCRATCH")
+    plan = site.json("plan", "retire")
+    check("a living region cannot be retired", plan["returncode"] == 2 and "G1" in stops(plan), plan)
+    site.lose("east")
+    plan = retry("the verdict DOWN", lambda: "G1" not in stops(plan := site.json("plan", "retire")) and plan)
+    check("nor one that was not failed over", plan["returncode"] == 2 and "G50" in stops(plan), plan)
+    site.finish("failover", "--waive", "G4")
+
+
+def stops(plan):
+    return {guard["id"] for guard in plan.get("guards", ()) if guard["state"] == "STOP"}
+
+
+def retire(site, names):
+    plan = site.plan("retire")
+    print(site.farshore("plan", "retire").stdout)
+    check("the phrase accepts the loss, and waives the stream without a mirror",
+          plan["confirm"].startswith(f"retire east {len(site.origins)} accept-data-loss waive") and "G52" in plan["confirm"], plan["confirm"])
+    check("the plan names that stream", any("SCRATCH" in guard["text"] for guard in plan["guards"] if guard["id"] == "G52"), plan["guards"])
+    site.finish("retire")
+    check("the dead peers are removed", meta_size(site) == len(site.regions["west"]) + 1)
+    left = {name for name in site.names() if not name.startswith(("KV_FARSHORE", "FARSHORE_JOURNAL"))}
+    check("nothing of east is assigned", left == names, left)
+    retry("the end of the fence watchdog", lambda: not site.keepers())
+    found, status = verdicts(site, other_machine(site))
+    print(site.farshore("status").stdout)
+    check("another machine shows east as retired", found == {"east": "RETIRED", "west": "OK", "arbiter": "OK"}, found)
+    check("which is a warning about unprotected streams, and no outage",
+          status["returncode"] == 1 and "UNPROTECTED" in json.dumps(status) and "demote" in status["next"]["text"], status)
+    again = site.json("plan", "retire")
+    check("a second retire has nothing to do", "already retired" in (again.get("lack") or ""), again)
+    site.add_stream(ACCOUNT, "west", "SCRATCH2", subjects=["scratch.>"])
+
+
+def build(site, region, prefix):
+    """Start a region with empty disks and without east's tag. Only a new region gets new ports."""
+    old = site.regions.pop("east")
+    site.regions[region] = [f"{prefix}{number + 1}" for number in range(len(old))]
+    for was, name in zip(old, site.regions[region], strict=True):
+        shutil.rmtree(os.path.join(site.dir, was))
+        ports = site.ports.pop(was)
+        site.ports[name] = ports if region == "east" else dict(zip(ports, free_ports(len(ports)), strict=True))
+    for name in site.regions[region]:
+        site.servers.start(name, site.server_config(region, name).replace('"region:east"', '"rebuilt"'))
+    site.wait_for_meta_leader()
+
+
+def replace_in_config(site, region, role, west_role):
+    with open(site.config, encoding="utf-8") as file:
+        config = json.load(file)
+    config["regions"][0] = {"name": region, "role": role, "nats": {"urls": site.urls(region)}}
+    config["regions"][1]["role"] = west_role
+    os.unlink(site.config)
+    write_private(site.config, json.dumps(config))
+    site.observer.send_signal(signal.SIGTERM)
+
+
+def await_peers(site):
+    begun, wanted = time.time(), len(site.ports)
+    retry("the new peers", lambda: meta_size(site) == wanted, REMOVED_NAME_SECONDS + 60)
+    return time.time() - begun
+
+
+def check_protected(site, writer, mirror, primary, standby):
+    check(f"{writer} is in {primary}, and {mirror} in {standby}", (site.region_of(writer), site.region_of(mirror)) == (primary, standby))
+    last = site.publish("orders.new", ["after"])["seq"]
+    retry("the mirror's copy", lambda: site.info(mirror)["state"]["last_seq"] == last)
+    check("no message is missing", site.payloads(mirror) == [*BEFORE, "after"], site.payloads(mirror))
+    check("the mark is gone", "farshore.home" not in site.info(mirror)["config"].get("metadata", {}))
+    retry("a healthy verdict", lambda: all(verdicts(site)[0][region] == "OK" for region in (primary, standby)))
+
+
+def kept_names(site):
+    return {*site.origins, *(name + "_MIRROR" for name in site.origins)}
+
+
+def same_names(farshore):
+    with Deployment(farshore, servers=2, origins=PAIRS) as site:
+        fail_over(site)
+        retire(site, kept_names(site))
+        build(site, "east", "east-n")
+        if server_version() >= (2, 15):
+            plan = site.plan("demote")
+            check("the plan says what it waits for", any(guard["id"] == "G53" and guard["state"] == "WARN" for guard in plan["guards"]), plan)
+        waited = await_peers(site)
+        check(f"the old names are peers again after {waited:.0f} s", waited < 30 or server_version() >= (2, 15))
+        site.finish("demote")
+        check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "east")
+
+
+def new_names(farshore):
+    with Deployment(farshore, servers=2, origins=PAIRS) as site:
+        fail_over(site)
+        retire(site, kept_names(site))
+        build(site, "east", "east-new")
+        check("new names are peers at once", await_peers(site) < 30)
+        site.finish("failback")
+        check_protected(site, "ORDERS", "ORDERS_MIRROR", "east", "west")
+
+
+def new_region(farshore):
+    with Deployment(farshore, servers=2, origins=PAIRS) as site:
+        fail_over(site)
+        retire(site, kept_names(site))
+        build(site, "north", "north-n")
+        replace_in_config(site, "north", "standby", "primary")
+        check("a new region's servers are peers at once", await_peers(site) < 30)
+        site.finish("demote")
+        check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "north")
+        site.finish("switchover")
+        check("the new region can take the writes", site.region_of("ORDERS") == "north")
+
+
+def renamed(farshore):
+    """After a failover that did not keep names, the origin's name becomes a mirror, as after any demote."""
+    with Deployment(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=False) as site:
+        fail_over(site)
+        check("the failover left a watchdog", site.keepers())
+        retire(site, kept_names(site))
+        build(site, "east", "east-new")
+        await_peers(site)
+        site.finish("demote")
+        check_protected(site, "ORDERS_MIRROR", "ORDERS", "west", "east")
+        site.finish("switchover")
+        check("a switchover gives the writes back to the old name",
+              site.publish("orders.new", ["home"])["stream"] == "ORDERS" and site.region_of("ORDERS") == "east")
+
+
+if __name__ == "__main__":
+    for play in parts.select([same_names, new_names, new_region, renamed]):
+        play(sys.argv[1])
