@@ -68,7 +68,8 @@ static void *open_entry(void *context)
         .config = cmd->config,
         .name = "-",
         .run = "plan",
-        .has_system = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS), /* for G34 */
+        /* for G34 and G51 */
+        .has_system = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS | VERB_RETIRES),
         .cancel_fd = cmd->cancel_fd};
     cmd->status = operator_open(&cmd->link, &options, &cmd->err);
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&

@@ -414,9 +414,10 @@ static const char *describe_loss(struct plan *plan)
         whole += plan->retirement.leftovers[i].kind == LEFTOVER_ONLY_COPY ? 1 : 0;
     }
     strbuf_init(&text, plan->alloc);
-    STRBUF_PUT(&text, "for good, what ", plan->from, " had not replicated: ");
-    if (unknown == plan->stream_count) {
+    STRBUF_PUT(&text, "FOR GOOD what ", plan->from, " had not replicated: ");
+    if (lost == 0) {
         strbuf_put(&text, "an unknown number of messages");
+        strbuf_put(&text, unknown == 0 && plan->stream_count > 0 ? " (0 at its last sample)" : "");
     } else {
         STRBUF_PUT(&text, ready_print(&number, lost), " or more messages");
         if (unknown > 0) {

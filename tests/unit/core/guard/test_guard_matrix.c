@@ -26,10 +26,11 @@ static const char *const by_verb[VERBS] = {
     [VERB_SWITCHOVER] = ("5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 27 28 29 30 31 32 37 "
                          "38 39 40 41 42 43 44 45 46 47"),
     [VERB_RECONCILE] = "6 7 9 10 11 12 13 15 20 21 22 26 38",
-    [VERB_DEMOTE] = "6 7 9 10 11 12 13 15 20 21 22 24 26 38 45",
+    [VERB_DEMOTE] = "6 7 9 10 11 12 13 15 20 21 22 24 26 38 45 53",
     [VERB_FAILBACK] =
         ("5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 29 30 31 32 37 38 39 40 "
-         "41 42 43 44 45 46 47"),
+         "41 42 43 44 45 46 47 53"),
+    [VERB_RETIRE] = "1 2 3 6 7 9 10 11 12 13 15 20 21 22 38 50 51 52",
     [VERB_NUDGE] = "6 9 10 11 12 15 20 21 38",
     [VERB_LEADER] = "6 9 10 11 12 15 20 21 38",
     [VERB_FLIP] = "6 9 10 11 12 13 15 16 18 20 21 22 29 30 31 32 38 45",
@@ -71,6 +72,8 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_FOLLOW] = "6 15 21 22",
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",
+    [DO_DISCARD] = "1 2 3 6 15 21 22",
+    [DO_REMOVE_PEER] = "1 2 3 6 15 21 22",
     [DO_HOLD] = "6 15 21 22",
     [DO_ERASE] = "6 15 21 22 33", /* and 1, 2 and 3 if the region is silent */
     [DO_CLONE] = "6 15 21 22",

@@ -67,6 +67,7 @@ static void planned_steps_agree_with_their_kind(void **state)
         is_seen[DO_RENEW_TAIL] = true;               /* test_plan_relocate.c */
     is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true; /* test_plan_reclaim.c */
     is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;    /* test_plan_reclaim.c */
+    is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER] = true; /* test_plan_retire.c */
     facts.lock.state = LOCK_MISSING;
     plan_world_begin("2.15.2", 6);
     check_plans(&facts, is_seen);
