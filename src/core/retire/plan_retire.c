@@ -11,6 +11,8 @@
  * See:   guard_retire.c; step_retire.c; docs/OPERATIONS.md "Retiring a region";
  *        tests/unit/core/retire/test_plan_retire.c
  */
+#include "farshore/core/plan_retire.h"
+
 #include <string.h>
 
 #include "core/plan/plan_accounts.h"

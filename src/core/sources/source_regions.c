@@ -204,9 +204,9 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("meta_size", wiring.meta.size, STATE_I64),
     COLUMN_ADDED("meta_quorum", wiring.meta.quorum, STATE_I64),
     COLUMN_ADDED("meta_sized_mono_ns", wiring.meta.sized_mono_ns, STATE_TIME),
-    COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
     COLUMN_OF("meta_has_quorum", wiring.meta.has_quorum, STATE_NUMBER, .count = 1,
               .limit = TRI_YES + 1, .is_added = true),
+    COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
 };
 #undef ROW
 

@@ -60,7 +60,7 @@ def retire(site, names):
     plan = site.plan("retire")
     print(site.farshore("plan", "retire").stdout)
     check("the phrase accepts the loss, and waives the stream without a mirror",
-          plan["confirm"].startswith(f"retire east {len(site.origins)} accept-data-loss waive") and "G52" in plan["confirm"], plan["confirm"])
+          plan["confirm"] == f"retire east {len(site.origins)} accept-data-loss waive G52", plan["confirm"])
     check("the plan names that stream", any("SCRATCH" in guard["text"] for guard in plan["guards"] if guard["id"] == "G52"), plan["guards"])
     site.finish("retire")
     check("the dead peers are removed", meta_size(site) == len(site.regions["west"]) + 1)
@@ -126,7 +126,7 @@ def same_names(farshore):
         build(site, "east", "east-n")
         if server_version() >= (2, 15):
             plan = site.plan("demote")
-            check("the plan says what it waits for", any(guard["id"] == "G53" and guard["state"] == "WARN" for guard in plan["guards"]), plan)
+            check("the plan says what it waits for", "G53" in plan["confirm"], plan)
         waited = await_peers(site)
         check(f"the old names are peers again after {waited:.0f} s", waited < 30 or server_version() >= (2, 15))
         site.finish("demote")

@@ -271,7 +271,7 @@ static void every_word_of_every_enumeration_is_there_and_unique(void **state)
         {&names_server_state, SERVER_GONE + 1},
         {&names_link_state, LINK_DOWN + 1},
         {&names_mirror_state, MIRROR_CAUGHT_UP + 1},
-        {&names_verdict, VERDICT_UNKNOWN + 1},
+        {&names_verdict, VERDICT_RETIRED + 1},
         {&names_trust, TRUST_UNKNOWN + 1},
         {&names_probe_kind, PROBE_TCP + 1},
         {&names_probe_result, PROBE_ERROR + 1},
