@@ -123,8 +123,17 @@ groups:
           description: 'These streams accept no writes until enough of their replicas are back.'
           runbook: docs/TOPOLOGIES.md
 
+      - alert: FarshoreTwoWriters
+        expr: farshore_stream_alarm{kind="TWO WRITERS"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.stream }} in account {{ $labels.account }} had two writers when a region returned.'
+          description: 'A lock may have had two holders. Restart the applications that hold locks there.'
+          runbook: docs/CONCEPTS.md#the-harm-of-a-return
+
       - alert: FarshoreStreamAlarm
-        expr: farshore_stream_alarm == 1
+        expr: farshore_stream_alarm{kind!="TWO WRITERS"} == 1
         for: 10m
         labels:
           severity: warning

@@ -525,9 +525,9 @@ static void check_webhook_lists(const struct config *config, const struct config
     const char *const *events = row->events.rows;
     const struct config_webhook_header *headers = row->headers.rows;
     if (row->events_place.line != 0 && row->events.count == 0) {
-        config_problem_add(
-            problems, CONFIG_ERROR, row->events_place,
-            "\"events\" is empty; list verdict, blind or run, or remove the key to post all");
+        config_problem_add(problems, CONFIG_ERROR, row->events_place,
+                           "\"events\" is empty; list verdict, blind, run or return, or remove the "
+                           "key to post all");
     }
     for (size_t i = 0; i < row->events.count; i++) {
         bool is_known = events[i] == NULL;
@@ -536,7 +536,7 @@ static void check_webhook_lists(const struct config *config, const struct config
         }
         if (!is_known) {
             config_problem_add(problems, CONFIG_ERROR, row->events_place,
-                               "\"events\" takes verdict, blind and run, not \"%.40s\"",
+                               "\"events\" takes verdict, blind, run and return, not \"%.40s\"",
                                config_shown(config, events[i]));
         }
     }

@@ -43,16 +43,19 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct region_view *regions = self->regions;
     struct run_view run;
     struct approval_view approval;
+    struct alarms_view alarms;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
     (void)loop;
     (void)events;
+    view_alarms(model, &alarms);
     struct tracker_input input = {
         .mono_ns = clock_mono_ns(),
         .at_ns = clock_wall_ns(),
         .regions = regions,
         .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
         .approval = view_approval(model, &approval) ? &approval.step : NULL,
+        .alarms = &alarms,
         .has_bucket = store != NULL,
         .is_standing_by = role.is_standing_by,
         .confirmed_at_ns = role.confirmed_at_ns};

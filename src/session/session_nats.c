@@ -68,7 +68,14 @@ enum feed_consumers session_consumers(const struct feed_env *env)
     return env->options->is_observer || has_plans ? FEED_CONSUMERS_ALL : FEED_CONSUMERS_NONE;
 }
 
-/* A run changes configs, and clients of a fenced stream raise an alarm in every mode. */
+/* Is it the config of the mirror that a failover with names kept leaves behind? */
+static bool is_after_failover(const struct event *event)
+{
+    const char *raw = event->type == EVT_STREAM_CONFIG ? event->u.stream_config.raw : NULL;
+    return raw != NULL && strstr(raw, "\"farshore.home\"") != NULL;
+}
+
+/* A run changes configs. Consumers of a fenced or failed-over stream raise alarms in every mode. */
 static void on_event(void *context, const struct event *event)
 {
     struct session_nats *nats = context;
@@ -82,7 +89,8 @@ static void on_event(void *context, const struct event *event)
     } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
                event->u.step.age_ns < RUN_LOST_NS) {
         nats_feed_follow_run(nats->feed);
-    } else if (subjects != NULL && subject_is_parking(subjects, strlen(subjects))) {
+    } else if (is_after_failover(event) ||
+               (subjects != NULL && subject_is_parking(subjects, strlen(subjects)))) {
         nats_feed_want_consumers(nats->feed);
     }
 }

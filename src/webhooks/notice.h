@@ -13,11 +13,12 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* The first three are in the order of config_webhook_events. */
+/* The first four are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
     NOTICE_RUN,
+    NOTICE_RETURN, /* the harm of a return without a gate */
     NOTICE_TEST,
 };
 
@@ -47,7 +48,7 @@ struct notice {
     bool may_be_open; /* an incident may be open that this process did not trigger */
     bool is_quiet;    /* nothing changed: the notice only closes such an incident */
     int64_t at_ns;
-    char subject[NOTICE_NAME_BYTES]; /* the region, or the run's id; else "" */
+    char subject[NOTICE_NAME_BYTES]; /* the region, the run's id, or the kind of harm; else "" */
     char state[NOTICE_STATE_BYTES];
     char previous[NOTICE_STATE_BYTES]; /* "" if it is unknown */
     char summary[NOTICE_TEXT_BYTES];

@@ -1,5 +1,5 @@
 /*
- * tracker.c - notices about the regions' verdicts, and about the observer's own loss of contact.
+ * tracker.c - notices about the regions' verdicts, the harm of a return, and the observer's loss of contact.
  *
  * Only OK resolves a region's incident. BLIND and UNKNOWN say nothing about the region, so they neither
  * trigger nor resolve it. An observer that reaches no region at all has one incident for that.
@@ -56,6 +56,8 @@ void tracker_inherit(struct tracker *tracker, const struct event *event)
         int64_t at_ns = written_at(event, event->u.observer.age_ns);
         tracker->predecessor_at_ns =
             at_ns > tracker->predecessor_at_ns ? at_ns : tracker->predecessor_at_ns;
+    } else if (event->type == EVT_PAST_RETURN) {
+        tracker->has_inherited_return = true;
     } else if (event->type == EVT_PAST && event->u.past.verdict < VERDICT_BLIND) {
         struct region_topic *row = find_region(tracker, event->u.past.region);
         int64_t at_ns = written_at(event, event->u.past.age_ns);
@@ -192,6 +194,45 @@ static void update_contact(struct tracker *tracker, const struct tracker_input *
     }
 }
 
+/* ---- the harm of a return ---- */
+
+/* Each kind is one incident, because each has its own remedy. */
+static void update_harm(struct tracker *tracker, const struct tracker_input *input,
+                        enum alarm_kind kind)
+{
+    static const char *const subjects[ALARM_KINDS] = {[ALARM_TWO_WRITERS] = "two-writers",
+                                                      [ALARM_STOPPED] = "consumer-stopped",
+                                                      [ALARM_ERASED] = "writes-erased",
+                                                      [ALARM_UNSURE] = "writes-unknown"};
+    struct topic *topic = &tracker->harms[kind];
+    if (subjects[kind] == NULL || !tracker_owns(input, topic)) {
+        return;
+    }
+    const char *name = name_of(&names_alarm_kind, kind);
+    uint32_t count = input->alarms != NULL ? input->alarms->counts[kind] : 0;
+    bool was_raised = topic->is_tracked && topic->severity != NOTICE_INFO;
+    bool is_inherited = !topic->is_tracked && tracker->has_inherited_return;
+    struct notice notice = {.kind = NOTICE_RETURN, .at_ns = input->at_ns};
+    text_copy(notice.subject, sizeof(notice.subject), subjects[kind]);
+    if (count > 0 && !was_raised) {
+        char text[ALARM_TEXT_BYTES];
+        alarm_print(text, &input->alarms->first[kind], count - 1);
+        notice.severity = severity_of_alarm(kind) == SEV_CRIT ? NOTICE_CRITICAL : NOTICE_WARNING;
+        text_copy(notice.state, sizeof(notice.state), name);
+        (void)snprintf(notice.summary, sizeof(notice.summary), "%s: %s", name, text);
+        (void)snprintf(notice.detail, sizeof(notice.detail),
+                       "Run \"farshore status\" for the list, and %s.", alarm_remedy(kind));
+        tracker_report(tracker, input, topic, &notice);
+    } else if (count == 0 && (was_raised || is_inherited)) {
+        notice.is_resolved = true;
+        notice.may_be_open = notice.is_quiet = is_inherited;
+        text_copy(notice.state, sizeof(notice.state), "ENDED");
+        text_copy(notice.previous, sizeof(notice.previous), name);
+        (void)snprintf(notice.summary, sizeof(notice.summary), "The alarm %s has ended", name);
+        tracker_report(tracker, input, topic, &notice);
+    }
+}
+
 bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
 {
     if (!tracker->has_begun || input->is_standing_by) {
@@ -208,6 +249,9 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
     update_contact(tracker, input);
     for (size_t i = 0; i < input->region_count; i++) {
         update_region(tracker, input, &input->regions[i]);
+    }
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        update_harm(tracker, input, kind);
     }
     tracker_update_run(tracker, input);
     tracker_release(tracker, input);

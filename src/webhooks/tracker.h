@@ -12,6 +12,7 @@
 
 #include "farshore/core/event.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_run.h"
 #include "notice.h"
 
@@ -28,6 +29,7 @@ struct tracker_input {
     size_t region_count;
     const struct run_view *run;           /* the newest; NULL none */
     const struct run_step_view *approval; /* the one that this run waits for; NULL none */
+    const struct alarms_view *alarms;     /* NULL none */
     bool has_bucket;                      /* without it, observers do not know of each other */
     bool is_standing_by;                  /* another observer is active, and was seen lately */
     int64_t confirmed_at_ns; /* when the bucket last accepted this observer's write; 0 never */
@@ -39,7 +41,7 @@ struct tracker;
 struct tracker *tracker_new(int64_t hold_ns, struct notice_sink sink);
 void tracker_free(struct tracker *tracker);
 
-/* Learn from another observer's EVT_PAST and EVT_OBSERVER. Other events are ignored. */
+/* Learn from another observer's EVT_PAST, EVT_PAST_RETURN and EVT_OBSERVER. Other events are ignored. */
 void tracker_inherit(struct tracker *tracker, const struct event *event);
 
 /*

@@ -9,7 +9,7 @@
 
 #define TRACKER_PENDING 64
 
-/* A region, the observer's contact, or the runs: what one incident is about. */
+/* A region, the observer's contact, a kind of harm, or the runs: what one incident is about. */
 struct topic {
     bool is_tracked; /* this process reported the present state; else that state is inherited */
     bool is_closed;  /* this process has resolved the incident at least once */
@@ -45,6 +45,9 @@ struct tracker {
     struct topic contact;
     bool has_no_contact;
     int64_t no_contact_mono_ns;
+
+    struct topic harms[ALARM_KINDS];
+    bool has_inherited_return; /* so the previous observer may have opened such incidents */
 
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */

@@ -127,7 +127,7 @@ fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore s
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore PARTS DEFAULT asan:kept_names)
 fs_lab_test(keep_names_retire keep_names/retire.py 300 RUNS farshore PARTS TIMEOUT 3600)
-fs_lab_test(keep_names_alarms keep_names/alarms.py 90 RUNS farshore PARTS)
+fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
 
 fs_lab_test(check_flip dns/check_flip.py 40 RUNS farshore EXTENDED asan tsan)

@@ -106,6 +106,7 @@
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \
     EVENT(EVT_MOVE, move, runs)                        /* a move that is unfinished */          \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
+    EVENT(EVT_PAST_RETURN, past_return, moved)         /* a return, from another process */     \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \

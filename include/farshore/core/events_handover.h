@@ -61,6 +61,18 @@ struct evt_past_stream {
     int64_t thrown_at_ns;                 /* UTC */
 };
 
+/* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */
+struct evt_past_return {
+    const char *account;
+    const char *stream;
+    const char *account_key; /* NULL: the same as the name */
+    const char *cluster;     /* where the stream is */
+    const char *region;      /* that returned */
+    int64_t back_at_ns;
+    int64_t stale_since_ns, stale_at_ns; /* the first and last report of the stale copy; 0 none */
+    uint64_t first_seq, last_seq;        /* what that copy stored after the failover; 0 none */
+};
+
 /* A durable consumer of an origin, with what is needed to resume it on the promoted stream. */
 struct evt_consumer {
     const char *server; /* the reporter; NULL in a handover */
@@ -80,6 +92,9 @@ struct evt_consumer {
     const char *clients;     /* waiting on a fenced stream: "pull" or "push"; NULL none */
     int64_t redelivered;     /* unacknowledged messages that were delivered more than once */
     bool has_redelivered;    /* false in what 0.1.0 wrote */
+    bool has_pull_request;   /* one waits; in a handover, one did at pulled_at_ns */
+    /* In a handover, of a failed-over stream: when it was last pulled (UTC), and its usual pause. */
+    int64_t pulled_at_ns, pull_pause_ns;
 };
 
 /* The heartbeat of the observer, which stores its state in the standby. */

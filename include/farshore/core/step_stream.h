@@ -8,9 +8,8 @@
 
 /* Each text points into the id and runs to its end. The examples are for "consumer.APP/ORDERS.worker". */
 struct step_stream {
-    const char *label; /* "APP/ORDERS.worker" */
-    const char *name;  /* "ORDERS.worker" */
-    const char *last;  /* as `name` if the id has an account; otherwise what follows its last dot */
+    const char *label;  /* "APP/ORDERS.worker" */
+    const char *name;   /* "ORDERS.worker" */
     size_t label_bytes; /* of "APP/ORDERS" */
     size_t name_bytes;  /* of "ORDERS" */
 };

@@ -1,7 +1,7 @@
 /*
  * view_alarms.h - alarms about single streams, which no region's verdict and no mirror's state shows.
  *
- * All are warnings. Texts are borrowed from the model until its next event.
+ * All but ALARM_TWO_WRITERS are warnings. Texts are borrowed from the model until its next event.
  * Source  docs/CONCEPTS.md "Stream alarms"
  */
 #ifndef FARSHORE_CORE_VIEW_ALARMS_H
@@ -18,9 +18,13 @@
 
 /* The most urgent first. */
 enum alarm_kind {
+    ALARM_TWO_WRITERS, /* the stale copy of a bucket or an object store accepted writes */
     ALARM_UNFINISHED,  /* a run began to move the stream, and no run is active */
     ALARM_MISPLACED,   /* the stream has no leader, and its placement names a silent region */
+    ALARM_STOPPED,     /* a consumer has not been pulled since the old region returned */
     ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
+    ALARM_ERASED,      /* the stale copy of any other stream accepted writes */
+    ALARM_UNSURE,      /* a stale copy may have accepted writes */
     ALARM_MOVED,       /* the stream changed region, and no run of farshore moved it */
     ALARM_UNPROTECTED, /* an origin and all its mirrors are in one region */
     ALARM_KINDS,
@@ -30,10 +34,20 @@ extern const struct name_table names_alarm_kind; /* "CLIENTS WAITING" */
 struct alarm_view {
     enum alarm_kind kind;
     const char *account, *stream, *region;
-    const char *consumer; /* ALARM_WAITING; else NULL */
+    const char *consumer; /* ALARM_WAITING and ALARM_STOPPED; else NULL */
     const char *from;     /* the region that it left; NULL of ALARM_WAITING and ALARM_UNPROTECTED */
     const char *verb;     /* ALARM_UNFINISHED: of the run; else NULL */
+    int64_t writes;       /* ALARM_TWO_WRITERS and ALARM_ERASED: at least so many; else 0 */
+    bool
+        has_grown; /* ALARM_UNSURE: the stale copy stored messages, which may be the server's own */
 };
+
+/* Is it about the harm of a return without a gate? */
+bool alarm_is_of_return(enum alarm_kind kind);
+enum severity severity_of_alarm(enum alarm_kind kind);
+
+/* What the operator should do about the harm of a return; "" for other kinds. */
+const char *alarm_remedy(enum alarm_kind kind);
 
 /* Walk all alarms in the order of their kinds: *at begins with 0; false at the end. */
 bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out);
@@ -49,7 +63,8 @@ void view_alarms(const struct model *model, struct alarms_view *out);
 /* One line that names the stream, and ends with the count of `more` alarms of its kind. */
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more);
 
-/* The worst alarm in few words, "UNPROTECTED ORDERS +2"; "" when there is none. */
-void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms);
+/* The alarms of one kind in few words, "UNPROTECTED ORDERS +2"; "" when there is none. */
+void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms,
+                        enum alarm_kind kind);
 
 #endif

@@ -112,6 +112,8 @@ void step_text_waiting(const struct situation *now, const struct step_region *re
                        struct step_view *out);
 void step_text_misplaced(const struct situation *now, const struct step_region *region,
                          struct step_view *out);
+void step_text_harm(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
 void step_text_unplanned(const struct situation *now, const struct step_region *region,
                          struct step_view *out);
 void step_text_unprotected(const struct situation *now, const struct step_region *region,

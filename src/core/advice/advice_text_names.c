@@ -138,6 +138,18 @@ void step_text_misplaced(const struct situation *now, const struct step_region *
              "until then the stream accepts no writes; the runbook has the request to send");
 }
 
+void step_text_harm(const struct situation *now, const struct step_region *region,
+                    struct step_view *out)
+{
+    char text[ALARM_TEXT_BYTES];
+    enum alarm_kind kind = now->alarms.worst;
+    (void)region;
+    alarms_print_brief(text, &now->alarms, kind);
+    LINE_ADD(out->text, ADVICE_BYTES, text, ": ", alarm_remedy(kind));
+    alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
+    LINE_ADD(out->cost, ADVICE_BYTES, text);
+}
+
 void step_text_unplanned(const struct situation *now, const struct step_region *region,
                          struct step_view *out)
 {

@@ -396,6 +396,12 @@ static bool fits_misplaced(const struct situation *now, const struct step_region
            text_equal(now->alarms.first[ALARM_MISPLACED].region, region->name);
 }
 
+static bool fits_harm(const struct situation *now, const struct step_region *region)
+{
+    return now->alarms.all > 0 && alarm_is_of_return(now->alarms.worst) &&
+           text_equal(now->alarms.first[now->alarms.worst].region, region->name);
+}
+
 static bool fits_unplanned(const struct situation *now, const struct step_region *region)
 {
     return now->alarms.counts[ALARM_MOVED] > 0 &&
@@ -517,6 +523,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_queue_stays, step_text_queue_stays},
     {STEP_RECONCILE, SEV_WARN, fits_parted, step_text_parted},
     {STEP_FAILBACK, SEV_WARN, fits_failback, step_text_failback},
+    {STEP_WATCH, SEV_WARN, fits_harm, step_text_harm},
     {STEP_WAIT, SEV_WARN, fits_starting, step_text_starting},
     {STEP_WATCH, SEV_WARN, fits_trouble, step_text_trouble},
     {STEP_WATCH, SEV_WARN, fits_unplanned, step_text_unplanned},

@@ -97,9 +97,8 @@ struct step_stream step_stream_of(const char *id)
     }
     const char *slash = strrchr(dot, '/');
     const char *name = (slash != NULL ? slash : dot) + 1;
-    const char *last = slash != NULL ? name : strrchr(dot, '.') + 1;
     size_t bytes = strcspn(name, ".");
-    return (struct step_stream){dot + 1, name, last, (size_t)(name - dot) - 1 + bytes, bytes};
+    return (struct step_stream){dot + 1, name, (size_t)(name - dot) - 1 + bytes, bytes};
 }
 
 static const struct {

@@ -2,7 +2,8 @@
  * stream_alarms.c - unfinished moves, unprotected streams, moves without a run, and clients of fenced streams.
  *
  * Why:   neither a region's verdict nor a mirror's state shows these.
- * How:   a sweep sets a flag in each row, and the views only read the flags.
+ * How:   a sweep sets a flag in each row, and the views only read the flags. core/harm sets those
+ *        of a return.
  * See:   include/farshore/core/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
  */
 #include "stream_alarms.h"
@@ -13,6 +14,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
@@ -22,11 +24,14 @@
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
 #define CONSUMERS_ROUND_NS (10 * NS_PER_S)
+#define LOGGED_MOST 8 /* lines for one kind in one sweep */
 
 static const char *const alarm_names[] = {
-    [ALARM_UNFINISHED] = "UNFINISHED",   [ALARM_MISPLACED] = "MISPLACED",
-    [ALARM_WAITING] = "CLIENTS WAITING", [ALARM_MOVED] = "MOVED",
-    [ALARM_UNPROTECTED] = "UNPROTECTED",
+    [ALARM_UNFINISHED] = "UNFINISHED",    [ALARM_MISPLACED] = "MISPLACED",
+    [ALARM_WAITING] = "CLIENTS WAITING",  [ALARM_MOVED] = "MOVED",
+    [ALARM_UNPROTECTED] = "UNPROTECTED",  [ALARM_TWO_WRITERS] = "TWO WRITERS",
+    [ALARM_STOPPED] = "CONSUMER STOPPED", [ALARM_ERASED] = "WRITES ERASED",
+    [ALARM_UNSURE] = "WRITES UNKNOWN",
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
 
@@ -97,7 +102,7 @@ static void log_alarm(struct model *model, const struct alarm_view *alarm, uint3
 {
     char text[ALARM_TEXT_BYTES];
     alarm_print(text, alarm, more);
-    CHANGE(model, SEV_WARN, text);
+    CHANGE(model, severity_of_alarm(alarm->kind), text);
 }
 
 static void evaluate_move(struct model *model, struct stream_row *row)
@@ -291,59 +296,101 @@ static bool read_unfinished(const struct model *model, const struct move_row *mo
     return true;
 }
 
-/* Positions count through the consumers, and then through the streams once for each other kind. */
-static bool next_flagged(const struct model *model, size_t *at, struct alarm_view *out)
+enum alarm_kind alarms_kind_of_harm(const struct stream_row *row)
 {
-    while (*at < model->consumer_count) {
-        const struct consumer_row *row = &model->consumers[(*at)++];
-        if (row->is_stranded) {
-            *out = alarm_of(model, &model->streams[row->stream], ALARM_WAITING);
-            out->consumer = row->name;
-            return true;
-        }
+    if (!row->harm.is_raised || row->harm.region == NULL || row->account == NULL) {
+        return ALARM_KINDS;
     }
-    while (*at - model->consumer_count < 2 * (size_t)model->stream_count) {
-        size_t index = (*at)++ - model->consumer_count;
-        bool is_moved_alarm = index < model->stream_count;
-        const struct stream_row *row =
-            &model->streams[index - (is_moved_alarm ? 0 : model->stream_count)];
-        bool is_raised =
-            is_moved_alarm ? row->is_move_raised && row->moved_from != NULL : row->is_unprotected;
-        if (is_raised && row->account != NULL) {
-            *out = alarm_of(model, row, is_moved_alarm ? ALARM_MOVED : ALARM_UNPROTECTED);
-            return true;
+    if (row->harm.state != HARM_WRITES) {
+        return ALARM_UNSURE;
+    }
+    return stream_is_bucket(row->stream) ? ALARM_TWO_WRITERS : ALARM_ERASED;
+}
+
+static bool read_of_consumer(const struct model *model, enum alarm_kind kind,
+                             const struct consumer_row *row, struct alarm_view *out)
+{
+    const struct stream_row *stream = &model->streams[row->stream];
+    bool is_raised = kind == ALARM_WAITING ? row->is_stranded
+                                           : row->pulls.is_stopped && stream->harm.region != NULL;
+    if (is_raised) {
+        *out = alarm_of(model, stream, kind);
+        out->consumer = row->name;
+        out->from = kind == ALARM_STOPPED ? stream->harm.region : NULL;
+    }
+    return is_raised;
+}
+
+static bool read_of_stream(const struct model *model, enum alarm_kind kind,
+                           const struct stream_row *row, struct alarm_view *out)
+{
+    bool is_raised = kind == ALARM_MISPLACED     ? is_misplaced(model, row)
+                     : kind == ALARM_MOVED       ? row->is_move_raised && row->moved_from != NULL
+                     : kind == ALARM_UNPROTECTED ? row->is_unprotected
+                                                 : alarms_kind_of_harm(row) == kind;
+    if (!is_raised || row->account == NULL) {
+        return false;
+    }
+    *out = alarm_of(model, row, kind);
+    if (kind == ALARM_MISPLACED) {
+        out->from = row->former_region;
+    } else if (alarm_is_of_return(kind)) {
+        out->from = row->harm.region;
+        out->writes = kind != ALARM_UNSURE ? harm_writes(&row->harm) : 0;
+        out->has_grown = row->harm.state == HARM_AMBIGUOUS;
+    }
+    return true;
+}
+
+static bool is_of_consumer(enum alarm_kind kind)
+{
+    return kind == ALARM_WAITING || kind == ALARM_STOPPED;
+}
+
+static bool read_alarm(const struct model *model, enum alarm_kind kind, size_t index,
+                       struct alarm_view *out)
+{
+    if (kind == ALARM_UNFINISHED) {
+        return read_unfinished(model, &model->moves[index], out);
+    }
+    return is_of_consumer(kind) ? read_of_consumer(model, kind, &model->consumers[index], out)
+                                : read_of_stream(model, kind, &model->streams[index], out);
+}
+
+/* Positions count through the rows of each kind's table in turn. */
+bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+{
+    size_t begin = 0;
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        size_t rows = kind == ALARM_UNFINISHED ? model->move_count
+                      : is_of_consumer(kind)   ? model->consumer_count
+                                               : model->stream_count;
+        while (*at < begin + rows) {
+            if (read_alarm(model, kind, (*at)++ - begin, out)) {
+                return true;
+            }
         }
+        begin += rows;
     }
     return false;
 }
 
-static bool next_of_rows(const struct model *model, size_t *at, struct alarm_view *out)
+void alarms_log_each(struct model *model, struct alarm_log *log, enum alarm_kind kind,
+                     uint32_t index)
 {
-    while (*at < model->stream_count) {
-        const struct stream_row *row = &model->streams[(*at)++];
-        if (is_misplaced(model, row)) {
-            *out = alarm_of(model, row, ALARM_MISPLACED);
-            out->from = row->former_region;
-            return true;
-        }
+    if (kind < ALARM_KINDS && read_alarm(model, kind, index, &log->last[kind]) &&
+        ++log->counts[kind] < LOGGED_MOST) {
+        log_alarm(model, &log->last[kind], 0);
     }
-    size_t flagged = *at - model->stream_count;
-    bool is_found = next_flagged(model, &flagged, out);
-    *at = model->stream_count + flagged;
-    return is_found;
 }
 
-bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+void alarms_log_rest(struct model *model, const struct alarm_log *log)
 {
-    while (*at < model->move_count) {
-        if (read_unfinished(model, &model->moves[(*at)++], out)) {
-            return true;
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        if (log->counts[kind] >= LOGGED_MOST) {
+            log_alarm(model, &log->last[kind], log->counts[kind] - LOGGED_MOST);
         }
     }
-    size_t row = *at - model->move_count;
-    bool is_found = next_of_rows(model, &row, out);
-    *at = model->move_count + row;
-    return is_found;
 }
 
 void view_alarms(const struct model *model, struct alarms_view *out)
@@ -356,6 +403,35 @@ void view_alarms(const struct model *model, struct alarms_view *out)
         }
         out->worst = out->all++ == 0 ? alarm.kind : out->worst;
     }
+}
+
+bool alarm_is_of_return(enum alarm_kind kind)
+{
+    return alarm_remedy(kind)[0] != '\0';
+}
+
+enum severity severity_of_alarm(enum alarm_kind kind)
+{
+    return kind == ALARM_TWO_WRITERS ? SEV_CRIT : SEV_WARN;
+}
+
+const char *alarm_remedy(enum alarm_kind kind)
+{
+    static const char *const remedies[ALARM_KINDS + 1] = {
+        [ALARM_TWO_WRITERS] =
+            "restart the applications that hold locks there, and check what they wrote",
+        [ALARM_STOPPED] = "restart the consumer's application",
+        [ALARM_ERASED] = "reconcile, and then have the publishers resend what is still missing",
+        [ALARM_UNSURE] = "compare the stream with what its clients wrote during the return",
+    };
+    return remedies[kind] != NULL ? remedies[kind] : "";
+}
+
+static void print_writes(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm)
+{
+    LINE_ADD(out, ALARM_TEXT_BYTES, "stale copy in ", alarm->from, " accepted at least ");
+    line_count(out, ALARM_TEXT_BYTES, alarm->writes);
+    LINE_ADD(out, ALARM_TEXT_BYTES, alarm->writes == 1 ? " write" : " writes");
 }
 
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
@@ -383,6 +459,27 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
         LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
                  " is unprotected: all its copies are in ", alarm->region);
         break;
+    case ALARM_TWO_WRITERS:
+        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->stream, " had two writers",
+                 stream_is_kv(alarm->stream) ? ", so a lock may have had two holders" : "",
+                 ": its ");
+        print_writes(out, alarm);
+        break;
+    case ALARM_STOPPED:
+        LINE_ADD(out, ALARM_TEXT_BYTES, "no application has pulled from consumer ", alarm->consumer,
+                 " of stream ", alarm->stream, " since ", alarm->from, " returned");
+        break;
+    case ALARM_ERASED:
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
+                 " lacks acknowledged writes: its ");
+        print_writes(out, alarm);
+        break;
+    case ALARM_UNSURE:
+        LINE_ADD(out, ALARM_TEXT_BYTES, "it is unknown whether clients wrote to the stale copy of ",
+                 alarm->stream, " in ", alarm->from,
+                 alarm->has_grown ? ": it grew, but the server writes there too"
+                                  : ": it was seen too briefly");
+        break;
     case ALARM_KINDS:
         break;
     }
@@ -393,13 +490,14 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
     }
 }
 
-void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms)
+void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms,
+                        enum alarm_kind kind)
 {
     line_set(out, ALARM_TEXT_BYTES, "");
-    if (alarms->all == 0) {
+    if (alarms->counts[kind] == 0) {
         return;
     }
-    const struct alarm_view *alarm = &alarms->first[alarms->worst];
+    const struct alarm_view *alarm = &alarms->first[kind];
     LINE_ADD(out, ALARM_TEXT_BYTES, alarm_names[alarm->kind], " ", alarm->stream,
              alarm->consumer != NULL ? "/" : NULL, alarm->consumer);
     if (alarms->counts[alarm->kind] > 1) {

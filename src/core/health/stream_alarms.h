@@ -5,6 +5,7 @@
 #define FARSHORE_CORE_STREAM_ALARMS_H
 
 #include "core/model/model_impl.h"
+#include "farshore/core/view_alarms.h"
 
 /* The stream's leader is in another region now. Call it before the row takes the sample. */
 void alarms_note_move(struct model *model, uint32_t stream, uint32_t region);
@@ -12,5 +13,18 @@ void alarms_forget_move(struct model *model, struct stream_row *row);
 
 /* Once an interval: raise and clear the alarms, and log the changes. */
 void alarms_evaluate(struct model *model);
+
+/* The alarm that a stream's return has raised; ALARM_KINDS: none. */
+enum alarm_kind alarms_kind_of_harm(const struct stream_row *row);
+
+/* The alarms of one sweep. The first few of each kind get a line, and the last line counts the rest. */
+struct alarm_log {
+    uint32_t counts[ALARM_KINDS];
+    struct alarm_view last[ALARM_KINDS];
+};
+/* `index` is the row of the stream or consumer. */
+void alarms_log_each(struct model *model, struct alarm_log *log, enum alarm_kind kind,
+                     uint32_t index);
+void alarms_log_rest(struct model *model, const struct alarm_log *log);
 
 #endif

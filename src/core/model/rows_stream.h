@@ -5,6 +5,7 @@
 #define FARSHORE_CORE_ROWS_STREAM_H
 
 #include "farshore/core/monitor.h"
+#include "farshore/core/view_harm.h"
 #include "farshore/core/view_subjects.h"
 #include "rows.h"
 #include "stream_traits.h"
@@ -36,6 +37,29 @@ struct moved_end {
     uint64_t before_seq, after_seq;
     int64_t before_ns, after_ns;
 };
+
+/* Of a stream that kept its name, when the region that it was deleted from is back. Times are UTC. */
+struct return_harm {
+    char *region;                        /* NULL: no return is known */
+    int64_t back_at_ns;                  /* of its latest return */
+    int64_t stale_since_ns, stale_at_ns; /* the first and last report of the stale copy; 0 none */
+    uint64_t end_seq;             /* the stale copy's last message from before the failover */
+    uint64_t first_seq, last_seq; /* its messages that are known to be later; 0 none */
+    int64_t logged_writes;
+    enum harm_state state;
+    bool has_end;    /* the stale copy's leader has reported end_seq */
+    bool is_away;    /* the region does not answer */
+    bool is_watched; /* this process saw the region come back */
+    bool is_raised;  /* the state is an alarm */
+};
+
+/* The lowest number of messages that the stale copy stored after the failover. */
+static inline int64_t harm_writes(const struct return_harm *harm)
+{
+    uint64_t before = harm->first_seq > harm->end_seq ? harm->first_seq - 1 : harm->end_seq;
+    uint64_t count = harm->last_seq > before ? harm->last_seq - before : 0;
+    return count < INT64_MAX ? (int64_t)count : INT64_MAX;
+}
 
 /* A row whose name is NULL is free. */
 struct stream_row {
@@ -115,6 +139,7 @@ struct stream_row {
     uint64_t thrown_held_seq; /* the highest of its mirrors', as another process saw it; 0 none */
     /* Streams' rows plus 1, or 0; as fate_link_copies() last found them, so they may be free by now. */
     uint64_t sourcer, foreign_mirror;
+    struct return_harm harm;
 };
 
 /* A row that is not shown is free. */
@@ -169,6 +194,14 @@ struct split_row {
     struct split_entry entries[SPLIT_SERVERS];
 };
 
+/* How an application uses a consumer of a failed-over stream. */
+struct consumer_pulls {
+    int64_t at_ns;    /* UTC of the last sample with a waiting request or progress; 0 none */
+    int64_t pause_ns; /* the longest recent time between two such samples, with others in between */
+    bool was_waiting; /* that sample had a waiting request */
+    bool is_stopped;  /* an alarm */
+};
+
 /* A durable consumer of an origin. The table is dense: the last row replaces a removed one. */
 struct consumer_row {
     char *name;
@@ -184,6 +217,7 @@ struct consumer_row {
     char *raw;
     int64_t redelivered;
     bool has_redelivered;
+    struct consumer_pulls pulls;
 };
 
 /* Does every failover leave this origin out, so that its mirrors stay mirrors? */

@@ -15,11 +15,12 @@ struct step_key {
     const struct run_row *run;
     enum step_role role;
     const char *name;
+    size_t name_bytes; /* a stream's name may be followed by a suffix */
 };
 
 static uint64_t hash_key(const struct step_key *key)
 {
-    return hash_finish(hash_text(HASH_SEED + key->role, key->name));
+    return hash_finish(hash_bytes(HASH_SEED + key->role, key->name, key->name_bytes));
 }
 
 static bool match_role(const void *context, uint32_t step)
@@ -32,19 +33,20 @@ static bool match_role(const void *context, uint32_t step)
 static bool match_stream(const void *context, uint32_t step)
 {
     const struct step_key *key = context;
-    const char *stream = step_stream_of(key->run->steps[step].id).last;
-    return stream != NULL && strcmp(stream, key->name) == 0;
+    struct step_stream stream = step_stream_of(key->run->steps[step].id);
+    return stream.name != NULL && stream.name_bytes == key->name_bytes &&
+           memcmp(stream.name, key->name, key->name_bytes) == 0;
 }
 
 uint32_t run_find_step(const struct run_row *run, enum step_role role, const char *object)
 {
-    const struct step_key key = {run, role, object};
+    const struct step_key key = {run, role, object, strlen(object)};
     return index_find(&run->by_role, hash_key(&key), match_role, &key);
 }
 
 bool run_has_stream(const struct run_row *run, const char *stream)
 {
-    const struct step_key key = {run, STEP_ROLE_NONE, stream};
+    const struct step_key key = {run, STEP_ROLE_NONE, stream, strlen(stream)};
     return index_find(&run->by_stream, hash_key(&key), match_stream, &key) != ROW_NONE;
 }
 
@@ -74,13 +76,15 @@ static void index_step(struct model *model, struct run_row *run, uint32_t step)
     }
     run->named++;
     if (class.role != STEP_ROLE_NONE) {
-        add_key(model, &run->by_role, match_role,
-                &(struct step_key){run, class.role, id + class.object_at}, step);
+        add_key(
+            model, &run->by_role, match_role,
+            &(struct step_key){run, class.role, id + class.object_at, strlen(id + class.object_at)},
+            step);
     }
-    const char *stream = step_stream_of(id).last;
-    if (stream != NULL) {
+    struct step_stream stream = step_stream_of(id);
+    if (stream.name != NULL) {
         add_key(model, &run->by_stream, match_stream,
-                &(struct step_key){run, STEP_ROLE_NONE, stream}, step);
+                &(struct step_key){run, STEP_ROLE_NONE, stream.name, stream.name_bytes}, step);
     }
 }
 

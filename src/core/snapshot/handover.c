@@ -100,6 +100,26 @@ static bool is_handed_on(const struct model *model, const struct stream_row *row
                     : row->first_mirror != ROW_NONE || row->successor != NULL;
 }
 
+static void emit_return(const struct model *model, const struct stream_row *row,
+                        const struct event_sink *out)
+{
+    const struct return_harm *harm = &row->harm;
+    uint64_t writes = (uint64_t)harm_writes(harm);
+    struct event event = {
+        .type = EVT_PAST_RETURN,
+        .u.past_return = {.account = row->account,
+                          .account_key = key_of(model, row),
+                          .stream = row->stream,
+                          .cluster = model->regions[row->region].name,
+                          .region = harm->region,
+                          .back_at_ns = harm->back_at_ns,
+                          .stale_since_ns = harm->stale_since_ns,
+                          .stale_at_ns = harm->stale_at_ns,
+                          .first_seq = writes > 0 ? harm->last_seq - writes + 1 : 0,
+                          .last_seq = writes > 0 ? harm->last_seq : 0}};
+    emit(model, out, &event);
+}
+
 static void emit_streams(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
@@ -145,6 +165,9 @@ static void emit_streams(const struct model *model, const struct event_sink *out
             event.u.past_stream.moved_at_ns = row->moved_at_ns;
         }
         emit(model, out, &event);
+        if (row->harm.region != NULL) {
+            emit_return(model, row, out);
+        }
     }
 }
 
@@ -173,6 +196,9 @@ static void emit_consumers(const struct model *model, const struct event_sink *o
                                              .pending = row->pending,
                                              .redelivered = row->redelivered,
                                              .has_redelivered = row->has_redelivered,
+                                             .has_pull_request = row->pulls.was_waiting,
+                                             .pulled_at_ns = row->pulls.at_ns,
+                                             .pull_pause_ns = row->pulls.pause_ns,
                                              .raw = row->raw}};
         emit(model, out, &event);
     }
@@ -244,6 +270,7 @@ static const struct {
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},
     {EVT_STREAM_END, {0}},
+    {EVT_PAST_RETURN, {0}},
     {EVT_KUBE_LIST, {AGE(kube_list, age_ns)}},
     {EVT_KUBE_WORKLOAD, {0}},
 };

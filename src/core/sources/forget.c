@@ -84,6 +84,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->former_region);
     model_free_text(model, &row->replaced_from);
     model_free_text(model, &row->moved_from);
+    model_free_text(model, &row->harm.region);
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);
     model_free_text(model, &row->raft);

@@ -9,6 +9,7 @@
  * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 
+#include "core/harm/harm.h"
 #include "core/health/judge.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
@@ -60,6 +61,7 @@ static void apply_consumer(struct model *model, const struct event *any)
     struct consumer_row *row = &model->consumers[consumer];
     int64_t at_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->lists = 0;
+    harm_note_consumer(model, row, event);
     if (!is_accepted(model, row, event, at_ns)) {
         return;
     }
@@ -148,6 +150,9 @@ static const struct event_field consumer_fields[] = {
     TEXT("clients", consumer.clients),
     I64("redelivered", consumer.redelivered, UNIT_MSGS),
     BOOL("has_redelivered", consumer.has_redelivered),
+    BOOL("has_pull_request", consumer.has_pull_request),
+    I64("pulled_at_ns", consumer.pulled_at_ns, UNIT_UTC_NS),
+    I64("pull_pause_ns", consumer.pull_pause_ns, UNIT_NS),
 };
 
 static const struct event_info events[] = {
@@ -176,6 +181,10 @@ static const struct state_field consumer_columns[] = {
     COLUMN_ADDED("is_stranded", is_stranded, STATE_BOOL),
     COLUMN_ADDED("redelivered", redelivered, STATE_I64),
     COLUMN_ADDED("has_redelivered", has_redelivered, STATE_BOOL),
+    COLUMN_ADDED("pulled_at_ns", pulls.at_ns, STATE_I64),
+    COLUMN_ADDED("pull_pause_ns", pulls.pause_ns, STATE_I64),
+    COLUMN_ADDED("was_waiting", pulls.was_waiting, STATE_BOOL),
+    COLUMN_ADDED("is_stopped", pulls.is_stopped, STATE_BOOL),
 };
 #undef ROW
 

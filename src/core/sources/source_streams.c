@@ -739,6 +739,20 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("has_filter", traits.has_filter, STATE_BOOL),
     COLUMN_ADDED("raft", raft, STATE_TEXT),
     COLUMN_ADDED("is_home_retired", is_home_retired, STATE_BOOL),
+    COLUMN_ADDED("harm_region", harm.region, STATE_TEXT),
+    COLUMN_ADDED("harm_back_at_ns", harm.back_at_ns, STATE_I64),
+    COLUMN_ADDED("harm_stale_since_ns", harm.stale_since_ns, STATE_I64),
+    COLUMN_ADDED("harm_stale_at_ns", harm.stale_at_ns, STATE_I64),
+    COLUMN_ADDED("harm_end_seq", harm.end_seq, STATE_U64),
+    COLUMN_ADDED("harm_first_seq", harm.first_seq, STATE_U64),
+    COLUMN_ADDED("harm_last_seq", harm.last_seq, STATE_U64),
+    COLUMN_ADDED("harm_logged_writes", harm.logged_writes, STATE_I64),
+    COLUMN_ADDED("harm_has_end", harm.has_end, STATE_BOOL),
+    COLUMN_ADDED("harm_is_away", harm.is_away, STATE_BOOL),
+    COLUMN_ADDED("harm_is_watched", harm.is_watched, STATE_BOOL),
+    COLUMN_ADDED("harm_is_raised", harm.is_raised, STATE_BOOL),
+    COLUMN_OF("harm_state", harm.state, STATE_WORD, .count = 1, .names = &names_harm_state,
+              .is_added = true),
 };
 #undef ROW
 

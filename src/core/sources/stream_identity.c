@@ -8,7 +8,7 @@
  *   replaced    It was deleted and created in another region, as in a failover that keeps names. The
  *               newer stream takes the row, and nothing of the old one is kept.
  *   stale copy  A server that missed the delete still lists the old stream. It is counted for that
- *               server, and never reaches the row.
+ *               server, and only the writes that it accepts reach the row (core/harm).
  *
  * None of this applies in a stretch cluster, where the replicas of one stream are in several regions.
  *
@@ -19,6 +19,7 @@
  */
 #include "stream_identity.h"
 
+#include "core/harm/harm.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
@@ -97,6 +98,7 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     row->successor_seq = 0;
     row->successor_at_ns = 0;
     alarms_forget_move(model, row);
+    harm_forget(model, row);
     row->deleted_created_ns = row->created_ns;
     row->created_ns = created_ns;
     row->alias_created_ns = 0;
@@ -264,6 +266,7 @@ bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
         break;
     case REPORT_STALE:
         row->deleted_created_ns = event->created_ns;
+        harm_note_stale(model, row, region, event);
         break;
     case REPORT_EARLY:
         break;

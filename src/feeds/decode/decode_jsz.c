@@ -263,7 +263,7 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
         (!is_leader && !jsz_is_leader(stream, jsz->server) && consumer->leader[0] != '\0')) {
         return;
     }
-    /* Only on a fenced stream: elsewhere it changes all the time, and would fill the recording. */
+    /* Only on a fenced stream, where any client is an alarm. */
     const char *clients = consumer->waiting > 0 ? "pull" : consumer->is_push_bound ? "push" : NULL;
     decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER,
                                             .u.consumer = {
@@ -283,6 +283,7 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                                                 .clients = is_fenced ? clients : NULL,
                                                 .redelivered = consumer->redelivered,
                                                 .has_redelivered = true,
+                                                .has_pull_request = consumer->waiting > 0,
                                             }});
 }
 

@@ -1,9 +1,98 @@
 /*
- * status_alarms.c - alarms about single streams, in `status`.
+ * status_alarms.c - alarms about single streams, and the harm of a return, in `status`.
  */
+#include <stdio.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
+#include "farshore/core/view_harm.h"
 #include "section.h"
+
+static void json_returns(const struct status_input *in, struct json_out *out)
+{
+    struct harm_view harm;
+    json_open(out, "returns", '[');
+    for (size_t at = 0; view_harm(in->model, &at, &harm);) {
+        json_open(out, NULL, '{');
+        json_text(out, "account", harm.account);
+        json_text(out, "account_key", view_account_key(in->model, harm.account));
+        json_text(out, "stream", harm.stream);
+        json_text(out, "region", harm.region);
+        json_text(out, "state", name_of(&names_harm_state, harm.state));
+        json_int_or_null(out, "writes_at_least", harm.writes > 0, harm.writes);
+        json_time(out, "returned_at", harm.back_at_ns);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+/* One line for each region and state, because most streams of a return share their state. */
+static void text_returns(const struct status_input *in, struct strbuf *out)
+{
+    static const char *const heads[] = {"RETURN OF", "STREAMS", "WRITES TO STALE COPIES", NULL};
+    static const char *const meanings[HARM_STATES] = {
+        [HARM_NO_STALE_COPY] = "no stale copy was seen",
+        [HARM_NO_WRITE] = "none until the last sample",
+        [HARM_NOT_WATCHED] = "unknown: the return was not watched",
+        [HARM_UNKNOWN] = "unknown: the stale copies were seen too briefly",
+        [HARM_AMBIGUOUS] = "unknown: the new messages may be the server's own",
+        [HARM_WRITES] = "at least ",
+    };
+    struct table table;
+    bool has_begun = false;
+    for (size_t i = 0; i < view_regions(in->model); i++) {
+        struct region_view region;
+        struct harm_view harm;
+        size_t streams[HARM_STATES] = {0};
+        int64_t writes = 0;
+        view_region(in->model, i, &region);
+        for (size_t at = 0; view_harm(in->model, &at, &harm);) {
+            bool is_here = text_equal(harm.region, region.name);
+            streams[harm.state] += is_here ? 1 : 0;
+            writes +=
+                is_here && harm.writes > 0 && harm.writes <= INT64_MAX - writes ? harm.writes : 0;
+        }
+        for (unsigned state = HARM_STATES; state-- > HARM_NO_STALE_COPY;) {
+            char count[NUMBER_TEXT_BYTES];
+            char text[ALARM_TEXT_BYTES];
+            if (streams[state] == 0) {
+                continue;
+            }
+            if (!has_begun) {
+                strbuf_put(out, "\n");
+                table_begin(&table, heads);
+                has_begun = true;
+            }
+            (void)number_print_grouped(count, writes);
+            (void)snprintf(text, sizeof(text), "%s%s", meanings[state],
+                           state == HARM_WRITES ? count : "");
+            (void)number_print_grouped(count, (int64_t)streams[state]);
+            table_cell(&table, region.name);
+            table_cell(&table, count);
+            table_cell(&table, text);
+        }
+    }
+    if (has_begun) {
+        table_end(&table, out);
+    }
+}
+
+static void metrics_returns(const struct status_input *in, struct strbuf *out)
+{
+    static const char name[] = "farshore_stale_copy_writes";
+    struct harm_view harm;
+    prom_head(out, name, "Lower bound of the writes that a stale copy accepted after a failover",
+              NULL);
+    for (size_t at = 0; view_harm(in->model, &at, &harm);) {
+        struct prom_labels labels = {{"account", "stream", "region"},
+                                     {harm.account, harm.stream, harm.region}};
+        if (harm.writes > 0) {
+            prom_sample(out, name, &labels, prom_count(harm.writes));
+        }
+    }
+}
 
 static void json_alarms(const struct status_input *in, struct json_out *out)
 {
@@ -21,6 +110,7 @@ static void json_alarms(const struct status_input *in, struct json_out *out)
         json_close(out, '}');
     }
     json_close(out, ']');
+    json_returns(in, out);
 }
 
 static void text_alarms(const struct status_input *in, struct strbuf *out)
@@ -30,8 +120,10 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     struct table table;
     char name[VIEW_QUALIFIED_BYTES];
     char text[ALARM_TEXT_BYTES];
+    bool is_raised[ALARM_KINDS] = {0};
     bool has_accounts = view_has_several_accounts(in->model);
     size_t at = 0;
+    text_returns(in, out);
     if (!view_alarm(in->model, &at, &alarm)) {
         return;
     }
@@ -43,8 +135,14 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
         table_cell(&table, view_qualified(has_accounts ? alarm.account : NULL, alarm.stream, name));
         table_cell(&table, alarm.region);
         table_cell(&table, text);
+        is_raised[alarm.kind] = true;
     } while (view_alarm(in->model, &at, &alarm));
     table_end(&table, out);
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        if (is_raised[kind] && alarm_is_of_return(kind)) {
+            strbuf_printf(out, "%s: %s.\n", name_of(&names_alarm_kind, kind), alarm_remedy(kind));
+        }
+    }
 }
 
 static void metrics_alarms(const struct status_input *in, struct strbuf *out)
@@ -64,6 +162,7 @@ static void metrics_alarms(const struct status_input *in, struct strbuf *out)
             {name_of(&names_alarm_kind, alarm.kind), alarm.account, alarm.stream, alarm.consumer}};
         prom_sample(out, "farshore_stream_alarm", &labels, prom_count(1));
     }
+    metrics_returns(in, out);
 }
 
 static void evaluate_alarms(const struct model *model, struct judgement *out)
@@ -75,7 +174,9 @@ static void evaluate_alarms(const struct model *model, struct judgement *out)
         return;
     }
     alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
-    if (alarms.worst == ALARM_UNPROTECTED) {
+    if (severity_of_alarm(alarms.worst) == SEV_CRIT) {
+        status_raise(out, STATUS_CRITICAL, text, "");
+    } else if (alarms.worst == ALARM_UNPROTECTED) {
         status_raise(out, STATUS_WARNING, text, "");
     } else {
         status_raise_event(out, text, "");

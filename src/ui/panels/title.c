@@ -55,15 +55,16 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
     if (dns.severity == SEV_CRIT) {
         return dns_error_text(&dns, out, out_bytes);
     }
-    if (mirrors_trouble(model, out, out_bytes) != SEV_OK) {
+    view_alarms(model, &alarms);
+    bool is_critical = alarms.all > 0 && severity_of_alarm(alarms.worst) == SEV_CRIT;
+    if (!is_critical && mirrors_trouble(model, out, out_bytes) != SEV_OK) {
         return SEV_WARN;
     }
-    view_alarms(model, &alarms);
     if (alarms.all > 0) {
         char brief[ALARM_TEXT_BYTES];
-        alarms_print_brief(brief, &alarms);
+        alarms_print_brief(brief, &alarms, alarms.worst);
         (void)snprintf(out, out_bytes, "%.80s", brief);
-        return SEV_WARN;
+        return severity_of_alarm(alarms.worst);
     }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
         (void)snprintf(out, out_bytes, "%lld of %lld JetStream peers not responding",

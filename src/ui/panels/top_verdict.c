@@ -169,6 +169,21 @@ static void add_other_regions(const struct top_facts *facts, struct headline *ou
     segment_set_brief(part, RANK_OTHER, brief);
 }
 
+/* Each kind has its own remedy, so the worst one must not hide the others. */
+static void add_harm(const struct alarms_view *alarms, struct headline *out)
+{
+    char text[ALARM_TEXT_BYTES];
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        if (alarms->counts[kind] > 0 && alarm_is_of_return(kind)) {
+            enum severity severity = severity_of_alarm(kind);
+            alarms_print_brief(text, alarms, kind);
+            segment_set_brief(
+                add(out, severity, severity == SEV_CRIT ? RANK_URGENT : RANK_LOSS, "%s", text),
+                kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, name_of(&names_alarm_kind, kind));
+        }
+    }
+}
+
 /* What fails, where the streams are now, and what a failover would lose. */
 static void add_impact(const struct top_facts *facts, struct headline *out)
 {
@@ -179,6 +194,7 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
                           "NO QUORUM");
     }
+    add_harm(&facts->alarms, out);
     uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];
     if (unfinished > 0) {
         segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
@@ -226,8 +242,8 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
                               kube->name[KUBE_STANDBY], word),
                           RANK_OTHER, text);
     }
-    alarms_print_brief(text, &facts->alarms);
-    if (wanted == SEV_WARN && text[0] != '\0') {
+    alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
+    if (wanted == SEV_WARN && text[0] != '\0' && !alarm_is_of_return(facts->alarms.worst)) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           name_of(&names_alarm_kind, facts->alarms.worst));
     }

@@ -200,7 +200,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
         char text[ALARM_TEXT_BYTES];
         alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
         text_copy(out->notice, sizeof(out->notice), text);
-        out->notice_severity = SEV_WARN;
+        out->notice_severity = severity_of_alarm(alarms.worst);
     } else if (lost[0] != '\0') {
         text_copy(out->notice, sizeof(out->notice), lost + strspn(lost, "! "));
         out->notice_severity = SEV_WARN;

@@ -2,11 +2,16 @@
 
 usage: alarms.py FARSHORE
 """
+import base64
+import contextlib
 import glob
 import json
 import re
+import socket
 import subprocess
 import sys
+import threading
+import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
@@ -182,11 +187,89 @@ def a_failover_that_keeps_names(farshore):
         check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
 
 
+def return_late(site):
+    """Starts east with its gateways behind ports that are closed. Returns a function that opens them."""
+    detours = dict(zip(site.ports, free_ports(len(site.ports))))
+    for name in site.regions["east"]:
+        config = site.server_config("east", name)
+        for other, detour in detours.items():
+            config = config.replace(f':{site.ports[other]["gateway"]}"', f':{detour}"')
+        site.servers.start(name, config)
+
+    def pump(source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+
+    def forward(door, port):
+        with contextlib.suppress(OSError):
+            while True:
+                near, far = door.accept()[0], socket.create_connection(("127.0.0.1", port))
+                for ends in ((near, far), (far, near)):
+                    threading.Thread(target=pump, args=ends, daemon=True).start()
+
+    def connect():
+        for name, detour in detours.items():
+            own = site.ports[name]["gateway"]
+            door, port = (own, detour) if name in site.regions["east"] else (detour, own)
+            threading.Thread(target=forward, args=(socket.create_server(("127.0.0.1", door)), port), daemon=True).start()
+    return connect
+
+
+def harm(line):
+    return ({(kind, stream) for kind, stream, _, _ in alarms(line) if kind != "UNPROTECTED"},
+            {row["stream"]: row["writes_at_least"] for row in line["returns"]})
+
+
+def a_return_without_a_gate(farshore):
+    """East has two servers, because a server without any route or gateway serves no stream."""
+    origins = {name: {**ORIGINS[name], "num_replicas": 1} for name in ("ORDERS", "KV_PREFS")}
+    with Deployment(farshore, servers=2, origins=origins) as site:
+        site.publish("orders.new", range(20))
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        site.lose("east")
+        site.finish("failover")
+        watcher = Watcher(site)
+        apps = site.start_apps("a", ["consume:ORDERS:worker"])
+        retry("the observer's sample of a pull request", lambda: '"has_pull_request":true' in base64.b64decode(site.ask(
+            "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})["message"]["data"]).decode())
+
+        connect = return_late(site)
+        watcher.wait("the watcher sees the stale copy", lambda line: states(line) == {"east": "STALE COPY"})
+        time.sleep(3)  # the observer, too, has seen where the stale copies ended
+        site.publish("orders.new", range(100, 107), "east")
+        site.publish("$KV.PREFS.lock", ["mine"], "east")
+        written = {("WRITES ERASED", "ORDERS"), ("TWO WRITERS", "KV_PREFS")}
+        counts = {"ORDERS": 7, "KV_PREFS": 1}
+        watcher.wait("it counts the writes", lambda line: harm(line) == (written, counts))
+        time.sleep(2)
+        connect()
+        apps.stop()  # whether the stale consumer gets this client's pull request, and ends it, is a race
+        expected = (written | {("CONSUMER STOPPED", "ORDERS")}, counts)
+        for name, until in (("the watcher", watcher.wait), ("a later process", lambda *rest: wait_anew(site, *rest))):
+            line = until(f"{name} reports the harm after the stale copies are gone", lambda line: not states(line) and harm(line) == expected)
+            check("two writers are critical", line["exit_code"] == 2 and "KV_PREFS had two writers" in line["summary"], line["summary"])
+        check("the writes are really gone", len(site.payloads("ORDERS")) == 20)
+        text = site.farshore("status").stdout
+        check("the text has the sum and the remedy", "at least 8" in text and "TWO WRITERS: restart" in text, text)
+        metrics = site.farshore("status", "--prometheus").stdout
+        check("a metric has the count", f'farshore_stale_copy_writes{{account="{ACCOUNT}",stream="ORDERS",region="east"}} 7' in metrics, metrics)
+        site.start_apps("b", ["consume:ORDERS:worker"])
+        watcher.wait("a restart of the application ends its alarm", lambda line: harm(line) == (written, counts))
+        site.observer.terminate()
+        site.observer.wait()
+        log = observer_log(site)
+        check("the incident report has all three", all(text in log for text in ("at least 7 writes", "had two writers", "has pulled from")), log)
+
+
 def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([a_move_without_a_run, clients_of_a_fenced_stream, a_failover_that_keeps_names]):
+    for part in parts.select([a_move_without_a_run, clients_of_a_fenced_stream, a_failover_that_keeps_names, a_return_without_a_gate]):
         part(sys.argv[1])
 
 

@@ -60,6 +60,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("MetaQuorumLost", {'farshore_domain_has_quorum{region="rg2"}': "0"}),
     ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0"}),
     ("StreamsWithoutQuorum", {"farshore_streams_without_quorum": "2"}),
+    ("TwoWriters", {'farshore_stream_alarm{kind="TWO WRITERS",account="APP",stream="KV_LOCKS"}': "1"}),
     ("StreamAlarm", {'farshore_stream_alarm{kind="MOVED",account="APP",stream="ORDERS"}': "1"}),
     ("RpoExceeded", {"farshore_loss_rpo_seconds": "301"}),
     ("MirrorLagging", {f"farshore_mirror_lag_seconds{MIRROR}": "181"}),

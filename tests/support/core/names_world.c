@@ -39,6 +39,9 @@ static void post_config(const struct replicas *stream, unsigned server)
                                                 .consumer = stream->consumer,
                                                 .is_leader = stream->leader == (int)server,
                                                 .ack_seq = stream->seq,
+                                                .pending = stream->pending,
+                                                .has_pull_request = stream->has_pull_request,
+                                                .raw = stream->consumer_raw,
                                                 .clients = stream->has_clients ? "pull" : NULL}};
         world_post(&world, &consumer);
     }
@@ -51,6 +54,7 @@ static void post_stream(const struct replicas *stream, unsigned server)
     state.u.stream.leader =
         stream->leader >= 0 ? world_server_name((unsigned)stream->leader) : NULL;
     state.u.stream.created_ns = stream->created_ns;
+    state.u.stream.last_ts_ns = stream->last_ts_ns;
     world_post(&world, &state);
     if (stream->origin != NULL && stream->leader == (int)server) {
         bool is_origin_in_rg1 = streams[RECLAIMED].name == NULL;
@@ -209,6 +213,37 @@ void reclaim_name(unsigned seconds)
     streams[MIRROR].created_ns = world.at_ns + 1;
     streams[MIRROR].more = HOME_RG1;
     pass(seconds);
+}
+
+/* KV_LOCKS and its mirror, as the same failover left them, and its old self in rg1. */
+static void add_failed_over_bucket(void)
+{
+    streams[EXTRA] = streams[RECLAIMED];
+    streams[EXTRA_STALE] = streams[ORIGIN];
+    streams[EXTRA_MIRROR] = streams[MIRROR];
+    streams[EXTRA].name = streams[EXTRA_STALE].name = streams[EXTRA_MIRROR].origin = "KV_LOCKS";
+    streams[EXTRA].subjects = streams[EXTRA_STALE].subjects = "$KV.LOCKS.>";
+    streams[EXTRA].consumer = streams[EXTRA_STALE].consumer = NULL;
+    streams[EXTRA_MIRROR].name = "KV_LOCKS_MIRROR";
+    pass(5);
+}
+
+void play_harmful_return(void)
+{
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(2);
+    streams[RECLAIMED].has_pull_request = true;
+    add_failed_over_bucket();
+    start_rg1();
+    pass(2);
+    streams[ORIGIN].seq += 14;
+    streams[EXTRA_STALE].seq += 2;
+    streams[ORIGIN].last_ts_ns = streams[EXTRA_STALE].last_ts_ns = world.at_ns;
+    pass(2);
+    streams[ORIGIN].name = streams[EXTRA_STALE].name = NULL;
+    streams[RECLAIMED].has_pull_request = false;
+    pass(70);
 }
 
 struct step_view step(void)

@@ -25,7 +25,9 @@ struct replicas {
     const char *subjects, *origin, *sources;
     const char *more;     /* members of its raw config, each after a comma; NULL none */
     const char *consumer; /* NULL none */
-    bool has_clients;
+    const char *consumer_raw;
+    bool has_clients, has_pull_request;
+    int64_t pending, last_ts_ns;
 };
 
 enum {
@@ -34,6 +36,7 @@ enum {
     RECLAIMED,
     EXTRA,
     EXTRA_MIRROR,
+    EXTRA_STALE,
     SLOTS
 };
 
@@ -59,6 +62,9 @@ void post_run(const char *verb, enum act_state state, const char *const *steps);
 /* The phases of a failover that keeps names; `seconds` pass after each change. */
 void promote_mirror(unsigned seconds);
 void reclaim_name(unsigned seconds);
+
+/* A failover and a return in which ORDERS takes 14 writes, KV_LOCKS takes 2, and a consumer stops. */
+void play_harmful_return(void);
 
 struct step_view step(void);
 struct moved_view moved_of(size_t region);

@@ -4,6 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
@@ -275,12 +276,34 @@ static void a_run_that_ended_between_two_observers_is_reported(void **state)
     EXPECT(scene, 10, "run=DONE ", "-blind -rg1 -rg2 -run ");
 }
 
+static void each_harm_of_a_return_is_posted_once_and_two_writers_page(void **state)
+{
+    struct scene *scene = *state;
+    struct alarms_view alarms = {0};
+    scene->input.alarms = &alarms;
+    set(scene, 0, VERDICT_OK);
+    set(scene, 1, VERDICT_OK);
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    alarms.first[ALARM_TWO_WRITERS] = (struct alarm_view){
+        .kind = ALARM_TWO_WRITERS, .stream = "KV_LOCKS", .from = "rg1", .writes = 2};
+    alarms.counts[ALARM_TWO_WRITERS] = alarms.counts[ALARM_UNPROTECTED] = 1;
+    EXPECT(scene, 10, "two-writers=TWO WRITERS ", "+two-writers ");
+    assert_non_null(strstr(scene->last.summary, "at least 2 writes"));
+    alarms.first[ALARM_STOPPED] = (struct alarm_view){
+        .kind = ALARM_STOPPED, .stream = "ORDERS", .consumer = "worker", .from = "rg1"};
+    alarms.counts[ALARM_STOPPED] = 1;
+    EXPECT(scene, 10, "consumer-stopped=CONSUMER STOPPED ", "");
+    alarms = (struct alarms_view){0};
+    EXPECT(scene, 10, "two-writers=ENDED consumer-stopped=ENDED ", "-two-writers ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_outage_pages_once_and_only_ok_resolves_it),
+        TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),
         TEST(a_partition_pages_after_the_hold),
         TEST(a_restart_in_an_outage_does_not_resolve_it),
         TEST(a_restart_after_an_outage_reports_the_recovery),

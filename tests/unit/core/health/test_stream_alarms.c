@@ -43,6 +43,19 @@ static void an_origin_beside_all_its_mirrors_is_unprotected(void **state)
     assert_false(world_has_change(&world, "without a farshore run"));
 }
 
+static void the_step_of_a_consumer_is_a_step_of_its_stream(void **state)
+{
+    static const char *const steps[] = {"consumer.ORDERS.worker", "consumer.APP/ORDERS.worker",
+                                        "consumer.OTHER.ORDERS"};
+    for (size_t i = 0; i < 3; i++) {
+        names_end(state);
+        names_begin(state);
+        post_run("switchover", ACT_RUNNING, (const char *const[]){steps[i], NULL});
+        move(ORIGIN, RG2, 4);
+        assert_int_equal(alarms().counts[ALARM_MOVED], i == 2 ? 1 : 0);
+    }
+}
+
 static void a_local_mirror_beside_a_remote_one_is_no_alarm(void **state)
 {
     (void)state;
@@ -250,6 +263,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_origin_beside_all_its_mirrors_is_unprotected,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_step_of_a_consumer_is_a_step_of_its_stream, names_begin,
+                                        names_end),
         cmocka_unit_test_setup_teardown(a_local_mirror_beside_a_remote_one_is_no_alarm, names_begin,
                                         names_end),
         cmocka_unit_test_setup_teardown(a_tail_mirror_is_no_protection, names_begin, names_end),

@@ -1,6 +1,7 @@
 fs_test(film SUPPORT ui/world)
 fs_test(form_keys SUPPORT ui/forms ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(golden GOLDEN ui SUPPORT dns_names ui/golden ui/world LIBS PkgConfig::UTF8PROC)
+fs_test(harm_golden GOLDEN ui SUPPORT core/names_world core/world ui/golden LIBS PkgConfig::UTF8PROC)
 fs_test(inventory_golden GOLDEN ui SUPPORT ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(main_screen SUPPORT dns_names ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(panels SUPPORT ui/world LIBS PkgConfig::UTF8PROC)

@@ -1,0 +1,318 @@
+/*
+ * test_harm.c - writes to stale copies, and consumers that stop, when a region returns without a gate.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/handover.h"
+#include "farshore/core/view_harm.h"
+#include "support/core/names_world.h"
+
+#define TAIL_END 150 /* the origin's real end: farshore saw it at 107 */
+
+static void fail_over(void)
+{
+    streams[ORIGIN].last_ts_ns = world.at_ns;
+    kill_rg1();
+    streams[ORIGIN].seq = TAIL_END;
+    promote_mirror(2);
+    reclaim_name(2);
+    pass(5);
+}
+
+static void write_to_stale_copy(uint64_t count)
+{
+    streams[ORIGIN].seq += count;
+    streams[ORIGIN].last_ts_ns = world.at_ns;
+    pass(1);
+}
+
+static void erase_stale_copy(void)
+{
+    streams[ORIGIN].name = NULL;
+    pass(10);
+}
+
+static void return_and_write(void)
+{
+    start_rg1();
+    pass(1);
+    write_to_stale_copy(3);
+    write_to_stale_copy(4);
+    erase_stale_copy();
+}
+
+static struct harm_view harm(void)
+{
+    struct harm_view view = {0};
+    size_t at = 0;
+    (void)view_harm(world.model, &at, &view);
+    return view;
+}
+
+static uint32_t alarms_of_writes(void)
+{
+    const struct alarms_view view = alarms();
+    return view.counts[ALARM_TWO_WRITERS] + view.counts[ALARM_ERASED] + view.counts[ALARM_UNSURE];
+}
+
+static void copy_event(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    assert_true(hand_over_age(&copy, 0));
+    world_post(context, &copy);
+}
+
+/* The model becomes that of a process that reads the handover after `seconds` of its own samples. */
+static void start_with_handover(unsigned seconds)
+{
+    struct world observer = world;
+    world_begin(&world, 7);
+    world.leader = observer.leader;
+    world.at_ns = observer.at_ns;
+    pass(seconds);
+    hand_over_emit(observer.model, HAND_OVER_STREAMS, &(struct event_sink){&world, copy_event});
+    hand_over_emit(observer.model, HAND_OVER_CONSUMERS, &(struct event_sink){&world, copy_event});
+    world_end(&observer);
+    pass(3);
+}
+
+static void writes_are_counted_without_the_tail_for_an_hour(void **state)
+{
+    (void)state;
+    fail_over();
+    assert_int_equal(harm().state, HARM_NONE);
+    return_and_write();
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+    assert_int_equal(alarms().worst, ALARM_ERASED);
+    assert_int_equal(alarms().first[ALARM_ERASED].writes, 7);
+    assert_true(world_has_change(&world, "its stale copy in rg1 accepted at least 7 writes"));
+    assert_int_not_equal(step().kind, STEP_NOTHING);
+    pass(3500);
+    assert_int_equal(alarms_of_writes(), 1);
+    pass(100);
+    assert_int_equal(alarms_of_writes(), 0);
+    assert_int_equal(harm().writes, 7);
+}
+
+static void without_the_end_only_later_messages_count(void **state)
+{
+    (void)state;
+    fail_over();
+    start_rg1();
+    write_to_stale_copy(30);
+    write_to_stale_copy(4);
+    erase_stale_copy();
+    assert_int_equal(harm().writes, 5);
+}
+
+static void a_replica_that_applies_its_log_shows_no_writes(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[ORIGIN].leader = -1;
+    streams[ORIGIN].seq = 120;
+    start_rg1();
+    pass(1);
+    streams[ORIGIN].seq = 130;
+    pass(3);
+    assert_int_equal(harm().state, HARM_NO_WRITE);
+    streams[ORIGIN].leader = 0;
+    streams[ORIGIN].seq = TAIL_END;
+    write_to_stale_copy(1);
+    erase_stale_copy();
+    assert_int_equal(harm().writes, 1);
+}
+
+static void a_brief_stale_copy_is_unknown(void **state)
+{
+    (void)state;
+    fail_over();
+    start_rg1();
+    pass(1);
+    erase_stale_copy();
+    assert_int_equal(alarms().worst, ALARM_UNSURE);
+    assert_int_equal(harm().writes, -1);
+    assert_true(world_has_change(&world, "seen too briefly"));
+}
+
+static void a_stale_copy_without_writes_is_no_alarm(void **state)
+{
+    (void)state;
+    fail_over();
+    start_rg1();
+    pass(6);
+    erase_stale_copy();
+    assert_int_equal(harm().state, HARM_NO_WRITE);
+    assert_int_equal(alarms_of_writes(), 0);
+}
+
+static void what_the_server_may_have_written_is_not_counted(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[RECLAIMED].more = ",\"subject_delete_marker_ttl\":1000000000";
+    return_and_write();
+    assert_int_equal(harm().state, HARM_AMBIGUOUS);
+    assert_int_equal(harm().writes, -1);
+    assert_int_equal(alarms().worst, ALARM_UNSURE);
+}
+
+static void a_bucket_had_two_writers(void **state)
+{
+    (void)state;
+    play_harmful_return();
+    assert_int_equal(alarms().worst, ALARM_TWO_WRITERS);
+    assert_true(world_has_change(&world, "KV_LOCKS had two writers, so a lock may have had two"));
+    assert_int_equal(severity_of_alarm(alarms().worst), SEV_CRIT);
+}
+
+static void a_gate_raises_nothing_and_a_missed_return_is_unknown(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[ORIGIN].name = NULL;
+    start_rg1();
+    pass(10);
+    assert_int_equal(harm().state, HARM_NO_STALE_COPY);
+    assert_int_equal(alarms_of_writes(), 0);
+    start_with_handover(0);
+    assert_int_equal(harm().state, HARM_NO_STALE_COPY);
+    start_later();
+    pass(10);
+    assert_int_equal(harm().state, HARM_NOT_WATCHED);
+    assert_int_equal(alarms_of_writes(), 0);
+}
+
+static void a_failback_ends_the_report(void **state)
+{
+    (void)state;
+    fail_over();
+    return_and_write();
+    streams[RECLAIMED].servers = RG1;
+    streams[RECLAIMED].leader = 0;
+    pass(3);
+    assert_int_equal(alarms_of_writes(), 0);
+    assert_int_equal(harm().state, HARM_NONE);
+}
+
+static void a_demote_ends_the_report(void **state)
+{
+    (void)state;
+    fail_over();
+    return_and_write();
+    streams[MIRROR].servers = RG1;
+    streams[MIRROR].leader = 0;
+    pass(3);
+    assert_int_equal(alarms_of_writes(), 0);
+    assert_int_equal(harm().state, HARM_NONE);
+}
+
+static void stop_pulling_at_the_return(void)
+{
+    fail_over();
+    streams[RECLAIMED].has_pull_request = true;
+    pass(5);
+    start_rg1();
+    write_to_stale_copy(1);
+    streams[RECLAIMED].has_pull_request = false;
+    erase_stale_copy();
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+    pass(20);
+}
+
+static void a_stopped_consumer_is_an_alarm_until_it_is_pulled(void **state)
+{
+    (void)state;
+    stop_pulling_at_the_return();
+    assert_true(world_has_change(
+        &world, "no application has pulled from consumer new of stream ORDERS since rg1 returned"));
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 1);
+    streams[RECLAIMED].has_pull_request = true;
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+    assert_true(world_has_change(&world, "consumer new of stream ORDERS is pulled again"));
+    pass(60);
+    streams[RECLAIMED].has_pull_request = false; /* too late to be due to the return */
+    pass(60);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void a_later_process_has_it_all_from_the_handover(void **state)
+{
+    (void)state;
+    stop_pulling_at_the_return();
+    for (unsigned seconds = 0; seconds <= 2; seconds += 2) {
+        start_with_handover(seconds);
+        assert_int_equal(alarms().first[ALARM_ERASED].writes, 1);
+        assert_int_equal(alarms().counts[ALARM_STOPPED], 1);
+    }
+    streams[RECLAIMED].has_pull_request = true;
+    start_with_handover(2);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void a_paused_consumer_is_no_alarm(void **state)
+{
+    (void)state;
+    stop_pulling_at_the_return();
+    streams[RECLAIMED].consumer_raw = "{\"pause_until\":\"2200-01-01T00:00:00Z\"}";
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void a_consumer_that_was_idle_before_is_no_alarm(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[RECLAIMED].has_pull_request = true;
+    pass(5);
+    streams[RECLAIMED].has_pull_request = false;
+    pass(60);
+    return_and_write();
+    pass(60);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void batches_are_an_alarm_only_when_they_end(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[RECLAIMED].pending = 5;
+    for (unsigned batch = 0; batch < 4; batch++) {
+        streams[RECLAIMED].seq += 10;
+        if (batch == 3) {
+            streams[ORIGIN].name = NULL;
+            start_rg1();
+        }
+        pass(45);
+        assert_false(world_has_change(&world, "no application has pulled"));
+    }
+    pass(60);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(writes_are_counted_without_the_tail_for_an_hour),
+        TEST(without_the_end_only_later_messages_count),
+        TEST(a_replica_that_applies_its_log_shows_no_writes),
+        TEST(a_brief_stale_copy_is_unknown),
+        TEST(a_stale_copy_without_writes_is_no_alarm),
+        TEST(what_the_server_may_have_written_is_not_counted),
+        TEST(a_bucket_had_two_writers),
+        TEST(a_gate_raises_nothing_and_a_missed_return_is_unknown),
+        TEST(a_failback_ends_the_report),
+        TEST(a_demote_ends_the_report),
+        TEST(a_stopped_consumer_is_an_alarm_until_it_is_pulled),
+        TEST(a_later_process_has_it_all_from_the_handover),
+        TEST(a_paused_consumer_is_no_alarm),
+        TEST(a_consumer_that_was_idle_before_is_no_alarm),
+        TEST(batches_are_an_alarm_only_when_they_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,45 @@
+/*
+ * test_harm_golden.c - the console and the wallboard after a return without a gate.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+
+#include "farshore/ui/ui.h"
+#include "support/core/names_world.h"
+#include "support/ui/golden.h"
+
+static void shoot(bool is_wall, int cols, int rows)
+{
+    const struct ui_options options = {.is_ascii = true, .is_wall = is_wall};
+    char file[64];
+    struct strbuf text;
+    struct ui *ui;
+    assert_int_equal(ui_create(&options, &ui, NULL), ST_OK);
+    ui_resize(ui, cols, rows);
+    (void)ui_draw(ui, world.model);
+    strbuf_init(&text, alloc_heap());
+    ui_dump(ui, &text);
+    (void)snprintf(file, sizeof(file), "%sharm-%dx%d-ascii", is_wall ? "wall-" : "", cols, rows);
+    golden_compare(file, &text);
+    strbuf_destroy(&text);
+    ui_destroy(ui);
+}
+
+static void the_harm_outlasts_the_stale_copies(void **state)
+{
+    (void)state;
+    play_harmful_return();
+    shoot(false, 120, 36);
+    shoot(false, 80, 24);
+    shoot(true, 120, 36);
+    shoot(true, 80, 24);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_harm_outlasts_the_stale_copies, names_begin, names_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
