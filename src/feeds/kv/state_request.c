@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -144,18 +145,30 @@ struct key_filter {
     bool is_ahead; /* first read, and the writer's clock is ahead: ages are unknown */
 };
 
+static bool belongs_to(enum state_key key, enum event_type type)
+{
+    static const struct {
+        enum state_key key;
+        enum event_type type;
+    } pairs[] = {
+        {STATE_OBSERVER, EVT_OBSERVER},        {STATE_OBSERVER, EVT_PAST},
+        {STATE_STREAMS, EVT_PAST_STREAM},      {STATE_STREAMS, EVT_PAST_SOURCE},
+        {STATE_STREAMS, EVT_PAST_RETURN},      {STATE_CONSUMERS, EVT_CONSUMER},
+        {STATE_SERVERS, EVT_PAST_SERVER},      {STATE_KUBERNETES, EVT_KUBE_LIST},
+        {STATE_KUBERNETES, EVT_KUBE_WORKLOAD},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
+        if (pairs[i].key == key && pairs[i].type == type) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_own(void *context, const struct event *event)
 {
-    static const enum event_type types[STATE_KEYS][2] = {
-        [STATE_OBSERVER] = {EVT_OBSERVER, EVT_PAST},
-        [STATE_STREAMS] = {EVT_PAST_STREAM, EVT_PAST_SOURCE},
-        [STATE_CONSUMERS] = {EVT_CONSUMER, EVT_CONSUMER},
-        [STATE_SERVERS] = {EVT_PAST_SERVER, EVT_PAST_SERVER},
-        [STATE_KUBERNETES] = {EVT_KUBE_LIST, EVT_KUBE_WORKLOAD},
-    };
     const struct key_filter *key_filter = context;
-    const enum event_type *own = types[key_filter->key];
-    if ((event->type == own[0] || event->type == own[1]) &&
+    if (belongs_to(key_filter->key, event->type) &&
         !(key_filter->is_ahead && event->type == EVT_PAST)) {
         key_filter->out->put(key_filter->out->context, event);
     }

@@ -189,7 +189,7 @@ def a_failover_that_keeps_names(farshore):
 
 def return_late(site):
     """Starts east with its gateways behind ports that are closed. Returns a function that opens them."""
-    detours = dict(zip(site.ports, free_ports(len(site.ports))))
+    detours = dict(zip(site.ports, free_ports(len(site.ports)), strict=True))
     for name in site.regions["east"]:
         config = site.server_config("east", name)
         for other, detour in detours.items():
@@ -250,19 +250,22 @@ def a_return_without_a_gate(farshore):
         apps.stop()  # whether the stale consumer gets this client's pull request, and ends it, is a race
         expected = (written | {("CONSUMER STOPPED", "ORDERS")}, counts)
         for name, until in (("the watcher", watcher.wait), ("a later process", lambda *rest: wait_anew(site, *rest))):
-            line = until(f"{name} reports the harm after the stale copies are gone", lambda line: not states(line) and harm(line) == expected)
+            line = until(f"{name} reports the harm after the stale copies are gone",
+                         lambda line: not states(line) and harm(line) == expected)
             check("two writers are critical", line["exit_code"] == 2 and "KV_PREFS had two writers" in line["summary"], line["summary"])
         check("the writes are really gone", len(site.payloads("ORDERS")) == 20)
         text = site.farshore("status").stdout
         check("the text has the sum and the remedy", "at least 8" in text and "TWO WRITERS: restart" in text, text)
         metrics = site.farshore("status", "--prometheus").stdout
-        check("a metric has the count", f'farshore_stale_copy_writes{{account="{ACCOUNT}",stream="ORDERS",region="east"}} 7' in metrics, metrics)
+        check("a metric has the count",
+              f'farshore_stale_copy_writes{{account="{ACCOUNT}",stream="ORDERS",region="east"}} 7' in metrics, metrics)
         site.start_apps("b", ["consume:ORDERS:worker"])
         watcher.wait("a restart of the application ends its alarm", lambda line: harm(line) == (written, counts))
         site.observer.terminate()
         site.observer.wait()
         log = observer_log(site)
-        check("the incident report has all three", all(text in log for text in ("at least 7 writes", "had two writers", "has pulled from")), log)
+        check("the incident report has all three",
+              all(text in log for text in ("at least 7 writes", "had two writers", "has pulled from")), log)
 
 
 def main():
