@@ -129,6 +129,7 @@ fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore PARTS DEFAULT as
 fs_lab_test(keep_names_retire keep_names/retire.py 300 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
+fs_lab_test(keep_names_gate_export keep_names/gate_export.py 30 RUNS farshore PARTS)
 
 fs_lab_test(check_flip dns/check_flip.py 40 RUNS farshore EXTENDED asan tsan)
 fs_lab_test(aws_credentials dns/aws_credentials.py 10 RUNS read_records DEFAULT asan)

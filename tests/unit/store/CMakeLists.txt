@@ -1,0 +1,1 @@
+fs_test(store ONE_THREAD)
