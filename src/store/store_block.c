@@ -22,6 +22,8 @@
 #define IS_ERASED (UINT64_C(1) << 63)
 #define IS_TOMBSTONE (UINT64_C(1) << 62)
 #define SEQ_LIMIT (UINT64_C(1) << 56) /* a higher one is noise */
+#define TORN_SEQ_LIMIT (UINT64_C(1) << 48)
+#define TORN_LENGTH_LIMIT (UINT64_C(1) << 27)
 #define EMPTY_RECORD_BYTES 30
 #define SUM_BYTES 8
 #define MISMATCHES_MOST 256 /* bounds the search for the next record in a damaged block */
@@ -49,6 +51,26 @@ static bool take_record(struct store_bytes *in, struct store_record *record,
     return !in->has_failed && !rest.has_failed && record->seq < SEQ_LIMIT;
 }
 
+/* A crash leaves blank space or the start of a record. Noise, as from a wrong key, is neither. */
+static bool looks_torn(struct store_bytes in)
+{
+    size_t left = in.length;
+    uint64_t length = store_take_number(&in, 4) & ~HAS_HEADERS;
+    uint64_t seq = store_take_number(&in, 8) & ~(IS_TOMBSTONE | IS_ERASED);
+    return in.has_failed || (length == 0 && seq == 0) ||
+           (length > left && length < TORN_LENGTH_LIMIT && seq < TORN_SEQ_LIMIT);
+}
+
+/* nats-server 2.10 does not encrypt what it adds to a block that was empty when the server started. */
+static bool is_plain_text(struct store_bytes in, const char *name)
+{
+    struct store_bytes summed[4];
+    struct store_record record;
+    uint64_t sum = 0;
+    return take_record(&in, &record, summed, &sum) &&
+           sum == store_checksum_of(store_checksum_for(name), summed, ARRAY_COUNT(summed));
+}
+
 /* After bad bytes, look for the next record: only what no intact record follows can be torn. */
 static bool parse_records(struct store_bytes in, const char *name, bool may_be_torn,
                           struct store_visitor visitor)
@@ -67,8 +89,8 @@ static bool parse_records(struct store_bytes in, const char *name, bool may_be_t
         } else if (is_framed && ++mismatches > MISMATCHES_MOST) {
             return false;
         } else {
-            /* A crash leaves a short record or blank space, but not a whole record that is wrong. */
-            may_be_torn = may_be_torn && (has_bad_bytes || !is_framed || sum == 0);
+            may_be_torn =
+                may_be_torn && (has_bad_bytes || looks_torn(in) || (is_framed && sum == 0));
             has_bad_bytes = true;
             (void)store_take(&in, 1);
         }
@@ -110,15 +132,12 @@ static enum fs_status visit_block(const struct store_blocks *blocks, size_t inde
     enum fs_status status = store_read_file(folder->path, file, &data, err);
     if (status == ST_NOT_FOUND) {
         status = err_set(err, ST_IO, "%s/%s has disappeared", folder->path, file);
-    } else if (status == ST_OK && data.length > 0) {
+    } else if (status == ST_OK && data.length > 0 && !is_plain_text(store_bytes_of(&data), name)) {
         status = store_cipher_open(&cipher, folder, key_file, suffix, err);
     }
-    /* Without its key file an encrypted block is noise, which must not pass for a torn record. */
-    bool may_be_torn =
-        index + 1 == blocks->count && (cipher.is_encrypted || !dir_has(folder->path, "meta.key"));
-    if (status == ST_OK &&
-        !(store_cipher_decrypt(&cipher, &data) &&
-          store_block_parse(store_bytes_of(&data), name, may_be_torn, visitor))) {
+    bool is_last = index + 1 == blocks->count;
+    if (status == ST_OK && !(store_cipher_decrypt(&cipher, &data) &&
+                             store_block_parse(store_bytes_of(&data), name, is_last, visitor))) {
         status = err_set(err, ST_CORRUPT, "%s/%s is damaged", folder->path, file);
     }
     store_cipher_close(&cipher);

@@ -72,8 +72,9 @@ def write_before_restart(ledger, r):
     ledger.put("KV_B" + r, [("first", b"", b"v")] * 4 + [("kept", b"", b"v")] + [("key", b"", b"%d" % n) for n in range(5)])
     ledger.forget("KV_B" + r, [1, 2, 3, 6, 7, 8, 9])
     ledger.put("PLAIN" + r, numbered(10))
-    ledger.api.must("$JS.API.STREAM.PURGE.PLAIN" + r, {"seq": 7})
-    ledger.forget("PLAIN" + r, range(1, 7))
+    ledger.put("PACKED" + r, numbered(10))
+    ledger.api.must("$JS.API.STREAM.PURGE.PACKED" + r, {"seq": 7})
+    ledger.forget("PACKED" + r, range(1, 7))
     ledger.put("SHAPED" + r, numbered(5, "a.b"))
     ledger.put_refused("SHAPED" + r)
 

@@ -197,13 +197,28 @@ static void a_torn_last_record_is_no_error_but_damage_is(void **state)
     expect(fixture, ST_CORRUPT, "1:s 3:s !");
 }
 
+static void noise_is_not_a_torn_record(void **state)
+{
+    struct fixture *fixture = *state;
+    strbuf_put(&fixture->block, "what a block looks like after a wrong decryption");
+    expect(fixture, ST_CORRUPT, "!");
+}
+
+static void a_block_may_be_plain_despite_its_key_file(void **state)
+{
+    struct fixture *fixture = *state;
+    save(fixture, FOLDER "stream/msgs/1.key", (const char[72]){0}, 72);
+    store(fixture, 1, 10);
+    expect(fixture, ST_OK, "1:s .");
+}
+
 static void blocks_before_after_seq_do_not_matter(void **state)
 {
     struct fixture *fixture = *state;
     put_record(&fixture->block, "S-10", 7, 1, "", 0);
     put_record(&fixture->block, "S-10", 8, 1, "", 0);
     save(fixture, FOLDER "stream/msgs/10.blk", fixture->block.text, fixture->block.length);
-    save_text(fixture, FOLDER "stream/msgs/9.blk", "damaged");
+    save_text(fixture, FOLDER "stream/msgs/9.blk", "this block is damaged");
     strbuf_reset(&fixture->block);
     expect(fixture, ST_CORRUPT, "7:s 8:s !");
     save_text(fixture, FOLDER "replaced.json", "{\"version\":1,\"after_seq\":6}");
@@ -315,6 +330,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(deleted_and_replicated_messages_are_left_out),
         TEST(a_torn_last_record_is_no_error_but_damage_is),
+        TEST(noise_is_not_a_torn_record),
+        TEST(a_block_may_be_plain_despite_its_key_file),
         TEST(blocks_before_after_seq_do_not_matter),
         TEST(refused_proposals_take_no_sequence),
         TEST(an_old_server_may_have_refused_a_conditional_message),
