@@ -338,6 +338,10 @@ static const struct option_spec plan_table[] = {
     {"--stream-config", "FILE",
      "a dead origin's configuration, as `nats stream info --json` prints it; may be repeated",
      SHARED(stream_configs)},
+    {"--import", "FILE",
+     "reconcile, failback, demote: also copy the messages in this file of `farshore gate export`; "
+     "may be repeated",
+     SHARED(imports)},
     {"--unknown-floors", "WHAT",
      "for a consumer whose ack floor is unknown: redeliver every message (default), or skip them",
      SHARED(unknown_floors)},

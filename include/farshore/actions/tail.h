@@ -15,6 +15,9 @@
 
 /* Count the tail. out is always filled, with `why` on failure; free it with tail_end(). */
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out);
+/* The same for each COPY step, in order, as if the earlier ones had run. Returns their number. */
+size_t tail_count_all(struct api *api, const struct plan_step *steps, size_t count,
+                      struct plan_tail *out);
 void tail_end(struct plan_tail *tail);
 
 /*

@@ -24,6 +24,7 @@
 #include "farshore/core/plan_facts.h"
 #include "farshore/core/plan_naming.h"
 #include "farshore/core/plan_origin.h"
+#include "farshore/core/plan_recovery.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
 #include "farshore/core/priority.h"
@@ -66,6 +67,8 @@ struct plan_request {
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
+    const struct plan_import *imports; /* --import */
+    size_t import_count;
     enum plan_floors floors;
     struct stream_priority priority;
     const char *options; /* extra shell-quoted options for the run command, or NULL */
@@ -110,7 +113,8 @@ struct plan_stream {
     uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
     struct plan_unseen unseen;
     struct plan_naming naming;
-    const char *record; /* the move record (move.h) that a run stores first, or NULL */
+    struct plan_recovery recovery; /* after a failover that deleted the origin */
+    const char *record;            /* the move record (move.h) that a run stores first, or NULL */
     struct plan_earlier earlier;
 };
 
@@ -122,6 +126,7 @@ struct plan {
     const char *from, *to, *options;
     const char *asked;           /* comma-separated names of the requested streams; NULL for all */
     const char *unmatched;       /* failover.priority entries that match no stream, or NULL */
+    const char *import_notes;    /* about the files of --import, one on each line; or NULL */
     struct plan_stream *streams; /* sorted by rank, account and name */
     struct plan_step *steps;     /* in execution order */
     struct plan_lead *leads;     /* DNS records, in the order of the configuration */

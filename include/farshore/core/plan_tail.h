@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/plan_recovery.h"
+
 #define PLAN_TAIL_SUBJECTS 1024 /* subjects listed by name; the rest are summed */
 
 struct plan_tail_subject {
@@ -22,10 +24,14 @@ struct plan_tail {
     char why[200];    /* why the counts are unknown; "" if they are known */
     uint64_t messages, there, missing;
     uint64_t old; /* skipped: the successor has newer ones, and keeps only the last per subject */
+    uint64_t expired;   /* skipped: past their max_age or TTL, counted from the original time */
     uint64_t by_server; /* skipped, and not in `messages`: written by the old region's server */
     uint64_t others;    /* messages of subjects that are not listed */
     struct plan_tail_subject *subjects; /* sorted by message count, descending */
     size_t subject_count;
+    bool is_import;    /* the messages come from files */
+    bool is_continued; /* the next tail is of the same stream, and has the final `recovery` */
+    struct plan_recovery recovery;
 };
 
 #endif

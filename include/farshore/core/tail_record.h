@@ -26,8 +26,8 @@ struct tail_record {
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */
-    bool is_imported;      /* a run has read the origin's own messages, live or from files */
-    uint64_t imported_seq; /* the last sequence that those covered */
+    bool is_imported;      /* a run has read the origin itself, or the files of all its replicas */
+    uint64_t imported_seq; /* the last sequence that the origin or its files supplied */
     uint64_t mirrored_first, mirrored_last; /* the sequences that the tail mirror had; 0 if none */
 };
 
@@ -43,6 +43,12 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out);
 /* Append a mirror's config with this record in its metadata. Returns as edit_object(). */
 enum fs_status tail_record_store(const struct tail_record *record, struct json_span mirror_config,
                                  struct strbuf *out, struct err *err);
+
+/* Note that the origin's files were read up to last_seq; is_whole: those of all its replicas. */
+void tail_record_add_import(struct tail_record *record, uint64_t last_seq, bool is_whole);
+
+/* Note that the tail mirror supplied these sequences. Nothing changes if last_seq is smaller. */
+void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq);
 
 /* True if a reconcile has read the message of this sequence. */
 bool tail_record_covers(const struct tail_record *record, uint64_t seq);

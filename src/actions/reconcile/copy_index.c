@@ -36,6 +36,8 @@ struct entry {
     uint64_t is_there : 1;
     uint64_t is_large : 1;   /* adding an id would exceed the size limit */
     uint64_t is_renamed : 1; /* its id collides, so its copy gets a "recon:" id */
+    uint64_t is_expired : 1;
+    uint64_t has_origin : 1; /* its origin's sequence is known, and ascends */
     uint32_t offset;         /* sequence minus first_seq */
     uint32_t next;
 };
@@ -45,7 +47,7 @@ struct subject {
     uint64_t hash; /* 0 if the slot is free */
     uint64_t newest_seq;
     uint64_t newest_ms; /* of messages that are not copies; 0 if none */
-    uint32_t copied;    /* 1 + index of the newest entry that the successor has */
+    uint32_t copied;    /* entries before this index are replaced by one that needs no copy */
 };
 
 /* A time range in which messages without an id were stored. */
@@ -57,7 +59,8 @@ struct copy_index {
     struct copy_index_options options;
     char *stream;
     struct entry *entries;
-    uint32_t *subject_of; /* each entry's row of subjects; NULL unless options.keeps_newest */
+    uint32_t *subject_of;  /* each entry's row of subjects; NULL unless options.keeps_newest */
+    uint64_t *origin_seqs; /* never descending; NULL without options.origin */
     size_t count, capacity;
     uint64_t first_seq;
     uint32_t *heads;
@@ -87,6 +90,13 @@ static bool grow(struct copy_index *index, size_t capacity)
         }
         index->subject_of = subject_of;
     }
+    if (index->options.origin != NULL) {
+        uint64_t *origin_seqs = realloc(index->origin_seqs, room * sizeof(*origin_seqs));
+        if (origin_seqs == NULL) {
+            return false;
+        }
+        index->origin_seqs = origin_seqs;
+    }
     index->capacity = room;
     return true;
 }
@@ -113,6 +123,7 @@ void copy_index_free(struct copy_index *index)
         free(index->stream);
         free(index->entries);
         free(index->subject_of);
+        free(index->origin_seqs);
         free(index->heads);
         free(index->subjects);
         free(index);
@@ -217,6 +228,10 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
         return err_set(err, ST_NO_MEMORY, "out of memory for the message index of %s",
                        index->stream);
     }
+    if (index->origin_seqs != NULL) {
+        index->origin_seqs[index->count] =
+            index->count > 0 ? index->origin_seqs[index->count - 1] : 0;
+    }
     struct entry *entry = &index->entries[index->count++];
     *entry = (struct entry){.at_ms = (uint64_t)(message->at_ns / NS_PER_MS) & AT_MASK,
                             .has_id = id != NULL,
@@ -231,13 +246,37 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
     return ST_OK;
 }
 
+void copy_index_mark(struct copy_index *index, const struct copy_mark *mark)
+{
+    size_t at = index->count - 1;
+    struct entry *entry = &index->entries[at];
+    entry->is_expired = mark->is_expired;
+    entry->is_there = mark->is_there;
+    if (index->options.keeps_newest && (mark->is_expired || mark->is_there)) {
+        index->subjects[index->subject_of[at]].copied =
+            (uint32_t)index->count; /* it replaced them */
+    }
+    if (index->origin_seqs != NULL && mark->origin_seq > index->origin_seqs[at]) {
+        index->origin_seqs[at] = mark->origin_seq;
+        entry->has_origin = 1;
+    }
+}
+
+/* An entry's sequence in the indexed stream, or in its origin if that is another stream. */
+static uint64_t seq_of(const struct copy_index *index, size_t at, bool is_of_origin)
+{
+    return is_of_origin && index->origin_seqs != NULL
+               ? index->origin_seqs[at]
+               : index->first_seq + index->entries[at].offset;
+}
+
 /* The index of the first entry at or after seq. */
-static size_t find_entry(const struct copy_index *index, uint64_t seq)
+static size_t find_entry(const struct copy_index *index, uint64_t seq, bool is_of_origin)
 {
     size_t low = 0, high = index->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (index->first_seq + index->entries[middle].offset < seq) {
+        if (seq_of(index, middle, is_of_origin) < seq) {
             low = middle + 1;
         } else {
             high = middle;
@@ -248,7 +287,7 @@ static size_t find_entry(const struct copy_index *index, uint64_t seq)
 
 static struct entry *entry_of(const struct copy_index *index, uint64_t seq)
 {
-    size_t at = find_entry(index, seq);
+    size_t at = find_entry(index, seq, false);
     bool is_it = at < index->count && index->first_seq + index->entries[at].offset == seq;
     return is_it ? &index->entries[at] : NULL;
 }
@@ -300,7 +339,8 @@ static size_t match_id(struct copy_index *index, const uint64_t key[2])
 
 /* Mark one unmatched entry with this content and about this time; returns 1 + its index, or 0. That
  * entry and older ones with the same key are unlinked. */
-static size_t match_content(struct copy_index *index, const uint64_t key[2], uint64_t at_ms)
+static size_t match_content(struct copy_index *index, const uint64_t key[2], uint64_t at_ms,
+                            bool is_copy)
 {
     uint32_t *link = &index->heads[key[0] & (index->head_count - 1)];
     while (*link != NO_ENTRY) {
@@ -310,10 +350,11 @@ static size_t match_content(struct copy_index *index, const uint64_t key[2], uin
             link = &entry->next;
             continue;
         }
-        if (!entry->is_large && entry->at_ms > at_ms + NEAR_MS) {
+        bool is_timeless = is_copy || entry->is_large;
+        if (!is_timeless && entry->at_ms > at_ms + NEAR_MS) {
             return 0;
         }
-        bool is_it = !entry->is_there && (entry->is_large || entry->at_ms + NEAR_MS >= at_ms);
+        bool is_it = !entry->is_there && (is_timeless || entry->at_ms + NEAR_MS >= at_ms);
         *link = entry->next;
         if (is_it) {
             entry->is_there = 1;
@@ -323,29 +364,47 @@ static size_t match_content(struct copy_index *index, const uint64_t key[2], uin
     return 0;
 }
 
-/* The SEQ of an id "recon:STREAM:SEQ" that names this stream; 0 for any other id. */
-static uint64_t copied_seq(const struct copy_index *index, const char *id)
+/* The SEQ of an id "recon:STREAM:SEQ" that names this stream; 0 for any other id, and for NULL. */
+static uint64_t copied_seq(const char *stream, const char *id)
 {
-    size_t length = strlen(index->stream);
+    size_t length = stream != NULL ? strlen(stream) : 0;
     uint64_t seq = 0;
-    bool is_ours = strncmp(id, "recon:", 6) == 0 && strncmp(id + 6, index->stream, length) == 0 &&
-                   id[6 + length] == ':';
-    const char *number = id + 7 + length;
-    return is_ours && number_parse_u64(number, strlen(number), &seq) ? seq : 0;
+    if (stream == NULL || id == NULL || strncmp(id, "recon:", 6) != 0 ||
+        strncmp(id + 6, stream, length) != 0 || id[6 + length] != ':') {
+        return 0;
+    }
+    return number_parse_u64(id + 7 + length, strlen(id + 7 + length), &seq) ? seq : 0;
 }
 
+/*
+ * Returns 1 + the index of the entry that the message matches, or 0. The copy of a message that
+ * only another source had matches none. Then it is the number of entries that are older, or
+ * SIZE_MAX if there is none.
+ */
 static size_t match(struct copy_index *index, const struct stream_message *message, const char *id)
 {
+    const struct copy_index_options *options = &index->options;
     uint64_t key[2];
-    uint64_t seq = id != NULL ? copied_seq(index, id) : 0;
-    struct entry *entry = seq != 0 ? entry_of(index, seq) : NULL;
-    if (entry != NULL && message->seq > index->options.successor_seq) {
-        entry->is_there = 1;
-        return (size_t)(entry - index->entries) + 1;
+    bool is_new = message->seq > options->successor_seq;
+    bool is_old_copy = is_new && copied_seq(options->old_tail, id) != 0;
+    make_key(message, is_old_copy ? NULL : id, key);
+    size_t found =
+        id != NULL && !is_old_copy
+            ? match_id(index, key)
+            : match_content(index, key, (uint64_t)(message->at_ns / NS_PER_MS), is_old_copy);
+    const char *name = stream_message_header(message, COPY_OF);
+    name = name != NULL ? name : id;
+    uint64_t origin_seq = copied_seq(options->origin, name);
+    uint64_t seq = origin_seq != 0 ? origin_seq : copied_seq(index->stream, name);
+    if (found > 0 || seq == 0 || !is_new) {
+        return found;
     }
-    make_key(message, id, key);
-    return id != NULL ? match_id(index, key)
-                      : match_content(index, key, (uint64_t)(message->at_ns / NS_PER_MS));
+    size_t at = find_entry(index, seq, origin_seq != 0);
+    if (at == index->count || seq_of(index, at, origin_seq != 0) != seq) {
+        return at > 0 ? at : SIZE_MAX;
+    }
+    index->entries[at].is_there = 1;
+    return at + 1;
 }
 
 /* True if an entry without an id could match a message that was stored at this time. */
@@ -369,6 +428,9 @@ static void note_subject(struct copy_index *index, const struct stream_message *
         return; /* the fenced stream has no such subject */
     }
     subject->newest_seq = message->seq > subject->newest_seq ? message->seq : subject->newest_seq;
+    if (found == SIZE_MAX) {
+        return;
+    }
     if (found > 0) {
         subject->copied = found > subject->copied ? (uint32_t)found : subject->copied;
     } else if (message->seq > index->options.successor_seq && at_ms > subject->newest_ms &&
@@ -385,7 +447,8 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
     if (index->count == 0 || (index->head_count == 0 && !link_entries(index))) {
         return;
     }
-    if (id == NULL && is_bare && is_in_span(index, (uint64_t)(message->at_ns / NS_PER_MS))) {
+    if (is_bare && (id == NULL ? is_in_span(index, (uint64_t)(message->at_ns / NS_PER_MS))
+                               : copied_seq(index->options.old_tail, id) != 0)) {
         index->again_first = index->again_first == 0 ? message->seq : index->again_first;
         index->again_last = message->seq;
         return;
@@ -413,6 +476,9 @@ static enum copy_fate fate_of(const struct copy_index *index, size_t at)
     if (entry->is_there) {
         return COPY_THERE;
     }
+    if (entry->is_expired) {
+        return COPY_EXPIRED;
+    }
     if (index->options.keeps_newest) {
         const struct subject *subject = &index->subjects[index->subject_of[at]];
         bool is_newer = subject->newest_ms != 0 && subject->newest_ms + NEAR_MS > entry->at_ms;
@@ -429,17 +495,34 @@ void copy_index_count(const struct copy_index *index, struct copy_counts *out)
         out->missing += fate == COPY_MISSING ? 1 : 0;
         out->there += fate == COPY_THERE ? 1 : 0;
         out->old += fate == COPY_OLD ? 1 : 0;
+        out->expired += fate == COPY_EXPIRED ? 1 : 0;
     }
 }
 
 uint64_t copy_index_next(const struct copy_index *index, uint64_t seq)
 {
-    for (size_t i = find_entry(index, seq); i < index->count; i++) {
+    for (size_t i = find_entry(index, seq, false); i < index->count; i++) {
         if (fate_of(index, i) == COPY_MISSING) {
             return index->first_seq + index->entries[i].offset;
         }
     }
     return 0;
+}
+
+const char *copy_index_name(const struct copy_index *index, uint64_t *seq)
+{
+    const struct entry *entry = entry_of(index, *seq);
+    if (entry == NULL || !entry->has_origin) {
+        return index->stream;
+    }
+    *seq = index->origin_seqs[entry - index->entries];
+    return index->options.origin;
+}
+
+uint64_t copy_index_origin_before(const struct copy_index *index, uint64_t seq)
+{
+    size_t at = find_entry(index, seq, false);
+    return at > 0 ? seq_of(index, at - 1, true) : 0;
 }
 
 bool copy_index_has(const struct copy_index *index, uint64_t seq)

@@ -18,17 +18,20 @@ enum copy_fate {
     COPY_MISSING,
     COPY_THERE,
     COPY_OLD, /* superseded: the successor is a bucket with a newer value */
+    COPY_EXPIRED,
 };
 
 struct copy_index;
 
 struct copy_index_options {
-    const char *stream;     /* the fenced one */
-    size_t expected;        /* a size hint, in messages */
+    const char *stream;   /* the fenced one */
+    const char *origin;   /* if `stream` is a tail mirror: the stream that copies are named after */
+    const char *old_tail; /* a tail mirror that copies from earlier releases are named after */
+    size_t expected;      /* a size hint, in messages */
     uint64_t successor_seq; /* the last sequence that was replicated to the successor */
     bool keeps_newest;      /* the successor is a KV bucket */
     size_t most_bytes;      /* the successor's limit for payload and headers; 0 if none */
-};
+};                          /* origin and old_tail are borrowed, and may be NULL */
 
 /* NULL: no memory. */
 struct copy_index *copy_index_new(const struct copy_index_options *options);
@@ -38,6 +41,21 @@ void copy_index_free(struct copy_index *index);
 enum fs_status copy_index_add(struct copy_index *index, const struct stream_message *message,
                               struct err *err);
 
+/* What else is known of a message. */
+struct copy_mark {
+    uint64_t origin_seq; /* with options.origin: its sequence there; 0 if unknown */
+    bool is_expired;
+    bool is_there; /* the record of the tail says so */
+};
+/* Mark the message that was added last. */
+void copy_index_mark(struct copy_index *index, const struct copy_mark *mark);
+
+/* The stream and, in *seq, the sequence that the copy of message *seq is named after. */
+const char *copy_index_name(const struct copy_index *index, uint64_t *seq);
+
+/* The origin's sequence of the last indexed message before seq; 0 if there is none. */
+uint64_t copy_index_origin_before(const struct copy_index *index, uint64_t seq);
+
 /* Compare the successor's next message, in order. is_bare: it was read without its payload. */
 void copy_index_compare(struct copy_index *index, const struct stream_message *message,
                         bool is_bare);
@@ -46,7 +64,7 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
 bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last);
 
 struct copy_counts {
-    uint64_t all, missing, there, old;
+    uint64_t all, missing, there, old, expired;
 };
 void copy_index_count(const struct copy_index *index, struct copy_counts *out);
 

@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
@@ -27,7 +28,8 @@ void copy_make_id(const char *stream, uint64_t seq, char out[COPY_ID_BYTES])
 
 static bool is_left_out(const char *name)
 {
-    static const char *const names[] = {"Nats-Stream-Source", "Nats-Rollup", "Nats-Msg-Size"};
+    static const char *const names[] = {"Nats-Stream-Source", "Nats-Rollup", "Nats-Msg-Size",
+                                        COPY_OF};
     static const char *const families[] = {"Nats-Expected-", "Nats-Batch-"};
     for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (strcasecmp(name, names[i]) == 0) {
@@ -64,7 +66,7 @@ uint64_t copy_size(const struct stream_message *message)
                : message->length;
 }
 
-static void put_header(struct strbuf *out, const char *name, const char *value)
+void copy_put_header(struct strbuf *out, const char *name, const char *value)
 {
     strbuf_put_bytes(out, name, strlen(name) + 1);
     strbuf_put_bytes(out, value, strlen(value) + 1);
@@ -77,14 +79,44 @@ void copy_put_headers(const struct stream_message *message, const char *stream, 
     const char *name = NULL, *value = NULL;
     for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
         if (!is_left_out(name) && !(is_renamed && strcasecmp(name, COPY_ID) == 0)) {
-            put_header(out, name, value);
+            copy_put_header(out, name, value);
         }
     }
     if ((is_renamed || stream_message_header(message, COPY_ID) == NULL) &&
         copy_has_room(message, stream, most_bytes)) {
         copy_make_id(stream, message->seq, id);
-        put_header(out, COPY_ID, id);
+        copy_put_header(out, COPY_ID, id);
     }
+}
+
+int64_t copy_expires_ns(const struct stream_message *message, int64_t max_age_ns)
+{
+    const char *ttl = stream_message_header(message, COPY_TTL);
+    int64_t life_ns = 0, seconds = 0, expires_ns = 0;
+    if (ttl != NULL && strcasecmp(ttl, "never") == 0) {
+        return 0;
+    }
+    if (ttl != NULL && number_parse_i64(ttl, strlen(ttl), &seconds)) {
+        life_ns = seconds > 0 && seconds < INT64_MAX / NS_PER_S ? seconds * NS_PER_S : 0;
+    } else if (ttl != NULL && !duration_parse(ttl, strlen(ttl), &life_ns)) {
+        life_ns = 0;
+    }
+    life_ns = life_ns == 0 || (max_age_ns > 0 && max_age_ns < life_ns) ? max_age_ns : life_ns;
+    return life_ns > 0 && !__builtin_add_overflow(message->at_ns, life_ns, &expires_ns) ? expires_ns
+                                                                                        : 0;
+}
+
+bool copy_make_republished_id(const struct stream_message *message, char out[COPY_ID_BYTES])
+{
+    const char *stream = stream_message_header(message, "Nats-Stream");
+    const char *number = stream_message_header(message, "Nats-Sequence");
+    uint64_t seq = 0;
+    if (stream == NULL || number == NULL || stream_message_header(message, COPY_ID) != NULL ||
+        !number_parse_u64(number, strlen(number), &seq)) {
+        return false;
+    }
+    copy_make_id(stream, seq, out);
+    return true;
 }
 
 bool copy_is_by_server(const struct stream_message *message)

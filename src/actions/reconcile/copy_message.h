@@ -9,7 +9,9 @@
 
 #define COPY_ID "Nats-Msg-Id"
 #define COPY_MARKER "Nats-Marker-Reason" /* a server's marker for an expired or deleted key */
-#define COPY_ID_BYTES 320                /* "recon:STREAM:SEQ" */
+#define COPY_OF "Farshore-Copy-Of" /* in a bucket: the "recon:" id of a copy that keeps its own */
+#define COPY_TTL "Nats-TTL"
+#define COPY_ID_BYTES 320 /* "recon:STREAM:SEQ" */
 
 /* The id of a copy whose original has none. */
 void copy_make_id(const char *stream, uint64_t seq, char out[COPY_ID_BYTES]);
@@ -24,6 +26,15 @@ uint64_t copy_size(const struct stream_message *message);
  * directives, and an id. With is_renamed, a "recon:" id replaces the original's. */
 void copy_put_headers(const struct stream_message *message, const char *stream, size_t most_bytes,
                       bool is_renamed, struct strbuf *out);
+
+/* Append one header in that form. */
+void copy_put_header(struct strbuf *out, const char *name, const char *value);
+
+/* When the message expires, by its TTL or the stream's max_age (0: none); 0 if never. UTC. */
+int64_t copy_expires_ns(const struct stream_message *message, int64_t max_age_ns);
+
+/* If a stream's republish delivered the message, the id that the copy of its original gets. */
+bool copy_make_republished_id(const struct stream_message *message, char out[COPY_ID_BYTES]);
 
 /* True for a message that a server generated: a delete marker or a scheduled message. The successor
  * generates its own, so these are not copied. */

@@ -44,6 +44,12 @@ struct copying *copying_new(const struct copying_options *options)
         copying->options = *options;
         text_copy(copying->region, sizeof(copying->region), options->region);
         copying->options.region = copying->region;
+        text_copy(copying->recorded_in, sizeof(copying->recorded_in),
+                  options->recorded_in != NULL ? options->recorded_in : "");
+        copying->options.recorded_in = copying->recorded_in;
+        (void)tail_mirror_name(options->successor, copying->old_tail);
+        strbuf_init(&copying->config, alloc_heap());
+        strbuf_init(&copying->headers, alloc_heap());
         copying->reported_ns = clock_mono_ns();
     }
     return copying;
@@ -52,11 +58,16 @@ struct copying *copying_new(const struct copying_options *options)
 struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest)
 {
     char home[COPYING_REGION_BYTES]; /* where the fenced stream is; "" if unknown */
+    char mirror[STREAM_NAME_BYTES];
     struct copying_options options = *rest;
     if (!json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home))) {
         home[0] = '\0';
     }
-    options.stream = step->stream;
+    bool is_recorded = json_get_text(json_span_text(plan_step_value(step, PLAN_RECORDED_IN)), "",
+                                     mirror, sizeof(mirror));
+    options.recorded_in = is_recorded ? mirror : NULL;
+    options.imports = plan_step_value(step, PLAN_IMPORTS);
+    options.stream = options.imports != NULL ? step->expect : step->stream;
     options.region = home;
     options.successor = step->expect;
     options.successor_region = step->region;
@@ -70,6 +81,8 @@ void copying_free(struct copying *copying)
 {
     if (copying != NULL) {
         copying_forget(copying);
+        strbuf_destroy(&copying->config);
+        strbuf_destroy(&copying->headers);
         free(copying);
     }
 }
@@ -99,6 +112,7 @@ struct stream_info {
     struct stream_state state;
     bool has_leader, is_fenced, is_mirror, keeps_all, keeps_newest, is_full, has_sources;
     int64_t created_ns;
+    struct strbuf *config; /* if not NULL, receives the config */
 };
 
 static bool read_info(const struct strbuf *body, struct stream_info *out)
@@ -107,6 +121,10 @@ static bool read_info(const struct strbuf *body, struct stream_info *out)
     struct json_span config = json_get(info, "config");
     if (config.length == 0 || !stream_state_read(json_get(info, "state"), &out->state)) {
         return false;
+    }
+    if (out->config != NULL) {
+        strbuf_reset(out->config);
+        strbuf_put_bytes(out->config, config.text, config.length);
     }
     out->has_leader = !json_has(info, "cluster") || json_has(info, "cluster.leader");
     out->is_fenced =
@@ -118,7 +136,7 @@ static bool read_info(const struct strbuf *body, struct stream_info *out)
     out->has_sources = json_has(config, "sources");
     out->keeps_all = json_is_text(config, "retention", "limits");
     out->keeps_newest = config_is_bucket(config.text, config.length);
-    return true;
+    return out->config == NULL || !out->config->has_failed;
 }
 
 static enum fs_status query_info(struct copying *copying, const char *region, const char *stream,
@@ -148,6 +166,43 @@ static enum fs_status query_info(struct copying *copying, const char *region, co
     return status;
 }
 
+/* The mirror is absent while a work queue moves, and then nothing is recorded. */
+static enum fs_status query_record(struct copying *copying, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    struct strbuf config;
+    struct stream_info mirror = {.config = &config};
+    struct err why = {0};
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status = copying->recorded_in[0] == '\0'
+                                ? ST_NOT_FOUND
+                                : query_info(copying, options->successor_region,
+                                             copying->recorded_in, true, &mirror, &why);
+    if (status == ST_OK || status == ST_NOT_FOUND) {
+        copying->has_mirror = status == ST_OK;
+        copying->has_record = tail_record_read(json_span_buf(&config), &copying->record);
+        copying->record.after_seq =
+            copying->has_record ? copying->record.after_seq : options->successor_seq;
+        copying->record = options->assumed != NULL ? *options->assumed : copying->record;
+        status = ST_OK;
+    }
+    strbuf_destroy(&config);
+    return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
+}
+
+static enum fs_status query_own(struct copying *copying, struct stream_info *out, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    bool is_whole = false;
+    if (options->imports == NULL) {
+        return query_info(copying, copying->read_region, options->stream, options->reads_queues,
+                          out, err);
+    }
+    *out = (struct stream_info){
+        .state = copying_imported(copying, &is_whole), .is_fenced = true, .keeps_all = true};
+    return ST_OK;
+}
+
 /* ---- reading ---- */
 
 struct scan {
@@ -156,21 +211,22 @@ struct scan {
     enum fs_status (*take)(struct copying *copying, const struct stream_message *message,
                            bool is_bare, struct err *err);
     uint64_t *read; /* receives the last sequence that was read */
+    bool is_own;
 };
 
 static enum fs_status scan_range(struct copying *copying, const struct scan *scan, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    struct copy_reader reader;
     struct stream_message message = {0};
     const struct stream_range *range = &scan->range;
     if (range->first > range->last) {
         return ST_OK;
     }
-    enum fs_status status = stream_reader_open(&reader, copying->options.api, range, err);
+    enum fs_status status = copy_reader_open(&reader, copying, range, scan->is_own, err);
     while (status == ST_OK) {
         status = copying_is_stopping(copying)
                      ? err_set(err, ST_REFUSED, "stopped during the comparison")
-                     : stream_reader_next(reader, &message, err);
+                     : copy_reader_next(&reader, &message, err);
         if (status != ST_OK) {
             break;
         }
@@ -180,9 +236,36 @@ static enum fs_status scan_range(struct copying *copying, const struct scan *sca
         copying_report_progress(copying, scan->what, message.seq - range->first + 1,
                                 range->last - range->first + 1);
     }
-    stream_reader_close(reader);
+    copy_reader_close(&reader);
     *scan->read = status == ST_END ? range->last : *scan->read;
     return status == ST_END ? ST_OK : status;
+}
+
+/* A key's delete marker is copied after its own TTL too, or the deleted value would stay. */
+static bool is_expired(const struct copying *copying, const struct stream_message *message)
+{
+    const struct stream_message without_ttl = {.at_ns = message->at_ns};
+    bool is_delete = stream_message_header(message, "KV-Operation") != NULL;
+    int64_t expires_ns = copy_expires_ns(is_delete ? &without_ttl : message, copying->max_age_ns);
+    return expires_ns != 0 && expires_ns <= clock_wall_ns();
+}
+
+static enum fs_status add_own(struct copying *copying, const struct stream_message *message,
+                              struct stream_message *dated, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    uint64_t seq = options->is_tail_mirror ? tail_origin_seq(message) : message->seq;
+    bool is_trusted = copying->is_successor_queue || options->assumed != NULL;
+    const struct copy_mark mark = {.origin_seq = seq,
+                                   .is_expired = is_expired(copying, message),
+                                   .is_there =
+                                       is_trusted && tail_record_covers(&copying->record, seq)};
+    enum fs_status status = copying_identify(copying, dated, err);
+    status = status == ST_OK ? copy_index_add(copying->index, dated, err) : status;
+    if (status == ST_OK) {
+        copy_index_mark(copying->index, &mark);
+    }
+    return status;
 }
 
 static enum fs_status take_own(struct copying *copying, const struct stream_message *message,
@@ -199,12 +282,15 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if (status != ST_OK) {
         return status == ST_AGAIN ? ST_OK : status;
     }
-    if ((!copying->options.is_tail_mirror && replayed_take(copying->replayed, message)) ||
+    if (copying->options.is_tail_mirror && tail_origin_seq(message) > copying->mirrored_last) {
+        copying->mirrored_last = tail_origin_seq(message);
+    }
+    if ((!copying_is_of_deleted(copying) && replayed_take(copying->replayed, message)) ||
         copy_is_by_server(message) || (copying->has_sources && copy_is_sourced(message))) {
         copying->by_server++;
         return ST_OK;
     }
-    return copy_index_add(copying->index, &dated, err);
+    return add_own(copying, message, &dated, err);
 }
 
 /* Remember a replicated message, so that a replay of it is recognised. */
@@ -258,7 +344,7 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     struct api_reply reply = {0};
     uint64_t last = own->last_seq < options->successor_seq ? own->last_seq : options->successor_seq;
     *after_ns = 0;
-    if (last == 0 || own->messages == 0 || options->is_tail_mirror) {
+    if (last == 0 || own->messages == 0 || copying_is_of_deleted(copying)) {
         return ST_OK;
     }
     enum fs_status status = stored_message_query(options->api, copying->read_region,
@@ -276,6 +362,25 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     return status == ST_END ? ST_OK : status;
 }
 
+static enum fs_status read_replicated(struct copying *copying, struct err *err)
+{
+    uint64_t read = 0, replicated_seq = copying->replicated_seq;
+    const struct scan before = {
+        .range = {.region = copying->read_region,
+                  .stream = copying->options.stream,
+                  .first = replicated_seq > REPLAYED_MOST ? replicated_seq - REPLAYED_MOST + 1 : 1,
+                  .last = replicated_seq,
+                  .is_bare = true},
+        .what = "replicated messages read",
+        .take = take_before,
+        .read = &read};
+    enum fs_status status = scan_range(copying, &before, err);
+    if (status != ST_OK) {
+        copying_forget(copying);
+    }
+    return status;
+}
+
 static enum fs_status begin(struct copying *copying, const struct stream_info *own,
                             const struct stream_info *successors, struct err *err)
 {
@@ -288,7 +393,8 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
         return status;
     }
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
-    copying->by_server = 0;
+    copying->by_server = copying->mirrored_last = 0;
+    copying->max_age_ns = (int64_t)json_u64(json_span_buf(&copying->config), "max_age");
     copying->replicated_seq =
         copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
     copying->has_sources = own->has_sources && !options->is_tail_mirror;
@@ -306,6 +412,8 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
     copying->successor_read = successors->keeps_newest ? 0 : options->successor_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
+        .origin = options->is_tail_mirror ? options->successor : NULL,
+        .old_tail = options->imports != NULL ? copying->old_tail : NULL,
         .expected = tail_length < own->state.messages ? tail_length : own->state.messages,
         .successor_seq = options->successor_seq,
         .keeps_newest = successors->keeps_newest,
@@ -315,34 +423,54 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
         copying_forget(copying);
         return err_set(err, ST_NO_MEMORY, "out of memory for the comparison");
     }
-    uint64_t read = 0, replicated_seq = copying->replicated_seq;
-    const struct scan before = {
+    return tail_length > 0 && !copying->is_queue && !copying_is_of_deleted(copying)
+               ? read_replicated(copying, err)
+               : ST_OK;
+}
+
+/* Read what both streams have gained since the last comparison. */
+static enum fs_status read_new(struct copying *copying, uint64_t successor_last, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    const struct scan stream = {
         .range = {.region = copying->read_region,
                   .stream = options->stream,
-                  .first = replicated_seq > REPLAYED_MOST ? replicated_seq - REPLAYED_MOST + 1 : 1,
-                  .last = tail_length > 0 && !copying->is_queue ? replicated_seq : 0,
-                  .is_bare = true},
-        .what = "replicated messages read",
-        .take = take_before,
-        .read = &read};
-    status = scan_range(copying, &before, err);
-    if (status != ST_OK) {
-        copying_forget(copying);
-    }
-    return status;
+                  .first = copying->stream_read + 1,
+                  .last = copying->state.messages > 0 ? copying->state.last_seq : 0,
+                  .is_queue = copying->is_queue,
+                  .after_ns = copying->after_ns},
+        .what = "messages read",
+        .take = take_own,
+        .read = &copying->stream_read,
+        .is_own = true};
+    const struct scan successor = {.range = {.region = options->successor_region,
+                                             .stream = options->successor,
+                                             .first = copying->successor_read + 1,
+                                             .last = successor_last,
+                                             .is_bare = true},
+                                   .what = "messages compared",
+                                   .take = take_successors,
+                                   .read = &copying->successor_read};
+    struct copy_counts counts;
+    enum fs_status status = scan_range(copying, &stream, err);
+    copy_index_count(copying->index, &counts);
+    status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
+                 ? scan_range(copying, &successor, err)
+                 : status;
+    return status == ST_OK ? compare_again(copying, err) : status;
 }
 
 enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct stream_info own = {0}, successors = {0};
+    struct stream_info own = {0}, successors = {.config = &copying->config};
     copying->read_region = bulk_payload(options->api, options->region) > 0
                                ? options->region
                                : options->successor_region;
-    enum fs_status status = query_info(copying, copying->read_region, options->stream,
-                                       options->reads_queues, &own, err);
+    enum fs_status status = query_own(copying, &own, err);
+    status = status == ST_OK ? query_record(copying, err) : status;
     status = status == ST_OK ? query_info(copying, options->successor_region, options->successor,
-                                          options->is_tail_mirror, &successors, err)
+                                          copying_is_of_deleted(copying), &successors, err)
                              : status;
     if (status == ST_OK && successors.is_mirror) {
         status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
@@ -361,30 +489,7 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     }
     copying->state = own.state;
     copying->is_fenced = own.is_fenced;
-    const struct scan stream = {.range = {.region = copying->read_region,
-                                          .stream = options->stream,
-                                          .first = copying->stream_read + 1,
-                                          .last = own.state.messages > 0 ? own.state.last_seq : 0,
-                                          .is_queue = copying->is_queue,
-                                          .after_ns = copying->after_ns},
-                                .what = "messages read",
-                                .take = take_own,
-                                .read = &copying->stream_read};
-    const struct scan successor = {.range = {.region = options->successor_region,
-                                             .stream = options->successor,
-                                             .first = copying->successor_read + 1,
-                                             .last = successors.state.last_seq,
-                                             .is_bare = true},
-                                   .what = "messages compared",
-                                   .take = take_successors,
-                                   .read = &copying->successor_read};
-    struct copy_counts counts;
-    status = scan_range(copying, &stream, err);
-    copy_index_count(copying->index, &counts);
-    status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
-                 ? scan_range(copying, &successor, err)
-                 : status;
-    return status == ST_OK ? compare_again(copying, err) : status;
+    return read_new(copying, successors.state.last_seq, err);
 }
 
 void copying_forget(struct copying *copying)
@@ -401,7 +506,7 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
                                                    enum copy_fate fate, struct err *err),
                             void *context, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    struct copy_reader reader;
     struct stream_message message;
     const struct stream_range range = {.region = copying->read_region,
                                        .stream = copying->options.stream,
@@ -410,31 +515,29 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
                                        .after_ns = copying->after_ns,
                                        .is_queue = copying->is_queue,
                                        .is_bare = is_bare};
-    enum fs_status status = stream_reader_open(&reader, copying->options.api, &range, err);
+    enum fs_status status = copy_reader_open(&reader, copying, &range, true, err);
     while (status == ST_OK) {
-        status = stream_reader_next(reader, &message, err);
+        status = copy_reader_next(&reader, &message, err);
         if (status == ST_OK && copy_index_has(copying->index, message.seq)) {
             status = take(context, &message, copy_index_fate(copying->index, message.seq), err);
         }
     }
-    stream_reader_close(reader);
+    copy_reader_close(&reader);
     return status == ST_END ? ST_OK : status;
 }
 
 void copying_state(const struct copying *copying, struct copying_state *out)
 {
     const struct tail_filter *filter = &copying->filter;
-    bool has_gap = copying->is_full && filter->first_seq > filter->after_seq;
-    *out =
-        (struct copying_state){.by_server = copying->by_server,
-                               .echoed = filter->copies,
-                               .dropped = has_gap ? filter->first_seq - filter->after_seq - 1 : 0,
-                               .copied = copying->copied,
-                               .renamed = copying->renamed,
-                               .is_refused_by_config = copying->is_refused_by_config,
-                               .held = copying->state,
-                               .read = copying->read};
+    *out = (struct copying_state){.by_server = copying->by_server,
+                                  .echoed = filter->copies,
+                                  .copied = copying->copied,
+                                  .renamed = copying->renamed,
+                                  .is_refused_by_config = copying->is_refused_by_config,
+                                  .held = copying->state,
+                                  .read = copying->read};
     if (copying->index != NULL) {
         copy_index_count(copying->index, &out->counts);
+        copying_account(copying, out);
     }
 }

@@ -5,11 +5,20 @@
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
 
 #include "copying.h"
+#include "farshore/core/stream_ref.h"
+#include "import_file.h"
 #include "tail_filter.h"
 
 struct copying {
     struct copying_options options;
     char region[COPYING_REGION_BYTES];
+    char recorded_in[STREAM_NAME_BYTES], old_tail[STREAM_NAME_BYTES];
+    struct strbuf config;      /* the successor's */
+    struct strbuf headers;     /* backs the result of copying_identify() */
+    struct tail_record record; /* as the mirror has it */
+    bool has_record, has_mirror;
+    uint64_t mirrored_last; /* the highest of the origin's sequences in a tail mirror */
+    int64_t max_age_ns;
     const char *read_region;   /* whose connection reads the fenced stream */
     struct copy_index *index;  /* NULL before the first comparison */
     struct replayed *replayed; /* has the same lifetime as the index */
@@ -28,6 +37,31 @@ struct copying {
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
 };
+
+/* Reads the fenced stream, its imported folders, or the successor. */
+struct copy_reader {
+    struct stream_reader *stream;
+    struct import_reader *files;
+};
+/* is_own: the range is of the fenced stream. Close the reader after a failure, too. */
+enum fs_status copy_reader_open(struct copy_reader *reader, const struct copying *copying,
+                                const struct stream_range *range, bool is_own, struct err *err);
+enum fs_status copy_reader_next(struct copy_reader *reader, struct stream_message *out,
+                                struct err *err);
+void copy_reader_close(struct copy_reader *reader);
+
+/* True if the fenced stream was deleted, and its messages come from a tail mirror or from files. */
+bool copying_is_of_deleted(const struct copying *copying);
+
+/* Give a republished message the id with which its original's copy may be republished again. */
+enum fs_status copying_identify(struct copying *copying, struct stream_message *message,
+                                struct err *err);
+
+/* What the imported folders hold, as a stream's state. *is_whole: each replica has one. */
+struct stream_state copying_imported(const struct copying *copying, bool *is_whole);
+
+/* Fill in the members of out that are about the record of the tail. */
+void copying_account(const struct copying *copying, struct copying_state *out);
 
 /* Report progress, at most once a second. */
 void copying_report_progress(struct copying *copying, const char *what, uint64_t done,

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
@@ -26,12 +27,14 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_out.h"
+#include "subject_route.h"
 
 #define IN_FLIGHT_MOST 1024
 #define IN_FLIGHT_BYTES ((size_t)1 << 20) /* in total; a single message may be larger */
 #define BATCH_MOST 10000                  /* messages of one intent */
 #define ANSWER_NS (5 * NS_PER_S)
-#define OVERTAKEN 10071 /* this code and the next: wrong expected last sequence */
+#define OPTIONAL_BYTES 1024 /* room for the headers that a copy can do without */
+#define OVERTAKEN 10071     /* this code and the next: wrong expected last sequence */
 #define OVERTAKEN_TOO 10164
 #define TOO_LARGE 10054
 #define STORE_FAILED 10077
@@ -48,8 +51,9 @@ struct sender {
     struct copying *copying;
     const struct api_right *right;
     struct bulk *writer;
-    struct stream_reader *reader;
-    struct strbuf headers;
+    struct copy_reader reader;
+    struct strbuf subject, headers, original; /* of the message that is being sent */
+    bool has_transform, allows_ttl, stops_republish;
     struct flight flights[IN_FLIGHT_MOST];
     uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
     size_t out, bytes;
@@ -155,6 +159,105 @@ static bool has_room(const struct sender *sender, uint64_t seq, size_t bytes)
             sender->bytes + bytes <= IN_FLIGHT_BYTES && !has_subject_in_flight(sender, seq));
 }
 
+/*
+ * A stream that receives a republished copy refuses it if it expects another stream. Before 2.12
+ * a mirror with one replica may refuse it too, and would stall.
+ */
+static bool can_stop_republish(struct json_span config)
+{
+    char version[32] = "";
+    char *minor = NULL;
+    (void)json_get_text(json_member(json_get(config, "metadata"), "_nats.ver"), "", version,
+                        sizeof(version));
+    unsigned long major = strtoul(version, &minor, 10);
+    return json_has(config, "republish") && *minor == '.' &&
+           (major > 2 || (major == 2 && strtoul(minor + 1, NULL, 10) >= 12));
+}
+
+/* Replace the message's TTL with the time that it has left, in whole seconds. */
+static void shorten_life(struct sender *sender, struct stream_message *message)
+{
+    char seconds[NUMBER_TEXT_BYTES];
+    const char *name = NULL, *value = NULL;
+    int64_t expires_ns = copy_expires_ns(message, sender->copying->max_age_ns);
+    int64_t left_ns = expires_ns - clock_wall_ns();
+    if (expires_ns == 0 || !sender->allows_ttl) {
+        return;
+    }
+    strbuf_reset(&sender->original);
+    for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
+        if (strcasecmp(name, COPY_TTL) != 0) {
+            copy_put_header(&sender->original, name, value);
+        }
+    }
+    number_print_i64(seconds, left_ns > 0 ? (left_ns - 1) / NS_PER_S + 1 : 1);
+    copy_put_header(&sender->original, COPY_TTL, seconds);
+    if (!sender->original.has_failed) {
+        message->headers = sender->original.text;
+        message->header_bytes = sender->original.length;
+    }
+}
+
+static enum fs_status put_headers(struct sender *sender, const struct stream_message *message,
+                                  struct err *err)
+{
+    struct copying *copying = sender->copying;
+    struct stream_message named = *message;
+    char id[COPY_ID_BYTES];
+    const char *stream = copy_index_name(copying->index, &named.seq);
+    bool is_renamed = copy_index_is_renamed(copying->index, message->seq);
+    bool has_space = copying->most_bytes <= OPTIONAL_BYTES ||
+                     copy_has_room(message, stream, copying->most_bytes - OPTIONAL_BYTES);
+    enum fs_status status = copying_identify(copying, &named, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    if (has_space) {
+        shorten_life(sender, &named);
+    }
+    strbuf_reset(&sender->headers);
+    copy_put_headers(&named, stream, copying->most_bytes, is_renamed, &sender->headers);
+    if (has_space && sender->stops_republish) {
+        copy_put_header(&sender->headers, "Nats-Expected-Stream", copying->options.successor);
+    }
+    /* Another source may lack this value, and must not take its copy for a client's newer write. */
+    if (has_space && !is_renamed && copying_is_of_deleted(copying) &&
+        copying->filter.keeps_newest && stream_message_header(&named, COPY_ID) != NULL) {
+        copy_make_id(stream, named.seq, id);
+        copy_put_header(&sender->headers, COPY_OF, id);
+    }
+    return sender->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}
+
+/* Set *out to the subject that the successor stores as the message's own. */
+static enum fs_status find_subject(struct sender *sender, const struct stream_message *message,
+                                   const char **out, struct err *err)
+{
+    struct copying *copying = sender->copying;
+    *out = message->subject;
+    if (!sender->has_transform) {
+        return ST_OK;
+    }
+    enum route_result result =
+        subject_route(json_span_buf(&copying->config), message->subject, &sender->subject);
+    if (sender->subject.has_failed) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    if (result == ROUTE_NONE) {
+        copying->is_refused_by_config = true;
+        return err_set(err, ST_REFUSED,
+                       "message %" PRIu64
+                       ": with its present subjects and subject_transform, %.255s "
+                       "cannot store a message under that message's subject",
+                       message->seq, copying->options.successor);
+    }
+    if (result == ROUTE_RANDOM) { /* its subject will differ, so only a "recon:" id identifies it */
+        (void)copy_index_rename(copying->index, message->seq);
+    }
+    *out = sender->subject.text;
+    return ST_OK;
+}
+
 static enum fs_status publish(struct sender *sender, const struct stream_message *message,
                               struct err *err)
 {
@@ -164,16 +267,16 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     while (status == ST_OK && !has_room(sender, message->seq, message->length)) {
         status = take_answer(sender, err);
     }
-    strbuf_reset(&sender->headers);
-    copy_put_headers(message, copying->options.stream, copying->most_bytes,
-                     copy_index_is_renamed(copying->index, message->seq), &sender->headers);
-    if (status != ST_OK || sender->headers.has_failed) {
-        return status != ST_OK ? status : err_set(err, ST_NO_MEMORY, "out of memory");
+    const char *subject = NULL;
+    status = status == ST_OK ? find_subject(sender, message, &subject, err) : status;
+    status = status == ST_OK ? put_headers(sender, message, err) : status;
+    if (status != ST_OK) {
+        return status;
     }
     number_print_u64(newest, copy_index_newest(copying->index, message->seq));
     const struct nats_header follows = {"Nats-Expected-Last-Subject-Sequence", newest};
     const struct nats_outgoing outgoing = {
-        .subject = message->subject,
+        .subject = subject,
         .body = message->body,
         .body_bytes = message->length,
         .headers = &follows,
@@ -199,12 +302,19 @@ static enum fs_status send_batch(struct sender *sender, struct err *err)
     bool is_stopped = false;
     for (uint64_t count = 0; status == ST_OK && !is_stopped && count < BATCH_MOST;) {
         is_stopped = copying_is_stopping(sender->copying);
-        status = stream_reader_next(sender->reader, &message, err);
+        status = copy_reader_next(&sender->reader, &message, err);
         if (status == ST_OK &&
             copy_index_fate(sender->copying->index, message.seq) == COPY_MISSING) {
             status = publish(sender, &message, err);
             count++;
         }
+    }
+    /* Those in flight are stored although a later one was refused, and must not be saved too. */
+    for (bool is_heard = status == ST_REFUSED; is_heard && sender->out > 0;) {
+        size_t before = sender->out;
+        bool is_lasting = sender->copying->is_refused_by_config;
+        is_heard = take_answer(sender, NULL) == ST_OK || sender->out < before;
+        sender->copying->is_refused_by_config = is_lasting;
     }
     bool is_end = status == ST_END;
     while ((status == ST_OK || is_end) && sender->out > 0) {
@@ -302,17 +412,25 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sender->copying = copying;
     sender->right = right;
     sender->all = counts.missing;
+    struct json_span config = json_span_buf(&copying->config);
+    sender->has_transform = json_has(config, "subject_transform");
+    sender->allows_ttl = json_is_true(config, "allow_msg_ttl");
+    sender->stops_republish = can_stop_republish(config);
+    strbuf_init(&sender->subject, alloc_heap());
+    strbuf_init(&sender->original, alloc_heap());
     strbuf_init(&sender->headers, alloc_heap());
     enum fs_status status = bulk_open_writer(options->api, options->successor_region,
                                              counts.missing, &sender->writer, err);
     status =
-        status == ST_OK ? stream_reader_open(&sender->reader, options->api, &range, err) : status;
+        status == ST_OK ? copy_reader_open(&sender->reader, copying, &range, true, err) : status;
     while (status == ST_OK && first != 0) {
         status = change(sender, first, err);
         first = copy_index_next(copying->index, first);
     }
-    stream_reader_close(sender->reader);
+    copy_reader_close(&sender->reader);
     bulk_close(sender->writer);
+    strbuf_destroy(&sender->subject);
+    strbuf_destroy(&sender->original);
     strbuf_destroy(&sender->headers);
     free(sender);
     return status == ST_END ? ST_OK : status;

@@ -18,9 +18,11 @@
 
 #define SLOTS (4 * PLAN_TAIL_SUBJECTS) /* hash table size; a power of two */
 
-static struct copying *begin_copying(struct api *api, const struct plan_step *step)
+static struct copying *begin_copying(struct api *api, const struct plan_step *step,
+                                     const struct tail_record *assumed)
 {
-    const struct copying_options options = {.api = api_in_account(api, plan_step_key(step))};
+    const struct copying_options options = {.api = api_in_account(api, plan_step_key(step)),
+                                            .assumed = assumed};
     return copying_for_step(step, &options);
 }
 
@@ -79,15 +81,25 @@ const char *tail_name(const struct plan_step *step)
     return dot != NULL ? dot + 1 : step->stream;
 }
 
-enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out)
+/* The stream that the step's messages are from. */
+static const char *source_of(const struct plan_step *step)
+{
+    return plan_step_value(step, PLAN_IMPORTS) != NULL ? step->expect : step->stream;
+}
+
+/* *record is the one to assume, if is_assumed, and receives the one after the step. */
+static enum fs_status count_step(struct api *api, const struct plan_step *step, bool is_assumed,
+                                 struct tail_record *record, struct plan_tail *out)
 {
     struct err err = {0};
     struct copying_state state = {0};
-    struct copying *copying = begin_copying(api, step);
+    struct copying *copying = begin_copying(api, step, is_assumed ? record : NULL);
     struct counter *counter = calloc(1, sizeof(*counter));
     *out = (struct plan_tail){.account = step->account,
                               .account_key = plan_step_key(step),
-                              .stream = step->stream,
+                              .stream = source_of(step),
+                              .is_import = plan_step_value(step, PLAN_IMPORTS) != NULL,
+                              .is_continued = plan_step_value(step, PLAN_CONTINUED) != NULL,
                               .successor = step->expect,
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
@@ -101,6 +113,9 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
         out->missing = state.counts.missing;
         out->there = state.counts.there;
         out->old = state.counts.old;
+        out->expired = state.counts.expired;
+        out->recovery = state.recovery;
+        *record = state.goal;
         out->by_server = state.by_server;
         status = copying_walk(copying, true, count_one, counter, &err);
         qsort(out->subjects, out->subject_count, sizeof(*out->subjects), compare_rows);
@@ -109,6 +124,27 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
     free(counter);
     copying_free(copying);
     return status;
+}
+
+enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out)
+{
+    return count_step(api, step, false, &(struct tail_record){0}, out);
+}
+
+size_t tail_count_all(struct api *api, const struct plan_step *steps, size_t count,
+                      struct plan_tail *out)
+{
+    struct tail_record record = {0};
+    size_t counted = 0;
+    bool is_assumed = false;
+    for (size_t i = 0; i < count; i++) {
+        if (steps[i].kind == DO_COPY) {
+            struct plan_tail *tail = &out[counted++];
+            is_assumed = count_step(api, &steps[i], is_assumed, &record, tail) == ST_OK &&
+                         tail->is_continued;
+        }
+    }
+    return counted;
 }
 
 void tail_end(struct plan_tail *tail)
@@ -139,7 +175,7 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
     struct json_out out = json_out_object(&exporter->line);
     json_text(&out, "account", exporter->step->account);
     json_text(&out, "account_key", plan_step_key(exporter->step));
-    json_text(&out, "stream", exporter->step->stream);
+    json_text(&out, "stream", source_of(exporter->step));
     size_t joint = exporter->line.length;
     stream_message_put_line(message, &exporter->line);
     if (!exporter->line.has_failed) {
@@ -157,7 +193,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                            void *context, uint64_t *count, struct err *err)
 {
     struct exporter exporter = {.put = put, .context = context, .step = step};
-    struct copying *copying = begin_copying(api, step);
+    struct copying *copying = begin_copying(api, step, NULL);
     strbuf_init(&exporter.line, alloc_heap());
     enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : copying_compare(copying, err);

@@ -15,7 +15,7 @@
 #include "farshore/base/number.h"
 
 /* The sequence in Nats-Stream-Source ("ORDERS 4711 > >"); 0 if it is missing. */
-static uint64_t origin_seq_of(const struct stream_message *message)
+uint64_t tail_origin_seq(const struct stream_message *message)
 {
     const char *value = stream_message_header(message, "Nats-Stream-Source");
     const char *number = value != NULL ? strchr(value, ' ') : NULL;
@@ -49,7 +49,7 @@ static enum fs_status compare(const struct tail_filter *filter,
 enum fs_status tail_filter_take(struct tail_filter *filter, const struct stream_message *message,
                                 int64_t *at_ns, struct err *err)
 {
-    uint64_t seq = origin_seq_of(message);
+    uint64_t seq = tail_origin_seq(message);
     bool is_old = message->at_ns < filter->created_ns;
     filter->first_seq = filter->first_seq == 0 ? seq : filter->first_seq;
     filter->last_old_ns = is_old ? message->at_ns : filter->last_old_ns;

@@ -25,6 +25,9 @@ struct tail_filter {
     uint64_t copies;     /* messages copied from the new stream; after the first, all are */
 };
 
+/* The origin's sequence of a tail mirror's message; 0 if it does not say. */
+uint64_t tail_origin_seq(const struct stream_message *message);
+
 /*
  * Take the tail mirror's messages in order.
  *

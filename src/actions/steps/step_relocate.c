@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/tail_record.h"
 #include "step.h"
 
 #define NAME_BYTES 256
@@ -442,12 +443,15 @@ static enum step_check check_home(struct step_ctx *ctx)
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
-        struct json_span has = plan_find_home(json_get(json_span_buf(&reply.body), "config"));
+        struct json_span config = json_get(json_span_buf(&reply.body), "config");
+        struct json_span has = plan_find_home(config);
+        struct tail_record record;
+        bool is_clear = has.length == 0 && !tail_record_read(config, &record);
         char wanted[PLAN_HOME_BYTES];
         bool is_set =
             json_get_text(plan_find_home(json_span_text(ctx->body)), "", wanted, sizeof(wanted));
-        checked = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? STEP_CHECK_YES
-                                                                             : STEP_CHECK_NO;
+        checked =
+            (is_set ? json_is_text(has, "", wanted) : is_clear) ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has %s " PLAN_HOME, ctx->step->stream,
                        has.length > 0 ? "the metadata" : "no metadata");
     }

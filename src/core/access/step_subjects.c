@@ -99,7 +99,7 @@ DECLARE(drain,
         .reclaim = MIRROR);
 DECLARE(copy,
         LIST(READS_BOTH, FETCHES("{stream}"), FETCHES("{expect}"),
-             STREAM(SOMETIMES, "PURGE.{tail}")),
+             STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}")),
         .republishes = true, .any = ORIGIN | MIRROR | TAIL);
 DECLARE(remove,
         LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), LISTS(REQUIRED, "{stream}"),

@@ -92,6 +92,7 @@ struct guard {
     GUARD(controllers)                                                                             \
     GUARD(custom_programs)                                                                         \
     GUARD(custom_repeats)                                                                          \
+    GUARD(imported)                                                                                \
     GUARD(failed_over)                                                                             \
     GUARD(dead_peers)                                                                              \
     GUARD(final_loss)                                                                              \

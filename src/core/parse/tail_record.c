@@ -56,6 +56,8 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     }
     if (record->is_imported) {
         json_bool(&json, "imported", true);
+    }
+    if (record->imported_seq > 0) {
         json_uint(&json, "imported_seq", record->imported_seq);
     }
     if (record->mirrored_last > 0) {
@@ -93,6 +95,22 @@ bool tail_record_covers(const struct tail_record *record, uint64_t seq)
 static uint64_t larger(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
+}
+
+void tail_record_add_import(struct tail_record *record, uint64_t last_seq, bool is_whole)
+{
+    record->has_gates = true;
+    record->is_imported = record->is_imported || is_whole;
+    record->imported_seq = larger(record->imported_seq, last_seq);
+}
+
+void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq)
+{
+    if (last_seq >= first_seq) {
+        bool is_earlier = record->mirrored_last == 0 || first_seq < record->mirrored_first;
+        record->mirrored_first = is_earlier ? first_seq : record->mirrored_first;
+        record->mirrored_last = larger(record->mirrored_last, last_seq);
+    }
 }
 
 uint64_t tail_record_missing(const struct tail_record *record)

@@ -223,7 +223,9 @@ void plan_add_unfinished_reclaims(struct plan_ctx *ctx);
 void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream);
 void plan_recall_naming(struct plan_stream *stream);
 /* The step that reconciles a stream from its held tail mirror, if it has one. */
-void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
+/* Note the imported folders that belong to no stream of the plan. */
+void plan_note_other_imports(struct plan_ctx *ctx);
 
 /* ---- Kubernetes ---- */
 

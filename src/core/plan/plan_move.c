@@ -328,11 +328,12 @@ static void add_copies(struct plan_ctx *ctx)
         } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
             plan_add_recovery(ctx, &plan->streams[i]);
         }
-        if (plan->step_count > before && verb_has(plan->verb, VERB_DEMOTES)) {
+        for (; before < plan->step_count && verb_has(plan->verb, VERB_DEMOTES); before++) {
             struct plan_step *step = &plan->steps[before];
             step->values[step->value_count++] = (struct plan_value){PLAN_SAVES_REFUSED, "true"};
         }
     }
+    plan_note_other_imports(ctx);
 }
 
 /* ---- the verbs ---- */

@@ -573,11 +573,11 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 static void add_tail_record(struct plan *plan, const struct plan_stream *stream,
                             struct plan_step *step)
 {
-    const struct tail_record record = {
-        .after_seq = recorded(stream, "settled_seq"),
-        .lost_at_least = recorded(stream, "lost_at_least"),
-        .origin_created_ns = wide_signed(recorded(stream, "origin_created_ns")),
-        .has_gates = json_is_true(json_span_text(stream->record), "gates")};
+    const struct tail_record record = {.after_seq = recorded(stream, "settled_seq"),
+                                       .lost_at_least = recorded(stream, "lost_at_least"),
+                                       .origin_created_ns =
+                                           wide_signed(recorded(stream, "origin_created_ns")),
+                                       .has_gates = stream->naming.tail == PLAN_TAIL_GATE};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);
@@ -647,28 +647,6 @@ void plan_add_reclaims(struct plan_ctx *ctx)
             add_mirroring(ctx, &plan->streams[i]);
         }
     }
-}
-
-/* ---- after the old region returns ---- */
-
-void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    struct plan *plan = ctx->plan;
-    const char *config = NULL;
-    const char *tail = plan_tail_mirror(ctx, stream, &config);
-    uint64_t after_seq = 0;
-    if (tail == NULL || !tail_mirror_is_held(json_span_text(config), &after_seq)) {
-        return;
-    }
-    struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_COPY, "copy",
-        JOIN(plan, "copy to ", stream->origin,
-             " the messages that only its tail mirror has, then purge the tail mirror"));
-    step->stream = tail;
-    step->expect = stream->origin;
-    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, after_seq);
-    add_value(step, "home", plan_quote(plan, plan->from));
-    add_value(step, PLAN_TAIL, plan_quote(plan, tail));
 }
 
 /* ---- the verb ---- */

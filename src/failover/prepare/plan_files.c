@@ -1,5 +1,5 @@
 /*
- * plan_files.c - read --stream-config [ACCOUNT=]FILE and --unknown-floors.
+ * plan_files.c - read --stream-config [ACCOUNT=]FILE, --import FILE and --unknown-floors.
  *
  * Rules: an argument that names an existing file is a file, whatever it contains. Whether a file fits
  *        the mirrors is decided when the plan is made (core/plan_unseen.c).
@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/actions/tail_import.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/option.h"
 #include "farshore/base/text.h"
@@ -28,6 +29,7 @@ struct plan_files {
     struct plan_config_file rows[OPTIONS_LIST];
     struct file files[OPTIONS_LIST];
     size_t count;
+    struct tail_imports imports;
     struct strbuf options;
 };
 
@@ -62,6 +64,16 @@ static enum fs_status read_file(const char *argument, struct file *file,
                : err_set(err, ST_INVALID, "--stream-config %s: %s", file->path, why.text);
 }
 
+static enum fs_status read_import(const char *path, struct tail_imports *imports, struct err *err)
+{
+    char clean[NAME_BYTES];
+    struct err why = {0};
+    (void)text_clean(clean, sizeof(clean), path, strlen(path));
+    return tail_imports_add(imports, path, &why) == ST_OK
+               ? ST_OK
+               : err_set(err, ST_INVALID, "--import %s: %.200s", clean, why.text);
+}
+
 static void put_text(struct strbuf *out, const char *name, const char *value)
 {
     if (value != NULL) {
@@ -90,6 +102,9 @@ static void put_options(const struct options *options, struct strbuf *out)
     for (size_t i = 0; i < options->stream_configs.count; i++) {
         put_text(out, "--stream-config", options->stream_configs.rows[i]);
     }
+    for (size_t i = 0; i < options->imports.count; i++) {
+        put_text(out, "--import", options->imports.rows[i]);
+    }
     for (size_t i = 0; i < options->mirrors.count; i++) {
         put_text(out, "--mirror", options->mirrors.rows[i]);
     }
@@ -108,6 +123,9 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
         (!verb_has(verb, VERB_PROMOTES) || verb_has(verb, VERB_AFTER_FAILOVER))) {
         return err_set(err, ST_INVALID,
                        "--mirror is for failover, promote, reclaim and switchover");
+    }
+    if (options->imports.count > 0 && verb != VERB_RECONCILE && !verb_has(verb, VERB_DEMOTES)) {
+        return err_set(err, ST_INVALID, "--import is for reconcile, failback and demote");
     }
     if (options->keep_names && options->no_keep_names) {
         return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");
@@ -143,7 +161,12 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     for (size_t i = 0; status == ST_OK && i < options->stream_configs.count; i++, files->count++) {
         status = read_file(options->stream_configs.rows[i], &files->files[i], &files->rows[i], err);
     }
+    for (size_t i = 0; status == ST_OK && i < options->imports.count; i++) {
+        status = read_import(options->imports.rows[i], &files->imports, err);
+    }
     put_options(options, &files->options);
+    request->imports = files->imports.rows;
+    request->import_count = files->imports.count;
     request->floors = (enum plan_floors)floors;
     request->mirrors = options->mirrors.rows;
     request->mirror_count = options->mirrors.count;
@@ -166,6 +189,7 @@ void plan_files_free(struct plan_files *files)
         strbuf_destroy(&parts->cluster);
         strbuf_destroy(&parts->servers);
     }
+    tail_imports_end(&files->imports);
     strbuf_destroy(&files->options);
     free(files);
 }

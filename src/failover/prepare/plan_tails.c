@@ -29,11 +29,8 @@ struct plan_tail *plan_tails_count(struct api *api, struct plan *plan)
 {
     size_t count = count_copies(plan);
     struct plan_tail *tails = count > 0 ? calloc(count, sizeof(*tails)) : NULL;
-    for (uint32_t i = 0; tails != NULL && i < plan->step_count; i++) {
-        if (plan->steps[i].kind == DO_COPY) {
-            (void)tail_count(api, &plan->steps[i], &tails[plan->tail_count++]);
-        }
-    }
+    plan->tail_count =
+        tails != NULL ? tail_count_all(api, plan->steps, plan->step_count, tails) : 0;
     plan->tails = tails;
     return tails;
 }

@@ -29,6 +29,8 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
 /* The messages that the plan would copy back, if they were counted. */
 void plan_tails_json(const struct plan *plan, struct json_out *out);
 void plan_tails_text(const struct plan *plan, struct strbuf *out);
+/* The sum over the streams whose folders do, or do not, await an import. */
+struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_import);
 
 /* ---- plan_kube_out.c: nothing unless Kubernetes is a part of the plan ---- */
 

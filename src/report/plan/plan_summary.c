@@ -268,6 +268,25 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
     }
 }
 
+/* What a reconcile will not bring back. False, with nothing appended, if there is no such thing. */
+static bool put_unrecovered(const struct plan *plan, struct strbuf *out)
+{
+    const struct plan_recovery lost = plan_total_recovery(plan, false);
+    const struct plan_recovery waiting = plan_total_recovery(plan, true);
+    if (lost.missing > 0) {
+        strbuf_put(out, "what no tail mirror or file has: ");
+        plan_recovery_put(&lost, out);
+    } else if (lost.is_uncounted) {
+        strbuf_put(out, "what the tail mirrors lack, which was not counted");
+    }
+    bool has_loss = lost.missing > 0 || lost.is_uncounted;
+    if (waiting.awaits_import) {
+        strbuf_put(out, has_loss ? "; " : "what is not imported: ");
+        plan_recovery_put(&waiting, out);
+    }
+    return has_loss || waiting.awaits_import;
+}
+
 static void add_loss(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
@@ -285,6 +304,8 @@ static void add_loss(struct summary *summary)
         has_loss = count_unrecoverable(plan) != 0;
         strbuf_put(out, "the unreplicated messages");
         put_duration(plan, out);
+    } else if (put_unrecovered(plan, out)) {
+        has_loss = true;
     } else {
         strbuf_put(out, "no messages");
     }

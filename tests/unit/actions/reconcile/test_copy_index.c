@@ -259,6 +259,59 @@ static void many_subjects_keep_their_rows(void **state)
     assert_int_equal(copy_index_newest(index_, 119), 0);
 }
 
+static void begin_bucket(const char *stream, const char *origin, const char *old_tail)
+{
+    copy_index_free(index_);
+    index_ = copy_index_new(&(struct copy_index_options){.stream = stream,
+                                                         .origin = origin,
+                                                         .old_tail = old_tail,
+                                                         .successor_seq = HEIR_SEQ,
+                                                         .keeps_newest = true});
+}
+
+static void a_tail_mirrors_copies_are_named_after_the_origin(void **state)
+{
+    uint64_t seq = 2;
+    (void)state;
+    begin_bucket("TAIL", "X", NULL);
+    for (uint64_t i = 1; i <= 3; i++) {
+        add(i, 0, (const char[]){(char)('a' + i), '\0'}, NULL, "1");
+        copy_index_mark(index_, &(struct copy_mark){.origin_seq = 100 + i});
+    }
+    assert_string_equal(copy_index_name(index_, &seq), "X");
+    assert_int_equal(seq, 102);
+    compare_one(150, 900, "b", "recon:X:101", "1");
+    compare_one(151, 900, "c", "recon:TAIL:2", "1"); /* from an earlier release */
+    assert_int_equal(copy_index_next(index_, 0), 3);
+    assert_int_equal(copy_index_origin_before(index_, 3), 102);
+}
+
+static void the_copy_of_an_older_value_is_no_newer_write(void **state)
+{
+    (void)state;
+    begin_bucket("X", NULL, "TAIL");
+    add(103, 0, "a", NULL, "3");
+    add(104, 0, "b", NULL, "4");
+    add(105, 0, "c", NULL, "5");
+    compare_one(150, 900, "a", "recon:X:101", "1");
+    compare_one(151, 900, "b", "recon:X:109", "9");
+    compare_one(152, 900, "c", "recon:TAIL:7", "5");
+    assert_int_equal(copy_index_fate(index_, 103), COPY_MISSING);
+    assert_int_equal(copy_index_fate(index_, 104), COPY_OLD);
+    assert_int_equal(copy_index_fate(index_, 105), COPY_THERE);
+}
+
+static void an_expired_value_does_not_bring_back_the_one_it_replaced(void **state)
+{
+    (void)state;
+    begin_with(true);
+    add(101, 0, "a", NULL, "1");
+    add(102, 1, "a", NULL, "2");
+    copy_index_mark(index_, &(struct copy_mark){.is_expired = true});
+    assert_int_equal(copy_index_fate(index_, 101), COPY_OLD);
+    assert_int_equal(copy_index_fate(index_, 102), COPY_EXPIRED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +325,11 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(an_old_value_stays_behind_a_newer_one, begin, end),
         cmocka_unit_test_setup_teardown(the_marker_of_an_ended_key_is_no_newer_value, begin, end),
+        cmocka_unit_test_setup_teardown(a_tail_mirrors_copies_are_named_after_the_origin, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_copy_of_an_older_value_is_no_newer_write, begin, end),
+        cmocka_unit_test_setup_teardown(an_expired_value_does_not_bring_back_the_one_it_replaced,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(many_subjects_keep_their_rows, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

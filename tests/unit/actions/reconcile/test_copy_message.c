@@ -98,9 +98,26 @@ static void a_line_has_all_of_a_message(void **state)
                         "\"a\",\"headers\":[],\"data\":\"YWJjZA==\"}\n");
 }
 
+static void a_message_expires_by_its_ttl_or_max_age_whichever_is_first(void **state)
+{
+    const int64_t second = 1000000000;
+    const struct stream_message plain = {.at_ns = 1}, never = {PACKED("Nats-TTL\0never")};
+    const struct stream_message seconds = {PACKED("Nats-TTL\0"
+                                                  "90")},
+                                text = {PACKED("Nats-TTL\0"
+                                               "1m30s")};
+    (void)state;
+    assert_true(copy_expires_ns(&plain, 0) == 0 && copy_expires_ns(&plain, second) == second + 1);
+    assert_int_equal(copy_expires_ns(&never, second), 0);
+    assert_int_equal(copy_expires_ns(&seconds, 0), 90 * second);
+    assert_int_equal(copy_expires_ns(&text, 100 * second), 90 * second);
+    assert_int_equal(copy_expires_ns(&text, second), second);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_message_expires_by_its_ttl_or_max_age_whichever_is_first),
         cmocka_unit_test_setup_teardown(a_copy_keeps_its_own_headers, begin, end),
         cmocka_unit_test_setup_teardown(one_without_an_id_gets_its_place_as_one, begin, end),
         cmocka_unit_test_setup_teardown(one_whose_id_is_taken_gets_it_too, begin, end),

@@ -361,11 +361,60 @@ static void only_the_planned_member_of_a_config_changes(void **state)
     strbuf_destroy(&placed);
 }
 
+#define RECORDED(gates)                                                                            \
+    COPY(IN_RG2                                                                                    \
+         ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\","                     \
+         "\"farshore.tail\":\"{\\\"after_seq\\\":7,\\\"lost_at_least\\\":3,\\\"gates\\\":" gates   \
+         "}\"}")
+
+static void a_tail_without_a_source_is_reported_as_lost(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("false"));
+    make(VERB_RECONCILE, false, NULL);
+    assert_string_equal(plan_world_ids(plan), "copy.JOBS");
+    assert_true(plan->streams[0].recovery.missing == 3 && !plan->streams[0].recovery.awaits_import);
+}
+
+static bool demote_warns(size_t folder_count)
+{
+    static const struct plan_import folders[] = {
+        {"/a", "APP", "JOBS", .after_seq = 7, .last_seq = 9, .replicas = 2},
+        {"/b", "APP", "JOBS", .after_seq = 7, .last_seq = 10, .replicas = 2}};
+    const struct plan_request request = {
+        .verb = VERB_DEMOTE, .imports = folders, .import_count = folder_count};
+    struct guard_report report;
+    bool warns = false;
+    plan_destroy(plan);
+    plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        warns =
+            warns || (strcmp(report.rows[i].id, "G48") == 0 && report.rows[i].state == GUARD_WARN);
+    }
+    guard_report_end(&report);
+    return warns;
+}
+
+static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    assert_true(demote_warns(0));
+    assert_true(demote_warns(1) && plan->streams[0].recovery.missing == 1);
+    assert_non_null(strstr(plan->import_notes, "only 1 of its 2 replicas"));
+    put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
+    assert_false(demote_warns(2));
+    assert_non_null(strstr(plan_world_ids(plan), "import.JOBS copy.JOBS move.JOBS"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_tail_without_a_source_is_reported_as_lost),
+        TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_switchover_swaps_the_placements_origin_first),
         TEST(an_interest_stream_moves_under_the_retention_limits),
         TEST(a_replicated_mirror_is_reconnected_after_its_origin_has_moved),

@@ -1,0 +1,39 @@
+/*
+ * plan_recovery.h - where a deleted origin's unreplicated messages come from, and which are gone.
+ *
+ * See:   tail_record.h; docs/OPERATIONS.md "Reconcile"
+ */
+#ifndef FARSHORE_CORE_PLAN_RECOVERY_H
+#define FARSHORE_CORE_PLAN_RECOVERY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/base/strbuf.h"
+
+/* Named values of COPY steps. */
+#define PLAN_RECORDED_IN "recorded_in" /* the mirror whose metadata has the record of the tail */
+#define PLAN_IMPORTS "imports" /* [{path, offset, last_seq, replicas}]: read these, not `stream` */
+#define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
+
+/* One replica's folder in a file of `farshore gate export`. */
+struct plan_import {
+    const char *path; /* absolute */
+    const char *account_key, *stream;
+    int64_t offset;     /* of its head line */
+    int64_t created_ns; /* UTC, of the stream on that server */
+    int64_t newest_ns;  /* UTC, of its newest message; 0 if it has none */
+    uint64_t after_seq, last_seq, replicas;
+};
+
+/* What will still be missing after a plan or a step. */
+struct plan_recovery {
+    uint64_t missing;   /* a lower bound */
+    bool awaits_import; /* the gates' folders were not all imported, and may have more */
+    bool is_uncounted;  /* a tail mirror must supply known messages, and was not read */
+};
+
+/* Append "3 or more messages are lost for good", or where they are. Nothing if none is missing. */
+void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out);
+
+#endif

@@ -1,0 +1,109 @@
+/*
+ * copying_source.c - where a copy's messages come from, and which of the origin's they cover.
+ *
+ * See:   copying.h; include/farshore/core/tail_record.h
+ */
+#include "copy_message.h"
+#include "copying_impl.h"
+
+enum fs_status copy_reader_open(struct copy_reader *reader, const struct copying *copying,
+                                const struct stream_range *range, bool is_own, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    *reader = (struct copy_reader){0};
+    return is_own && options->imports != NULL
+               ? import_reader_open(&reader->files, json_span_text(options->imports), range, err)
+               : stream_reader_open(&reader->stream, options->api, range, err);
+}
+
+enum fs_status copy_reader_next(struct copy_reader *reader, struct stream_message *out,
+                                struct err *err)
+{
+    return reader->files != NULL ? import_reader_next(reader->files, out, err)
+                                 : stream_reader_next(reader->stream, out, err);
+}
+
+void copy_reader_close(struct copy_reader *reader)
+{
+    import_reader_close(reader->files);
+    stream_reader_close(reader->stream);
+}
+
+bool copying_is_of_deleted(const struct copying *copying)
+{
+    return copying->options.is_tail_mirror || copying->options.imports != NULL;
+}
+
+enum fs_status copying_identify(struct copying *copying, struct stream_message *message,
+                                struct err *err)
+{
+    char id[COPY_ID_BYTES];
+    if (!copying_is_of_deleted(copying) || !copy_make_republished_id(message, id) ||
+        !copy_has_room(message, id, copying->most_bytes)) {
+        return ST_OK;
+    }
+    strbuf_reset(&copying->headers);
+    strbuf_put_bytes(&copying->headers, message->headers, message->header_bytes);
+    copy_put_header(&copying->headers, COPY_ID, id);
+    message->headers = copying->headers.text;
+    message->header_bytes = copying->headers.length;
+    return copying->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}
+
+struct stream_state copying_imported(const struct copying *copying, bool *is_whole)
+{
+    struct stream_state state = {0};
+    uint64_t folders = 0, replicas = 0;
+    for (struct json_list list = json_list(json_span_text(copying->options.imports), "");
+         json_list_object(&list); folders++) {
+        uint64_t last_seq = json_u64(list.item, "last_seq"), own = json_u64(list.item, "replicas");
+        state.last_seq = last_seq > state.last_seq ? last_seq : state.last_seq;
+        replicas = own > replicas ? own : replicas;
+    }
+    state.messages = folders; /* only a hint for the index, which grows */
+    *is_whole = folders > 0 && folders >= replicas;
+    return state;
+}
+
+/* The record once the source's messages are copied: all, or up to the origin's sequence `last`. */
+static struct tail_record record_after(const struct copying *copying, bool is_all, uint64_t last)
+{
+    const struct tail_filter *filter = &copying->filter;
+    struct tail_record record = copying->record;
+    bool is_whole = false;
+    const struct stream_state files = copying_imported(copying, &is_whole);
+    if (files.messages > 0) {
+        tail_record_add_import(&record, is_all ? files.last_seq : last, is_all && is_whole);
+    } else if (copying->options.is_tail_mirror) {
+        /* Unless it is full, it lacks only what the origin consumed or replaced at once. */
+        bool has_gap = copying->is_full && filter->first_seq > filter->after_seq;
+        tail_record_add_mirrored(&record, has_gap ? filter->first_seq : filter->after_seq + 1,
+                                 is_all ? copying->mirrored_last : last);
+    }
+    record.is_reconciled = record.is_reconciled || is_all;
+    return record;
+}
+
+static bool is_same_record(const struct tail_record *a, const struct tail_record *b)
+{
+    return a->is_reconciled == b->is_reconciled && a->is_imported == b->is_imported &&
+           a->has_gates == b->has_gates && a->imported_seq == b->imported_seq &&
+           a->mirrored_first == b->mirrored_first && a->mirrored_last == b->mirrored_last;
+}
+
+void copying_account(const struct copying *copying, struct copying_state *out)
+{
+    if (!copying_is_of_deleted(copying)) {
+        return;
+    }
+    uint64_t next = copy_index_next(copying->index, 0);
+    out->goal = record_after(copying, true, 0);
+    out->record =
+        next == 0 ? out->goal
+                  : record_after(copying, false, copy_index_origin_before(copying->index, next));
+    /* A mirror from a release without records gets one only with an import. */
+    out->is_record_stale = copying->has_mirror && (copying->has_record || out->record.has_gates) &&
+                           !is_same_record(&out->record, &copying->record);
+    out->recovery = (struct plan_recovery){.missing = tail_record_missing(&out->goal),
+                                           .awaits_import = tail_record_awaits_import(&out->goal)};
+}

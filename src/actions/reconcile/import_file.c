@@ -1,0 +1,392 @@
+/*
+ * import_file.c - parse files of `farshore gate export`, and merge the folders of a stream's replicas.
+ *
+ * Rules: subjects and headers are sent to a server again, so none may contain a line break.
+ *        If two replicas have different messages under one sequence, the later one counts: the
+ *        earlier one was a Raft entry that a new leader replaced.
+ * See:   import_file.h; include/farshore/actions/tail_import.h;
+ *        tests/unit/actions/reconcile/test_import_file.c
+ */
+#include "import_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "farshore/actions/tail_import.h"
+#include "farshore/base/file.h"
+#include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
+#include "farshore/net/nats_secret.h"
+
+#define SEQ_MOST (UINT64_C(1) << 62)
+
+/* A position in a file, inside or between folders. */
+struct cursor {
+    FILE *file;
+    char *line;
+    size_t capacity;
+    uint64_t number; /* of lines read */
+    struct json_span json;
+
+    char account_key[STREAM_NAME_BYTES], stream[STREAM_NAME_BYTES];
+    struct plan_import head; /* without its strings */
+    uint64_t messages;       /* read from this folder */
+    struct strbuf storage;   /* backs message */
+    struct stream_message message;
+};
+
+static void end_cursor(struct cursor *cursor)
+{
+    free(cursor->line);
+    strbuf_destroy(&cursor->storage);
+}
+
+static enum fs_status malformed(const struct cursor *cursor, const char *why, struct err *err)
+{
+    return err_set(err, ST_CORRUPT, "line %" PRIu64 ": %s", cursor->number, why);
+}
+
+/* ST_END at the end of the file. */
+static enum fs_status read_line(struct cursor *cursor, struct err *err)
+{
+    ssize_t length = getline(&cursor->line, &cursor->capacity, cursor->file);
+    if (length < 0) {
+        return feof(cursor->file) ? ST_END : err_set_errno(err, ST_IO, errno, "cannot read it");
+    }
+    cursor->number++;
+    cursor->json = json_span(cursor->line, (size_t)length);
+    return json_is_valid(cursor->json) && json_type(cursor->json, "") == JSON_OBJECT
+               ? ST_OK
+               : malformed(cursor, "it is not a JSON object; the file may be cut", err);
+}
+
+/* ---- a message ---- */
+
+static bool put_string(struct json_span value, bool is_base64, struct strbuf *out)
+{
+    struct json_reader in = json_reader(value);
+    char *text = json_next(&in) == JSON_STRING ? malloc(in.token_length + 1) : NULL;
+    if (text == NULL) {
+        return false;
+    }
+    size_t length = json_token_exact(&in, text);
+    bool is_read = !is_base64 || length == 0 || nats_secret_decode(out, text, length);
+    if (!is_base64) {
+        strbuf_put_bytes(out, text, length);
+    }
+    free(text);
+    return is_read && !out->has_failed;
+}
+
+/* Append a string or {"base64":…} and a zero byte. False if it has a zero or a forbidden byte. */
+static bool put_text(struct json_span value, const char *forbidden, struct strbuf *out)
+{
+    size_t at = out->length;
+    bool is_base64 = json_type(value, "") == JSON_OBJECT;
+    bool is_read = put_string(is_base64 ? json_get(value, "base64") : value, is_base64, out);
+    strbuf_put_bytes(out, "", 1);
+    return is_read && !out->has_failed &&
+           strcspn(out->text + at, forbidden) == out->length - at - 1;
+}
+
+static bool put_headers(struct json_span headers, struct strbuf *out)
+{
+    struct json_list list = json_list(headers, "");
+    while (json_list_next(&list)) {
+        struct json_list pair = json_list(list.item, "");
+        size_t at = out->length;
+        if (!json_list_next(&pair) || !put_text(pair.item, ":\r\n", out) || out->text[at] == '\0' ||
+            !json_list_next(&pair) || !put_text(pair.item, "\r\n", out) || json_list_next(&pair)) {
+            return false;
+        }
+    }
+    return !list.in.has_failed;
+}
+
+static enum fs_status take_message(struct cursor *cursor, struct err *err)
+{
+    struct json_span json = cursor->json;
+    struct strbuf *storage = &cursor->storage;
+    struct stream_message message = {.seq = json_u64(json, "seq")};
+    if (!json_is_text(json, "stream", cursor->stream) ||
+        !json_is_text(json, "account_key", cursor->account_key)) {
+        return malformed(cursor, "the message is not of its folder's account and stream", err);
+    }
+    if (message.seq <= cursor->message.seq || message.seq >= SEQ_MOST) {
+        return malformed(cursor, "seq is missing or does not ascend", err);
+    }
+    if (!json_get_time(json, "time", &message.at_ns) || message.at_ns <= 0) {
+        return malformed(cursor, "time is not an RFC 3339 time", err);
+    }
+    strbuf_reset(storage);
+    if (!put_text(json_get(json, "subject"), " \t\r\n", storage) || storage->length == 1) {
+        return malformed(cursor, "subject is not a NATS subject", err);
+    }
+    size_t headers_at = storage->length;
+    if (!put_headers(json_get(json, "headers"), storage)) {
+        return malformed(cursor, "headers is not a list of valid names and values", err);
+    }
+    size_t body_at = storage->length;
+    if (!put_string(json_get(json, "data"), true, storage)) {
+        return malformed(cursor, "data is not base64", err);
+    }
+    message.subject = storage->text;
+    message.headers = storage->text + headers_at;
+    message.header_bytes = body_at - headers_at;
+    message.body = storage->text + body_at;
+    message.length = storage->length - body_at;
+    cursor->message = message;
+    cursor->messages++;
+    return ST_OK;
+}
+
+/* ---- a folder ---- */
+
+/* ST_END at the end of the file. */
+static enum fs_status read_head(struct cursor *cursor, struct err *err)
+{
+    struct plan_import *head = &cursor->head;
+    *head = (struct plan_import){.offset = ftello(cursor->file)};
+    cursor->message = (struct stream_message){0};
+    cursor->messages = 0;
+    enum fs_status status = read_line(cursor, err);
+    struct json_span json = cursor->json;
+    if (status != ST_OK) {
+        return status;
+    }
+    if (json_u64(json, "folder") != 1) {
+        return malformed(cursor, "it is not the head of a folder from `farshore gate export`", err);
+    }
+    bool is_whole =
+        json_get_text(json, "account_key", cursor->account_key, sizeof(cursor->account_key)) &&
+        json_get_text(json, "stream", cursor->stream, sizeof(cursor->stream)) &&
+        json_get_time(json, "origin_created", &head->created_ns) &&
+        json_get_u64(json, "after_seq", &head->after_seq) &&
+        json_get_u64(json, "last_seq", &head->last_seq) &&
+        json_get_u64(json, "replicas", &head->replicas);
+    return is_whole && (head->after_seq | head->last_seq | head->replicas) < SEQ_MOST
+               ? ST_OK
+               : malformed(cursor,
+                           "a head needs account_key, stream, origin_created, after_seq, last_seq "
+                           "and replicas",
+                           err);
+}
+
+/* ST_END at the folder's end. */
+static enum fs_status read_message(struct cursor *cursor, struct err *err)
+{
+    uint64_t count = 0;
+    enum fs_status status = read_line(cursor, err);
+    if (status != ST_OK) {
+        return status == ST_END ? malformed(cursor, "the file is cut after this line", err)
+                                : status;
+    }
+    if (json_has(cursor->json, "seq")) {
+        return take_message(cursor, err);
+    }
+    if (!json_has(cursor->json, "end")) {
+        return malformed(cursor, "it is neither a message nor the end of the folder", err);
+    }
+    return json_get_u64(cursor->json, "messages", &count) && count == cursor->messages
+               ? ST_END
+               : malformed(cursor, "the folder does not have as many messages as its end says",
+                           err);
+}
+
+/* ---- listing ---- */
+
+static enum fs_status add_row(struct tail_imports *imports, const struct cursor *cursor,
+                              const char *path, struct err *err)
+{
+    struct plan_import *rows = realloc(imports->rows, (imports->count + 1) * sizeof(*rows));
+    if (rows == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    imports->rows = rows;
+    struct plan_import *row = &rows[imports->count++];
+    *row = cursor->head;
+    row->newest_ns = cursor->message.at_ns;
+    row->last_seq = cursor->message.seq > row->last_seq ? cursor->message.seq : row->last_seq;
+    row->path = strdup(path);
+    row->account_key = strdup(cursor->account_key);
+    row->stream = strdup(cursor->stream);
+    return row->path != NULL && row->account_key != NULL && row->stream != NULL
+               ? ST_OK
+               : err_set(err, ST_NO_MEMORY, "out of memory");
+}
+
+enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const char *path,
+                                 struct err *err)
+{
+    struct cursor cursor = {.file = file};
+    enum fs_status status = ST_OK;
+    strbuf_init(&cursor.storage, alloc_heap());
+    while (status == ST_OK && (status = read_head(&cursor, err)) == ST_OK) {
+        while (status == ST_OK) {
+            status = read_message(&cursor, err);
+        }
+        status = status == ST_END ? add_row(imports, &cursor, path, err) : status;
+    }
+    end_cursor(&cursor);
+    return status == ST_END ? ST_OK : status;
+}
+
+/* Opens without blocking, because a FIFO would wait for a writer. */
+static enum fs_status open_file(const char *path, FILE **out, struct err *err)
+{
+    struct stat info;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    bool is_regular = fd >= 0 && fstat(fd, &info) == 0 && S_ISREG(info.st_mode);
+    *out = is_regular ? fdopen(fd, "r") : NULL;
+    if (*out != NULL) {
+        return ST_OK;
+    }
+    enum fs_status status =
+        fd >= 0 && !is_regular
+            ? err_set(err, ST_IO, "it is read several times, so it must be a regular file")
+            : err_set_errno(err, ST_IO, errno, "cannot open it");
+    file_close(fd);
+    return status;
+}
+
+enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, struct err *err)
+{
+    char whole[PATH_MAX];
+    FILE *file = NULL;
+    enum fs_status status = open_file(path, &file, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    if (realpath(path, whole) == NULL) {
+        status = err_set_errno(err, ST_IO, errno, "cannot resolve its path");
+    } else if (!text_is_clean(whole, strlen(whole))) {
+        status = err_set(err, ST_IO, "its path has control characters");
+    }
+    bool is_known = false;
+    for (size_t i = 0; status == ST_OK && i < imports->count; i++) {
+        is_known = is_known || text_equal(imports->rows[i].path, whole);
+    }
+    status = status == ST_OK && !is_known ? tail_imports_scan(imports, file, whole, err) : status;
+    (void)fclose(file);
+    return status;
+}
+
+static void free_text(const char *text)
+{
+    free((void *)(uintptr_t)text); /* NOLINT(performance-no-int-to-ptr): the rows own them */
+}
+
+void tail_imports_end(struct tail_imports *imports)
+{
+    for (size_t i = 0; i < imports->count; i++) {
+        free_text(imports->rows[i].path);
+        free_text(imports->rows[i].account_key);
+        free_text(imports->rows[i].stream);
+    }
+    free(imports->rows);
+    *imports = (struct tail_imports){0};
+}
+
+/* ---- merging ---- */
+
+struct folder {
+    struct cursor cursor;
+    char path[PATH_MAX];
+    bool is_over;
+};
+
+struct import_reader {
+    uint64_t seq, last; /* the last sequence that was returned or is skipped, and the range's end */
+    size_t count;
+    struct folder folders[];
+};
+
+static enum fs_status refuse(const struct folder *folder, const char *why, struct err *err)
+{
+    return err_set(
+        err, ST_REFUSED,
+        "this run needs the file %.200s as it was when the run was planned (%.100s). Put "
+        "it there, or plan a new run with --import",
+        folder->path, why);
+}
+
+static enum fs_status open_folder(struct folder *folder, struct json_span listed,
+                                  const char *stream, struct err *err)
+{
+    struct cursor *cursor = &folder->cursor;
+    struct err why = {0};
+    strbuf_init(&cursor->storage, alloc_heap());
+    (void)json_get_text(listed, "path", folder->path, sizeof(folder->path));
+    if (open_file(folder->path, &cursor->file, &why) != ST_OK) {
+        return refuse(folder, why.text, err);
+    }
+    bool is_same = fseeko(cursor->file, (off_t)json_u64(listed, "offset"), SEEK_SET) == 0 &&
+                   read_head(cursor, NULL) == ST_OK && text_equal(cursor->stream, stream) &&
+                   cursor->head.last_seq <= json_u64(listed, "last_seq");
+    return is_same ? ST_OK : refuse(folder, "it has changed", err);
+}
+
+enum fs_status import_reader_open(struct import_reader **out, struct json_span folders,
+                                  const struct stream_range *range, struct err *err)
+{
+    size_t count = 0;
+    for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
+        count++;
+    }
+    struct import_reader *reader = *out = calloc(1, sizeof(**out) + count * sizeof(struct folder));
+    if (reader == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    reader->seq = range->first > 0 ? range->first - 1 : 0;
+    reader->last = range->last;
+    enum fs_status status = ST_OK;
+    for (struct json_list list = json_list(folders, "");
+         status == ST_OK && json_list_object(&list);) {
+        status = open_folder(&reader->folders[reader->count++], list.item, range->stream, err);
+    }
+    return status;
+}
+
+void import_reader_close(struct import_reader *reader)
+{
+    for (size_t i = 0; reader != NULL && i < reader->count; i++) {
+        struct cursor *cursor = &reader->folders[i].cursor;
+        if (cursor->file != NULL) {
+            (void)fclose(cursor->file);
+        }
+        end_cursor(cursor);
+    }
+    free(reader);
+}
+
+enum fs_status import_reader_next(struct import_reader *reader, struct stream_message *out,
+                                  struct err *err)
+{
+    const struct stream_message *next = NULL;
+    for (size_t i = 0; i < reader->count; i++) {
+        struct folder *folder = &reader->folders[i];
+        const struct stream_message *message = &folder->cursor.message;
+        while (!folder->is_over && message->seq <= reader->seq) {
+            enum fs_status status = read_message(&folder->cursor, NULL);
+            if (status != ST_OK && status != ST_END) {
+                return refuse(folder, "it has changed, or cannot be read", err);
+            }
+            folder->is_over = status == ST_END;
+        }
+        if (!folder->is_over && (next == NULL || message->seq < next->seq ||
+                                 (message->seq == next->seq && message->at_ns > next->at_ns))) {
+            next = message;
+        }
+    }
+    if (next == NULL || next->seq > reader->last) {
+        return ST_END;
+    }
+    reader->seq = next->seq;
+    *out = *next;
+    return ST_OK;
+}

@@ -1,0 +1,123 @@
+/*
+ * test_import_file.c - files of `gate export`: what is refused, and how replicas are merged.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "actions/reconcile/import_file.h"
+#include "farshore/actions/tail_import.h"
+
+#define OF "\"account_key\":\"A\",\"stream\":\"X\","
+#define HEAD                                                                                       \
+    "{\"folder\":1," OF "\"origin_created\":\"2026-01-01T00:00:00Z\",\"after_seq\":10,"            \
+    "\"first_seq\":1,\"last_seq\":12,\"replicas\":3}\n"
+#define LINE(seq, second, subject, headers, data)                                                  \
+    "{" OF "\"seq\":" #seq ",\"time\":\"2026-01-02T00:00:0" #second "Z\",\"subject\":" subject     \
+    ",\"headers\":[" headers "],\"data\":\"" data "\"}\n"
+#define MESSAGE(seq, second, subject) LINE(seq, second, "\"" subject "\"", "", "")
+#define END(count) "{\"end\":1,\"messages\":" #count "}\n"
+
+static char path[64];
+static struct tail_imports imports;
+static struct err err;
+
+static enum fs_status add(const char *text)
+{
+    FILE *file = fopen(path, "w");
+    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    tail_imports_end(&imports);
+    err = (struct err){0};
+    return tail_imports_add(&imports, path, &err);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    (void)snprintf(path, sizeof(path), "import-XXXXXX");
+    return close(mkstemp(path));
+}
+
+static int end(void **state)
+{
+    (void)state;
+    tail_imports_end(&imports);
+    (void)unlink(path);
+    return 0;
+}
+
+static void a_cut_or_malformed_file_is_refused_with_its_line(void **state)
+{
+    static const char *const rows[][2] = {
+        {HEAD MESSAGE(11, 1, "a"), "line 2: the file is cut"},
+        {HEAD "{\"seq\":1", "line 2: it is not a JSON object"},
+        {MESSAGE(11, 1, "a"), "line 1: it is not the head"},
+        {"{\"folder\":1}\n", "line 1: a head needs"},
+        {HEAD HEAD, "line 2: it is neither"},
+        {HEAD MESSAGE(11, 1, "a") END(2), "line 3: the folder does not have"},
+        {HEAD MESSAGE(11, 1, "a") MESSAGE(11, 1, "a"), "line 3: seq"},
+        {HEAD MESSAGE(11, 1, "a b"), "line 2: subject"},
+        {HEAD LINE(11, 1, "{\"base64\":\"YQBi\"}", "", ""), "line 2: subject"},
+        {HEAD LINE(11, 1, "\"a\"", "[\"A\",\"b\\r\\nC: d\"]", ""), "line 2: headers"},
+        {HEAD LINE(11, 1, "\"a\"", "", "!"), "line 2: data"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_int_equal(add(rows[i][0]), ST_CORRUPT);
+        assert_non_null(strstr(err.text, rows[i][1]));
+    }
+    assert_int_equal(tail_imports_add(&imports, ".", &err), ST_IO);
+}
+
+static enum fs_status open_both(struct import_reader **reader)
+{
+    static const struct stream_range range = {.stream = "X", .first = 11, .last = 14};
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    strbuf_printf(&list,
+                  "[{\"path\":\"%s\",\"offset\":0,\"last_seq\":13},"
+                  "{\"path\":\"%s\",\"offset\":%d,\"last_seq\":14}]",
+                  path, path, (int)imports.rows[1].offset);
+    enum fs_status status = import_reader_open(reader, json_span_buf(&list), &range, &err);
+    strbuf_destroy(&list);
+    return status;
+}
+
+static void replicas_are_merged_in_order(void **state)
+{
+    struct import_reader *reader = NULL;
+    struct stream_message message;
+    (void)state;
+    assert_int_equal(add(HEAD MESSAGE(10, 0, "had") MESSAGE(11, 1, "a") MESSAGE(13, 3, "replaced")
+                             END(3) HEAD MESSAGE(12, 2, "b") MESSAGE(13, 4, "c") LINE(
+                                 14, 5, "{\"base64\":\"ZA==\"}", "[\"A\",\"\"]", "AP8=") END(3)),
+                     ST_OK);
+    assert_int_equal(tail_imports_add(&imports, path, &err),
+                     ST_OK); /* the same file adds nothing */
+    assert_true(imports.count == 2 && imports.rows[1].last_seq == 14);
+    assert_int_equal(open_both(&reader), ST_OK);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(import_reader_next(reader, &message, &err), ST_OK);
+        assert_true(message.seq == (uint64_t)(11 + i) && message.subject[0] == 'a' + i);
+    }
+    assert_true(message.length == 2 && memcmp(message.body, "\0\xff", 2) == 0);
+    assert_string_equal(stream_message_header(&message, "A"), "");
+    assert_int_equal(import_reader_next(reader, &message, &err), ST_END);
+    import_reader_close(reader);
+
+    assert_int_equal(unlink(path), 0); /* as for a resume on another machine */
+    assert_int_equal(open_both(&reader), ST_REFUSED);
+    assert_non_null(strstr(err.text, "this run needs the file"));
+    import_reader_close(reader);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_cut_or_malformed_file_is_refused_with_its_line, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(replicas_are_merged_in_order, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
