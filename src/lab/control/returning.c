@@ -266,7 +266,7 @@ static enum fs_status start_together(struct return_ctx *return_ctx, const char *
     return status;
 }
 
-/* Remove the server's meta group state, so that it knows no stream until it has caught up. */
+/* Remove the meta group's log, so that the server knows no stream. It keeps its peer list. */
 static enum fs_status forget_meta(const struct return_ctx *return_ctx, int node)
 {
     char conf[LAB_NAME_BYTES + 8];
@@ -284,9 +284,10 @@ static enum fs_status forget_meta(const struct return_ctx *return_ctx, int node)
                                : err_set(return_ctx->err, ST_INVALID, "%s has no store_dir", conf);
     }
     *end = '\0';
-    (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_", store + 12,
+    (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_/_meta_", store + 12,
                    layout_account_key(&return_ctx->layout, LAB_SYSTEM_ACCOUNT));
-    return dir_remove_tree(folder, "_meta_", return_ctx->err);
+    status = dir_remove_tree(folder, "msgs", return_ctx->err);
+    return status == ST_OK ? dir_remove_tree(folder, "snapshots", return_ctx->err) : status;
 }
 
 static enum fs_status start_without_meta(struct return_ctx *return_ctx)

@@ -1,11 +1,12 @@
 """What `setup gate`, `check`, the plans and NEXT say when the primary's servers declare a gate.
 
-Only the tag is tested: no gate runs, and the old region returns with an empty store instead.
+The old region returns through the command and the configuration that `setup gate` printed.
 
 usage: gate_tags.py FARSHORE
 """
 import json
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -28,21 +29,42 @@ def check_setup(site):
     shutil.copy(site.accounts["SYS"].creds, os.path.join(folder, "view.creds"))
     shutil.copy(site.ca, os.path.join(folder, "ca.pem"))
     done = subprocess.run([site.program, "--config", config, "status", "--json"], env=site.env, capture_output=True, text=True, check=False)
-    check("the gate's configuration reaches every region", [row["verdict"] for row in json.loads(done.stdout)["regions"]] == ["OK"] * 3, done)
+    verdicts = [row["verdict"] for row in json.loads(done.stdout)["regions"]]
+    check("the gate's configuration reaches every region", verdicts == ["OK"] * 3, done)
 
     secret = write_private(os.path.join(folder, "secret.yaml"), json.dumps({
         "version": 1, "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
         "regions": [{"name": "no", "role": "primary", "nats": {"urls": site.urls("east")}},
-                    {"name": "1.0", "role": "standby", "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
+                    {"name": "1.0", "role": "standby",
+                     "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
 
     def setup(*words):
-        return subprocess.run([site.program, "--config", secret, "setup", "gate", *words], env=site.env, capture_output=True, text=True, check=False)
+        return subprocess.run([site.program, "--config", secret, "setup", "gate", *words], env=site.env,
+                              capture_output=True, text=True, check=False)
 
     text = setup("--store", '/a b/"100%$x').stdout
     check("no secret is printed", "hunter" not in text and 'password_file: "1.0.view.password"' in text, text)
     check("the drop-in quotes its arguments", r'--store "/a b/\"100%%$$x" --region "no"' in text, text)
     for words in (["helm"], ["systemd", "--region", "nowhere"], ["--store", "relative"], ["chart"]):
         check(f"setup gate {' '.join(words)} is refused", setup(*words).returncode == 64)
+
+
+def check_commands(site, commands):
+    """Pastes them into a shell in which `gate export` ends with each of its exit codes."""
+    for host, text in commands.items():
+        for code, wanted in ((0, "plan reconcile --import "), (1, "NO EXPORT FROM"), (2, "NOTHING RECONCILED")):
+            tools = "".join(f'{tool}() {{ case "$*" in *export*) return {code};; esac; }}\n' for tool in ("ssh", "kubectl"))
+            done = subprocess.run(["sh"], input=tools + 'farshore() { echo "$*"; }\n' + text, cwd=site.dir,
+                                  capture_output=True, text=True, check=False)
+            check(f"{host}: export exits with {code}", wanted in done.stdout and ("--import" in done.stdout) == (code == 0), done)
+
+
+def pass_gate(site):
+    unit = site.farshore("setup", "gate", "systemd", "--region", "east", "--store", os.path.join(site.dir, "east-n1")).stdout
+    (line,) = (line for line in unit.splitlines() if line.startswith("ExecStartPre="))
+    words = shlex.split(line.replace("/etc/farshore-gate", os.path.join(site.dir, "gate")))
+    done = subprocess.run([site.program, *words[1:]], env=site.env, capture_output=True, text=True, check=False)
+    check("the drop-in's command sets the origin aside", done.returncode == 0 and "ORDERS" in done.stdout, done)
 
 
 def main():
@@ -60,15 +82,15 @@ def main():
         check("a new process has the tags from the observer", plan["streams"][0]["tail_mirror"] == "gate", plan["streams"])
         check("G33 needs no waiver", "G33" not in plan["confirm"], plan["confirm"])
         check("the plan names the gates", "through its gates" in (text := site.farshore("plan", "failover").stdout), text)
-        done = retry("a failover", lambda: (run := site.farshore(*site.run_words("failover", site.plan("failover")))).returncode != 3 and run)
+        done = retry("a failover that is not refused",
+                     lambda: (run := site.farshore(*site.run_words("failover", site.plan("failover")))).returncode != 3 and run)
         check("the failover ends with the gates", done.returncode == 0 and "through their gates" in done.stdout, done)
         back = site.json("plan", "return")
-        check("plan return is short", (back["way"], back["returncode"]) == ("gate", 0) and "gate export" in back["commands"]["systemd"], back)
-        for commands in back["commands"].values():
-            subprocess.run(["sh", "-n"], input=commands, text=True, check=True)
+        check("plan return is short", (back["way"], back["returncode"]) == ("gate", 0), back)
+        check_commands(site, back["commands"])
         retry("advice about frozen servers", lambda: "frozen" in json.dumps(site.json("status")["next"]))
 
-        shutil.rmtree(os.path.join(site.dir, "east-n1", "jetstream"))
+        pass_gate(site)
         site.start("east")
         retry("advice about the folders", lambda: "gate export" in json.dumps(site.json("status")["next"]), 60)
         check("NEXT says how the folders get to reconcile", True)
