@@ -54,8 +54,9 @@ static bool put_copy(struct decoder *decoder, size_t length)
         return false;
     }
     uint8_t *to = decoder->out + decoder->done;
+    const uint8_t *from = to - decoder->distance;
     for (size_t i = 0; i < length; i++) { /* source and target may overlap */
-        to[i] = to[i - decoder->distance];
+        to[i] = from[i];
     }
     decoder->done += length;
     return true;
