@@ -184,8 +184,8 @@ const struct guard guard_joined = {
     .judge = check_joined,
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
-    .remedy = "The meta leader ignores a removed server's name for 5 minutes after `retire`. Wait "
-              "for that, or give the server a new name.",
+    .remedy = "The servers ignore a removed name for 5 minutes (2.10: for good). Wait, or restart "
+              "the arbiter and make it the meta leader: `farshore plan leader --to REGION`.",
     .go = "Every running JetStream server of the region is a peer of the meta group.",
     .warn = "A server of the region runs, but the meta leader does not list it.",
 };

@@ -11,13 +11,12 @@ import sys
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from deployment import ACCOUNT, ORIGINS, Deployment, check
 from operator_mode import retry, write_private
 from servers import free_ports
 
 PAIRS = {name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}
 BEFORE = [f"before-{number}" for number in range(5)]
-REMOVED_NAME_SECONDS = 300  # nats-server's peerRemoveTimeout
 
 
 def meta_size(site):
@@ -58,7 +57,6 @@ def stops(plan):
 
 def retire(site, names):
     plan = site.plan("retire")
-    print(site.farshore("plan", "retire").stdout)
     check("the phrase accepts the loss, and waives the stream without a mirror",
           plan["confirm"] == f"retire east {len(site.origins)} accept-data-loss waive G52", plan["confirm"])
     check("the plan names that stream", any("SCRATCH" in guard["text"] for guard in plan["guards"] if guard["id"] == "G52"), plan["guards"])
@@ -68,7 +66,6 @@ def retire(site, names):
     check("nothing of east is assigned", left == names, left)
     retry("the end of the fence watchdog", lambda: not site.keepers())
     found, status = verdicts(site, other_machine(site))
-    print(site.farshore("status").stdout)
     check("another machine shows east as retired", found == {"east": "RETIRED", "west": "OK", "arbiter": "OK"}, found)
     check("which is a warning about unprotected streams, and no outage",
           status["returncode"] == 1 and "UNPROTECTED" in json.dumps(status) and "demote" in status["next"]["text"], status)
@@ -102,7 +99,7 @@ def replace_in_config(site, region, role, west_role):
 
 def await_peers(site):
     begun, wanted = time.time(), len(site.ports)
-    retry("the new peers", lambda: meta_size(site) == wanted, REMOVED_NAME_SECONDS + 60)
+    retry("the new peers", lambda: meta_size(site) == wanted)
     return time.time() - begun
 
 
@@ -110,7 +107,7 @@ def check_protected(site, writer, mirror, primary, standby):
     check(f"{writer} is in {primary}, and {mirror} in {standby}", (site.region_of(writer), site.region_of(mirror)) == (primary, standby))
     last = site.publish("orders.new", ["after"])["seq"]
     retry("the mirror's copy", lambda: site.info(mirror)["state"]["last_seq"] == last)
-    check("no message is missing", site.payloads(mirror) == [*BEFORE, "after"], site.payloads(mirror))
+    check("no message is missing", list(map(json.loads, site.payloads(mirror))) == [*BEFORE, "after"], site.payloads(mirror))
     check("the mark is gone", "farshore.home" not in site.info(mirror)["config"].get("metadata", {}))
     retry("a healthy verdict", lambda: all(verdicts(site)[0][region] == "OK" for region in (primary, standby)))
 
@@ -124,11 +121,15 @@ def same_names(farshore):
         fail_over(site)
         retire(site, kept_names(site))
         build(site, "east", "east-n")
-        if server_version() >= (2, 15):
+        time.sleep(5)
+        if meta_size(site) < len(site.ports):  # before 2.15, a server can slip in while it catches up
             plan = site.plan("demote")
-            check("the plan says what it waits for", "G53" in plan["confirm"], plan)
-        waited = await_peers(site)
-        check(f"the old names are peers again after {waited:.0f} s", waited < 30 or server_version() >= (2, 15))
+            check("the plan says which servers the meta leader still ignores", "G53" in plan["confirm"], plan)
+            site.servers.signal("arbiter-n1", signal.SIGTERM)
+            site.servers.start("arbiter-n1")
+            if site.wait_for_meta_leader() != "arbiter-n1":
+                site.finish("leader", "--to", "arbiter")
+        check("a meta leader that started after the removal accepts the old names", await_peers(site) < 30)
         site.finish("demote")
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "east")
 
