@@ -161,13 +161,30 @@ const struct guard guard_final_loss = {
     .warn = "A stream of the region was not failed over, or is in an account without a login.",
 };
 
+/* judge_lists_peer() waits until a leader has been watched for a while, which a short-lived plan never has. */
+static bool is_outside(const struct model *model, uint32_t server)
+{
+    for (size_t i = 0; i < CLAIMS && model->meta.leader != ROW_NONE; i++) {
+        const struct claim *claim = &model->meta.claims[i];
+        if (claim->server != model->meta.leader) {
+            continue;
+        }
+        bool is_listed = claim->server == server;
+        for (uint32_t k = 0; k < claim->peer_count; k++) {
+            is_listed = is_listed || text_equal(claim->peers[k].name, model->servers[server].name);
+        }
+        return !is_listed;
+    }
+    return false;
+}
+
 static void check_joined(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->name != NULL && row->region == ctx->from && row->state == SERVER_UP &&
-            row->has_jetstream && judge_lists_peer(model, i) == TRI_NO) {
+            row->has_jetstream && is_outside(model, i)) {
             FIND_REASON(ctx, "not-a-peer", NULL, row->name, GUARD_WARN, 0, "the server ", row->name,
                         " is not a peer of the meta group yet, so it can hold no stream");
         }

@@ -10,6 +10,7 @@
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "shown_links.h"
 
 #define SLOW_SAMPLE_NS (35 * NS_PER_S) /* 3.5 intervals of STATSZ and VARZ */
 #define RTT_STALE_NS (30 * NS_PER_S)   /* gateway round trips are refreshed by pings only */
@@ -146,9 +147,28 @@ void view_server(const struct model *model, size_t index, struct server_view *ou
 
 /* ---- links ---- */
 
+static bool is_shown(const struct model *model, const struct link_row *link)
+{
+    return model->regions[link->from].verdict != VERDICT_RETIRED &&
+           model->regions[link->to].verdict != VERDICT_RETIRED;
+}
+
 size_t view_links(const struct model *model)
 {
-    return model->link_count;
+    size_t count = 0;
+    for (uint32_t i = 0; i < model->link_count; i++) {
+        count += is_shown(model, &model->links[i]) ? 1 : 0;
+    }
+    return count;
+}
+
+const struct link_row *shown_link(const struct model *model, size_t index)
+{
+    const struct link_row *link = model->links;
+    while (!is_shown(model, link) || index-- > 0) {
+        link++;
+    }
+    return link;
 }
 
 static const struct gateway_row *outbound_of(const struct server_row *row, uint32_t remote)
@@ -228,7 +248,7 @@ static void sum_outbounds(const struct model *model, const struct link_row *link
 
 void view_link(const struct model *model, size_t index, struct link_view *out)
 {
-    const struct link_row *link = &model->links[index];
+    const struct link_row *link = shown_link(model, index);
     memset(out, 0, sizeof(*out));
     out->from = model->regions[link->from].name;
     out->to = model->regions[link->to].name;

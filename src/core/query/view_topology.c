@@ -9,6 +9,7 @@
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
+#include "shown_links.h"
 
 static const char *const topology_words[] = {
     [TOPOLOGY_UNKNOWN] = "unknown",
@@ -111,7 +112,8 @@ const char *view_topology_refusal(const struct model *model)
 
 enum link_kind view_link_kind(const struct model *model, size_t index)
 {
-    return wiring_link_kind(model, model->links[index].from, model->links[index].to);
+    const struct link_row *link = shown_link(model, index);
+    return wiring_link_kind(model, link->from, link->to);
 }
 
 static bool has_listed_links(const struct model *model, uint32_t region)
@@ -127,7 +129,7 @@ static bool has_listed_links(const struct model *model, uint32_t region)
 
 bool view_link_is_indirect(const struct model *model, size_t index)
 {
-    const struct link_row *link = &model->links[index];
+    const struct link_row *link = shown_link(model, index);
     return link->state == LINK_UNKNOWN && !link->was_connected &&
            view_link_kind(model, index) == LINK_BY_LEAF_NODES &&
            has_listed_links(model, link->from) && has_listed_links(model, link->to);

@@ -261,7 +261,10 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     for (int severity = SEV_CRIT; severity > SEV_INFO; severity--) {
         add_warnings(facts, (enum severity)severity, out);
     }
-    if (facts->moved.region != NULL) {
+    if (facts->retired != NULL) {
+        (void)add(out, SEV_WARN, RANK_STAYS, "%s is RETIRED", facts->retired);
+    }
+    if (facts->moved.region != NULL || facts->retired != NULL) {
         return;
     }
     (void)duration_print_clock(clock, facts->healthy_for_ns < 0 ? 0 : facts->healthy_for_ns);

@@ -45,6 +45,7 @@ struct top_facts {
     struct region_view troubled[TOP_REGIONS];
     struct verdict_view verdict; /* of the first of them */
     int64_t healthy_for_ns;      /* since all regions became healthy */
+    const char *retired;         /* a retired region; NULL none */
     struct moved_problem moved;
     struct alarms_view alarms;
     const struct kube_overview *kube; /* NULL without Kubernetes */

@@ -17,7 +17,7 @@
 
 size_t worst_region(const struct model *model)
 {
-    enum severity worst = SEV_OK;
+    enum severity worst = SEV_INFO; /* a retired region is no trouble */
     size_t found = SIZE_MAX;
     struct region_view view;
 
@@ -38,9 +38,10 @@ static void read_regions(const struct model *model, struct top_facts *out)
 
     out->regions = view_regions(model);
     out->healthy_for_ns = INT64_MAX;
-    for (int severity = SEV_CRIT; severity > SEV_OK; severity--) {
+    for (int severity = SEV_CRIT; severity > SEV_INFO; severity--) {
         for (size_t i = 0; i < out->regions; i++) {
             view_region(model, i, &view);
+            out->retired = view.verdict == VERDICT_RETIRED ? view.name : out->retired;
             out->healthy_for_ns =
                 view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
             if (severity_of_verdict(view.verdict) == (enum severity)severity) {

@@ -3,17 +3,19 @@
 
 usage: retire.py FARSHORE
 """
+import glob
 import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check
 from operator_mode import retry, write_private
-from servers import free_ports
+from servers import die_with_parent, free_ports
 
 PAIRS = {name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}
 BEFORE = [f"before-{number}" for number in range(5)]
@@ -55,12 +57,29 @@ def stops(plan):
     return {guard["id"] for guard in plan.get("guards", ()) if guard["state"] == "STOP"}
 
 
-def retire(site, names):
+def kill_run(site, plan, is_due):
+    """Returns the id of a run that was killed as soon as is_due()."""
+    run = subprocess.Popen([site.program, "--config", site.config, *site.run_words("retire", plan)], env=site.env,
+                           stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, preexec_fn=die_with_parent)
+    while run.poll() is None and not is_due():
+        time.sleep(0.01)
+    run.kill()
+    check("the run is killed before its end", run.wait() == -signal.SIGKILL)
+    (journal,) = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*-retire-*.jsonl"))
+    return os.path.basename(journal).removesuffix(".jsonl")
+
+
+def resume_after_kill(site, plan):
+    run = kill_run(site, plan, lambda: "SCRATCH" not in site.names())
+    retry("the resumed run", lambda: site.json("run", "--resume", run, "--reason", "a test").get("result") == "DONE")
+
+
+def retire(site, names, run=lambda site, _plan: site.finish("retire")):
     plan = site.plan("retire")
     check("the phrase accepts the loss, and waives the stream without a mirror",
           plan["confirm"] == f"retire east {len(site.origins)} accept-data-loss waive G52", plan["confirm"])
     check("the plan names that stream", any("SCRATCH" in guard["text"] for guard in plan["guards"] if guard["id"] == "G52"), plan["guards"])
-    site.finish("retire")
+    run(site, plan)
     check("the dead peers are removed", meta_size(site) == len(site.regions["west"]) + 1)
     left = {name for name in site.names() if not name.startswith(("KV_FARSHORE", "FARSHORE_JOURNAL"))}
     check("nothing of east is assigned", left == names, left)
@@ -162,7 +181,7 @@ def renamed(farshore):
     with Deployment(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=False) as site:
         fail_over(site)
         check("the failover left a watchdog", site.keepers())
-        retire(site, kept_names(site))
+        retire(site, kept_names(site), resume_after_kill)
         build(site, "east", "east-new")
         await_peers(site)
         site.finish("demote")

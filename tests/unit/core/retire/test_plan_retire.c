@@ -19,10 +19,13 @@
 #define NOTED HOME("\\\"origin\\\":\\\"JOBS\\\"")
 #define TAIL "\"farshore.tail\":\"{\\\"after_seq\\\":10,\\\"lost_at_least\\\":3}\""
 #define JOBS "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"]," IN_RG2 "}"
-#define COPY(metadata) "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," IN_RG2 ",\"metadata\":{" metadata "}}"
-#define PROMOTED(metadata) "{\"name\":\"COPY\",\"subjects\":[\"jobs.>\"]," IN_RG2 ",\"metadata\":{" metadata "}}"
+#define COPY(metadata)                                                                             \
+    "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," IN_RG2 ",\"metadata\":{" metadata "}}"
+#define PROMOTED(metadata)                                                                         \
+    "{\"name\":\"COPY\",\"subjects\":[\"jobs.>\"]," IN_RG2 ",\"metadata\":{" metadata "}}"
 #define PEER(name, id, active) "{\"name\":\"" name "\",\"peer\":\"" id "\",\"active\":" active "}"
-#define LIVING PEER("rg2-n2", "e", "1000") "," PEER("rg2-n3", "f", "1000") "," PEER("rg3-n1", "g", "1000")
+#define LIVING                                                                                     \
+    PEER("rg2-n2", "e", "1000") "," PEER("rg2-n3", "f", "1000") "," PEER("rg3-n1", "g", "1000")
 #define DEAD(name, id) PEER(name, id, "60000000000") ","
 #define META(size, dead) "{\"cluster_size\":" size ",\"replicas\":[" dead LIVING "]}"
 #define ALL_PEERS META("7", DEAD("rg1-n3", "c") DEAD("rg1-n1", "a") DEAD("rg1-n2", "b"))
@@ -82,7 +85,8 @@ static void assert_finding(const char *id, enum guard_state state, const char *p
     guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
-        is_found = is_found || (strcmp(row->id, id) == 0 && row->state == state && strstr(row->text, part) != NULL);
+        is_found = is_found || (strcmp(row->id, id) == 0 && row->state == state &&
+                                strstr(row->text, part) != NULL);
     }
     guard_report_end(&report);
     if (!is_found) {
@@ -114,8 +118,10 @@ static void streams_go_before_peers_and_the_mark_comes_last(void **state)
     set_rg1(false, false, 20);
     put_failed_over(COPY(TAGGED "," TAIL));
     retire(ALL_PEERS, "[\"COPY\",\"FARSHORE_TAIL_JOBS\",\"JOBS\"]");
-    assert_string_equal(plan_world_ids(plan), "discard.APP/FARSHORE_TAIL_JOBS " REMOVALS " retire.JOBS");
-    assert_string_equal(plan_world_step(plan, "remove-peer.a")->body, "{\"peer\":\"\",\"peer_id\":\"a\"}");
+    assert_string_equal(plan_world_ids(plan),
+                        "discard.APP/FARSHORE_TAIL_JOBS " REMOVALS " retire.JOBS");
+    assert_string_equal(plan_world_step(plan, "remove-peer.a")->body,
+                        "{\"peer\":\"\",\"peer_id\":\"a\"}");
     assert_string_equal(plan_world_step(plan, "retire.JOBS")->body, "{\"metadata\":{" RETIRED "}}");
     assert_finding("G1", GUARD_GO, "DOWN");
     assert_finding("G50", GUARD_GO, "1 stream was failed over");
@@ -144,9 +150,11 @@ static void each_stream_that_was_left_behind_is_named(void **state)
     put_stream("LEFT_COPY", RG2, "LEFT", "{\"name\":\"LEFT_COPY\",\"mirror\":{\"name\":\"LEFT\"}}");
     set_rg1(false, false, 20);
     put_failed_over(COPY(TAGGED));
-    retire(ALL_PEERS, "[\"BARE\",\"JOBS\",\"KV_FARSHORE_STATE\",\"LEFT\",\"LEFT_COPY\",\"UNSEEN\"]");
+    retire(ALL_PEERS,
+           "[\"BARE\",\"JOBS\",\"KV_FARSHORE_STATE\",\"LEFT\",\"LEFT_COPY\",\"UNSEEN\"]");
     assert_finding("G52", GUARD_WARN, "APP/BARE was not failed over");
-    assert_finding("G52", GUARD_WARN, "APP/UNSEEN was not failed over, and is deleted with an unknown");
+    assert_finding("G52", GUARD_WARN,
+                   "APP/UNSEEN was not failed over, and is deleted with an unknown");
     assert_finding("G50", GUARD_STOP, "LEFT has a mirror");
     assert_finding("G50", GUARD_STOP, "own stream KV_FARSHORE_STATE");
     assert_int_equal(plan_find_step(plan, "discard.APP/LEFT_COPY"), SIZE_MAX);
@@ -161,7 +169,8 @@ static void a_living_region_or_an_unfinished_move_stops_it(void **state)
     retire(ALL_PEERS, "[\"COPY\",\"JOBS\"]");
     assert_finding("G1", GUARD_STOP, "it is running");
     assert_finding("G50", GUARD_STOP, "the failover of JOBS is unfinished");
-    make(&(struct plan_request){.verb = VERB_RETIRE, .streams = (const char *[]){"JOBS"}, .stream_count = 1});
+    make(&(struct plan_request){
+        .verb = VERB_RETIRE, .streams = (const char *[]){"JOBS"}, .stream_count = 1});
     assert_non_null(strstr(plan->lack, "--streams"));
 }
 
@@ -171,8 +180,10 @@ static void only_silent_peers_of_the_region_are_removed(void **state)
     world.is_alive[4] = false;
     set_rg1(false, false, 20);
     put_failed_over(COPY(TAGGED));
-    retire("{\"cluster_size\":5,\"replicas\":[" DEAD("Server name unknown at this time (peerID: Xy12)", "Xy12")
-           DEAD("rg2-n2", "e") DEAD("rg1-n1", "a") PEER("rg3-n1", "g", "1000") "]}", "[]");
+    retire("{\"cluster_size\":5,\"replicas\":[" DEAD(
+               "Server name unknown at this time (peerID: Xy12)", "Xy12") DEAD("rg2-n2", "e")
+               DEAD("rg1-n1", "a") PEER("rg3-n1", "g", "1000") "]}",
+           "[]");
     assert_string_equal(plan_world_ids(plan), "remove-peer.Xy12 remove-peer.a retire.JOBS");
     assert_finding("G51", GUARD_WARN, "the silent server Xy12");
     assert_finding("G51", GUARD_STOP, "rg2-n2 of another region");
@@ -209,6 +220,7 @@ static void a_retired_region_is_no_outage(void **state)
     set_rg1(false, true, 5);
     assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_RETIRED);
     assert_int_equal(world_region(&world, "rg1").servers, 0);
+    assert_int_equal(view_links(world.model), 2); /* between rg2 and rg3 */
     view_step(world.model, &step);
     assert_non_null(strstr(step.text, "farshore plan demote"));
     view_alarms(world.model, &alarms);
@@ -222,13 +234,16 @@ static void its_replacement_needs_neither_the_clear_time_nor_the_old_tags(void *
     (void)state;
     set_rg1(false, true, 20);
     put_failed_over(COPY(RETIRED));
-    set_rg1(true, true, 4);
+    world.leader = 6; /* G53 must not wait until a leader has been watched for long */
+    set_rg1(true, true, 2);
     make(&(struct plan_request){.verb = VERB_DEMOTE});
     assert_finding("G26", GUARD_GO, "3 of 3");
     assert_finding("G53", GUARD_WARN, "rg1-n1 is not a peer");
-    assert_string_equal(plan_world_step(plan, "move-mirror.JOBS")->body, "{\"placement\":{\"cluster\":\"rg1\"}}");
+    assert_string_equal(plan_world_step(plan, "move-mirror.JOBS")->body,
+                        "{\"placement\":{\"cluster\":\"rg1\"}}");
     make(&(struct plan_request){.verb = VERB_FAILBACK, .from = "rg3", .to = "rg2"});
-    assert_string_equal(plan_world_step(plan, "move.JOBS")->body, "{\"placement\":{\"cluster\":\"rg3\"}}");
+    assert_string_equal(plan_world_step(plan, "move.JOBS")->body,
+                        "{\"placement\":{\"cluster\":\"rg3\"}}");
     set_rg1(true, false, 4);
     set_rg1(false, false, 20);
     assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
