@@ -178,8 +178,19 @@ static void add_tail_copy(struct plan_ctx *ctx, const struct plan_stream *stream
         (struct plan_value){PLAN_TAIL, plan_quote(plan, tail->mirror)};
 }
 
+/* True if `retire` has accepted the loss of the stream's tail, and no file brings it back after all. */
+static bool is_given_up(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
+    return mirror != ROW_NONE && ctx->model->streams[mirror].is_home_retired &&
+           ctx->request->import_count == 0 && ctx->plan->verb != VERB_RECONCILE;
+}
+
 void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
 {
+    if (is_given_up(ctx, stream)) {
+        return;
+    }
     struct tail tail = {0};
     const char *config = NULL;
     const char *name = plan_tail_mirror(ctx, stream, &config);

@@ -17,7 +17,8 @@
 #define TAGGED HOME("\\\"tags\\\":[\\\"ssd\\\"]")
 #define RETIRED HOME("\\\"survivor\\\":\\\"rg2\\\"")
 #define NOTED HOME("\\\"origin\\\":\\\"JOBS\\\"")
-#define TAIL "\"farshore.tail\":\"{\\\"after_seq\\\":10,\\\"lost_at_least\\\":3}\""
+#define TAIL                                                                                       \
+    "\"farshore.tail\":\"{\\\"after_seq\\\":10,\\\"lost_at_least\\\":3,\\\"gates\\\":true}\""
 #define JOBS "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"]," IN_RG2 "}"
 #define COPY(metadata)                                                                             \
     "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," IN_RG2 ",\"metadata\":{" metadata "}}"
@@ -233,10 +234,11 @@ static void its_replacement_needs_neither_the_clear_time_nor_the_old_tags(void *
 {
     (void)state;
     set_rg1(false, true, 20);
-    put_failed_over(COPY(RETIRED));
+    put_failed_over(COPY(RETIRED "," TAIL));
     world.leader = 6; /* G53 must not wait until a leader has been watched for long */
     set_rg1(true, true, 2);
     make(&(struct plan_request){.verb = VERB_DEMOTE});
+    assert_false(plan->streams[0].recovery.awaits_import); /* its loss was accepted */
     assert_finding("G26", GUARD_GO, "3 of 3");
     assert_finding("G53", GUARD_WARN, "rg1-n1 is not a peer");
     assert_string_equal(plan_world_step(plan, "move-mirror.JOBS")->body,
