@@ -44,6 +44,8 @@ struct step_subjects {
     unsigned failover; /* in every failover */
     unsigned reclaim;  /* additionally, in a failover that keeps names */
     unsigned any;      /* in any verb; 0: origin and mirror */
+    bool
+        is_never_urgent; /* `check` does not ask for it: there is time to grant it when a plan does */
     /* used only with this recipe; RECIPE_BY_VERSION: with any */
     enum plan_recipe recipe;
 };

@@ -113,7 +113,8 @@ DECLARE(follow, LIST(UPDATES));
 DECLARE(discard,
         LIST(STREAM(REQUIRED, "DELETE.{stream}"), STREAM(REQUIRED, "NAMES"), JSZ(REQUIRED)),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
-DECLARE(remove_peer, LIST(SYS(REQUIRED, "$JS.API.SERVER.REMOVE"), JSZ(REQUIRED)));
+DECLARE(remove_peer, LIST(SYS(REQUIRED, "$JS.API.SERVER.REMOVE"), JSZ(REQUIRED)),
+        .is_never_urgent = true);
 
 DECLARE(hold, LIST(STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES")), .reclaim = TAIL,
         .any = TAIL);

@@ -121,6 +121,9 @@ static void test_entry(struct search *search, const struct step_subject *entry, 
 
 static unsigned roles_of(const struct search *search, const struct step_subjects *declared)
 {
+    if (declared->is_never_urgent) {
+        return 0;
+    }
     if (!search->is_failover) {
         return declared->any != 0 ? declared->any : SUBJECT_ON_ORIGIN | SUBJECT_ON_MIRROR;
     }
