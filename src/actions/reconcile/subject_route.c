@@ -106,7 +106,7 @@ static bool add_input(const struct route *route, const char *text, struct part *
 
 static bool parse_call(struct route *route, char *name, char *list, struct part *part)
 {
-    char *arguments[TOKENS_MOST];
+    char *arguments[TOKENS_MOST] = {0};
     size_t count = cut(list, ",", arguments);
     for (size_t i = WILDCARD; i < ARRAY_COUNT(function_names); i++) {
         part->function =
@@ -142,7 +142,7 @@ static bool parse_part(struct route *route, char *token, struct part *part)
 
 static bool parse(struct route *route)
 {
-    char *tokens[TOKENS_MOST];
+    char *tokens[TOKENS_MOST] = {0};
     route->token_count = cut(route->source, ".", route->tokens);
     route->part_count = cut(route->destination, ".", tokens);
     bool is_valid = route->token_count > 0 && route->part_count > 0;

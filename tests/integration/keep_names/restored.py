@@ -77,7 +77,8 @@ def write_folders(site, name, created, had, cut=0):
     lines = []
     for stream, messages in had.items():
         kept, of = messages[:len(messages) - cut], {"account_key": site.accounts[ACCOUNT].key, "stream": stream}
-        lines.append({"folder": 1, **of, "origin_created": created[stream], "after_seq": 0, "first_seq": 1, "last_seq": len(kept), "replicas": 2})
+        lines.append({"folder": 1, **of, "origin_created": created[stream], "after_seq": 0, "first_seq": 1,
+                      "last_seq": len(kept), "replicas": 2})
         for message in kept:
             headers = [line.split(": ", 1) for line in base64.b64decode(message.get("hdrs", "")).decode().split("\r\n")[1:] if line]
             lines.append({**of, **{key: message[key] for key in ("seq", "time", "subject", "data")}, "headers": headers})
