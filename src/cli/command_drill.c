@@ -34,6 +34,7 @@ static const struct option_spec own_table[] = {
      OWN(lab.accounts)},
     {"--no-keep-names", NULL, "fail over without keeping stream names, as on nats-server 2.9",
      OWN(has_no_names)},
+    {"--no-gate", NULL, "the lab's servers start without `farshore gate`", OWN(lab.has_no_gate)},
     {"--kubernetes", NULL,
      "region-loss includes Kubernetes (default: if its programs are installed)",
      OWN(lab.has_kubernetes)},
@@ -75,7 +76,7 @@ static const char *misplaced_option(const struct options *options, bool is_live)
         return option_first_given(own_table, args,
                                   (const char *const[]){"--auth", "--tls", "--accounts",
                                                         "--kubernetes", "--no-kubernetes",
-                                                        "--server", "--dir", NULL});
+                                                        "--no-gate", "--server", "--dir", NULL});
     }
     return args->account != NULL ? "--account" : option_first_given(live_table, options, NULL);
 }
@@ -128,6 +129,7 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .has_tls = args->lab.has_tls,
                                                 .accounts = args->lab.accounts,
                                                 .has_no_names = args->has_no_names,
+                                                .has_no_gate = args->lab.has_no_gate,
                                                 .account = args->account,
                                                 .has_kubernetes = args->lab.has_kubernetes,
                                                 .has_no_kubernetes = args->has_no_kubernetes,

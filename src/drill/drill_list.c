@@ -8,6 +8,7 @@
 /* clang-format off */
 #define DRILLS(DRILL) \
     DRILL(drill_region_loss) \
+    DRILL(drill_region_retire) \
     DRILL(drill_split_brain) \
     DRILL(drill_mirror_lag) \
     DRILL(drill_latency_spike) \

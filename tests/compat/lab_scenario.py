@@ -156,7 +156,7 @@ class Scenario:
 
     def play(self, nats_server):
         try:
-            self.lab("up", "--nats-server", nats_server, "--base-port", BASE_PORT, "--rate", "20")
+            self.lab("up", "--nats-server", nats_server, "--base-port", BASE_PORT, "--rate", "20", "--no-gate")
             # The recording ends before the failback, whose steps name local files.
             observer = self.start("observe", "--record", self.saved / "failover.frec")
             try:

@@ -19,6 +19,7 @@ SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
 DNS_SERVERS = os.environ.get("FARSHORE_DNS_SERVERS", "")
 PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "reconcile", "failback", "count"]
 KINDS = ["publisher", "consumer", "work_queue", "kv", "object_store"]
+HARM = ["locks held twice", "old deliveries", "consumers ended", "writes erased"]
 IN_A_ROW = 10
 
 
@@ -45,8 +46,8 @@ class Drill(unittest.TestCase):
         self.environment = {name: value for name, value in os.environ.items() if name != "FARSHORE_CONFIG"}
         self.environment.update(TMPDIR=self.place, XDG_CONFIG_HOME=self.place, FARSHORE_DNS_SERVERS=DNS_SERVERS)
 
-    def start(self, *words):
-        return subprocess.Popen([PROGRAM, "drill", "region-loss", "--no-kubernetes", *words], env=self.environment, text=True,
+    def start(self, *words, name="region-loss"):
+        return subprocess.Popen([PROGRAM, "drill", name, "--no-kubernetes", *words], env=self.environment, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def drill(self, server, *options):
@@ -85,11 +86,38 @@ class Drill(unittest.TestCase):
         failover = next(row for row in report["phases"] if row["phase"] == "failover")
         for row in report["clients"][:len(KINDS)]:
             self.assertGreater(row["since_ms"], failover["begin_ms"], row)
+        counts = {row["name"]: row["value"] for row in report["measurements"]}
+        self.assertEqual([counts[name] for name in HARM], [0] * len(HARM))
+        self.assertEqual((counts["R1 tail"], counts["R1 missing"]), (20, 0))
         found = report["applications"]
         self.assertGreater(min(found["work_queue"]["acked"], found["kv"]["entries"], found["object_store"]["entries"]), 0)
 
     def test_without_keeping_names(self):
         self.drill(SERVERS[-1], "--no-keep-names")
+
+    def test_without_names_and_gates_it_returns_one_server_at_a_time(self):
+        self.drill(SERVERS[-1], "--no-keep-names", "--no-gate")
+
+    def finish(self, code, *options, name="region-loss"):
+        """The report of a drill that must end with this exit code."""
+        done = self.start("--server", SERVERS[-1], "--json", *options, name=name)
+        out, said = done.communicate(timeout=900 * labs.SLOWER)
+        self.assertEqual(done.returncode, code, said)
+        self.assertEqual(processes_of(self.place), [])
+        return json.loads(out)
+
+    def test_without_gates_the_return_harms_clients(self):
+        report = self.finish(2, "--no-gate")
+        self.assertEqual(report["trouble"], "return")
+        self.assertGreater(sum(row["value"] for row in report["measurements"] if row["name"] in HARM), 0)
+
+    def test_a_retired_region_is_replaced(self):
+        report = self.finish(0, name="region-retire")
+        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]],
+                         [(phase, "done") for phase in (*PHASES[:5], "retire", "rebuild", "demote", "failback", "count")])
+        lost = next(row["value"] for row in report["measurements"] if row["name"] == "lost")
+        self.assertGreater(lost, 0)
+        self.assertEqual(report["messages"]["missing_at_end"], lost)
 
     def test_a_region_dies_and_the_objectives_are_met(self):
         """With each server that is tested."""

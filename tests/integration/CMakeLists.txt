@@ -182,6 +182,7 @@ fs_lab_test(canary drills/canary.py 240 RUNS farshore stop_at PARTS)
 fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
+fs_lab_test(lab_gate lab/test_gate.py 60 RUNS farshore)
 fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)
 fs_lab_test(kube_operators kubernetes/operators.py 400 RUNS farshore real PARTS FULL_ONLY HEAVY * TIMEOUT 3600)
 fs_lab_test(kube_secrets_stand_in kubernetes/operators.py 60 RUNS farshore stand-in)

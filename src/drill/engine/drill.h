@@ -46,8 +46,9 @@ struct drill_objective_spec {
 /* clang-format on */
 
 struct drill_lab_needs {
-    int rate_per_s;   /* 0: 100, as for `lab up` */
-    bool keeps_names; /* where the server can, and unless --no-keep-names is given */
+    int rate_per_s;          /* 0: 100, as for `lab up` */
+    bool keeps_names;        /* where the server can, and unless --no-keep-names is given */
+    bool has_single_replica; /* if names are kept: `lab up --single-replica` */
     const char *options[DRILL_LAB_OPTIONS]; /* further arguments of `lab up`: "--no-dns" */
 };
 
@@ -81,7 +82,7 @@ struct drill_settings {
     const char *nats_server, *auth; /* these and the next two: as for `lab up` */
     bool has_tls;
     struct option_number accounts;
-    bool has_no_names, has_kubernetes, has_no_kubernetes;
+    bool has_no_names, has_no_gate, has_kubernetes, has_no_kubernetes;
     const char *account; /* of a live drill; NULL: that of the first operator.app login */
     struct drill_objective_value {
         const char *key;
@@ -105,6 +106,9 @@ struct drill {
     bool is_unmeasured;            /* see drill_cannot_measure() */
     int64_t watchdogs[DRILL_RUNS]; /* pids of fence watchdogs; they exit with the lab */
     size_t watchdog_count;
+    struct drill_loss {
+        int64_t messages, jobs, keys, objects;
+    } written_off;        /* what drill_audit() accepts as lost */
     struct strbuf before; /* the output of `lab audit --json` before the first phase */
 };
 
@@ -160,6 +164,9 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
  * acknowledged message is stored, none is duplicated without a resend, and the streams are as before.
  */
 enum fs_status drill_audit(struct drill *drill, struct err *err);
+
+/* Audit the lab, and put what it lacks now into drill->written_off. */
+enum fs_status drill_write_off(struct drill *drill, struct err *err);
 
 /* ---- drill_status.c: `status --json`; drill_await() waits for any other condition ---- */
 

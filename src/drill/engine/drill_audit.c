@@ -35,8 +35,10 @@ static enum fs_status check_counts(const struct drill *drill, struct json_span a
     unsigned long long missing = json_u64(audit, "missing");
     unsigned long long unexplained = json_u64(audit, "twice_unexplained");
     int before = 0, after = 0;
-    if (missing > 0) {
-        return err_set(err, ST_CORRUPT, "%llu acknowledged messages are missing", missing);
+    unsigned long long accepted = (unsigned long long)drill->written_off.messages;
+    if (missing > accepted) {
+        return err_set(err, ST_CORRUPT, "%llu %sacknowledged messages are missing",
+                       missing - accepted, accepted > 0 ? "more " : "");
     }
     if (unexplained > 0) {
         return err_set(err, ST_CORRUPT,
@@ -77,9 +79,9 @@ static void read_apps(struct json_span audit, struct drill_apps *out)
 }
 
 static enum fs_status check_bucket(const char *title, const struct drill_bucket *bucket,
-                                   struct err *err)
+                                   int64_t accepted, struct err *err)
 {
-    return bucket->lost + bucket->stale_reads + bucket->corrupt_reads == 0
+    return bucket->lost <= accepted && bucket->stale_reads + bucket->corrupt_reads == 0
                ? ST_OK
                : err_set(err, ST_CORRUPT,
                          "the %s lost %lld writes; %lld reads were stale and %lld corrupt", title,
@@ -87,17 +89,19 @@ static enum fs_status check_bucket(const char *title, const struct drill_bucket 
                          (long long)bucket->corrupt_reads);
 }
 
-static enum fs_status check_apps(const struct drill_apps *apps, struct err *err)
+static enum fs_status check_apps(const struct drill_apps *apps, const struct drill_loss *accepted,
+                                 struct err *err)
 {
     if (!apps->is_audited) {
         return err_set(err, ST_CORRUPT, "the audit did not cover the work queue and the buckets");
     }
-    if (apps->jobs_lost > 0) {
+    if (apps->jobs_lost > accepted->jobs) {
         return err_set(err, ST_CORRUPT, "%lld acknowledged jobs are lost",
                        (long long)apps->jobs_lost);
     }
-    enum fs_status status = check_bucket("KV bucket", &apps->kv, err);
-    return status == ST_OK ? check_bucket("object store", &apps->objects, err) : status;
+    enum fs_status status = check_bucket("KV bucket", &apps->kv, accepted->keys, err);
+    return status == ST_OK ? check_bucket("object store", &apps->objects, accepted->objects, err)
+                           : status;
 }
 
 enum fs_status drill_audit(struct drill *drill, struct err *err)
@@ -114,5 +118,19 @@ enum fs_status drill_audit(struct drill *drill, struct err *err)
     read_apps(audit, &report->apps);
     status = check_counts(drill, audit, err);
     bool has_apps = report->names == DRILL_NAMES_KEPT;
-    return status == ST_OK && has_apps ? check_apps(&report->apps, err) : status;
+    return status == ST_OK && has_apps ? check_apps(&report->apps, &drill->written_off, err)
+                                       : status;
+}
+
+enum fs_status drill_write_off(struct drill *drill, struct err *err)
+{
+    struct json_span audit;
+    struct drill_apps apps = {.is_audited = false};
+    enum fs_status status = drill_lab(drill, "audit", &audit, err);
+    read_apps(audit, &apps);
+    drill->written_off = (struct drill_loss){.messages = (int64_t)json_u64(audit, "missing"),
+                                             .jobs = apps.jobs_lost,
+                                             .keys = apps.kv.lost,
+                                             .objects = apps.objects.lost};
+    return status;
 }

@@ -94,6 +94,9 @@ static void add_setup(struct drill *drill, struct arguments *line, char accounts
     if (settings->has_tls) {
         add(line, "--tls");
     }
+    if (settings->has_no_gate) {
+        add(line, "--no-gate");
+    }
     for (size_t i = 0; i < DRILL_LAB_OPTIONS && needed[i] != NULL; i++) {
         add(line, needed[i]);
     }
@@ -120,7 +123,7 @@ static enum fs_status run_lab_up(struct drill *drill, struct err *err)
     add_option(&line, "--rate", rate);
     add_option(&line, "--nats-server", drill->settings->nats_server);
     if (needs->keeps_names && !drill->settings->has_no_names) {
-        add(&line, "--keep-names");
+        add(&line, needs->has_single_replica ? "--single-replica" : "--keep-names");
     }
     if (drill->kind->choose_lab != NULL) {
         drill->kind->choose_lab(drill);

@@ -14,10 +14,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab_programs.h"
+#include "region_return.h"
 
-#define HEALTHY_NS (120 * NS_PER_S)
 #define DOWN_NS (120 * NS_PER_S)
-#define RETURN_NS (300 * NS_PER_S)
 #define DNS_NS (60 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)
 #define MISSING_NOISE 10 /* messages that were in flight at the kill */
@@ -317,70 +316,17 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
     return ST_OK;
 }
 
-struct return_wait {
-    const char *region;
-    int64_t split_brain_writes; /* -1: unknown */
-};
-
-static bool is_back(void *context, struct json_span seen)
+static enum fs_status run_kill(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    struct return_wait *wait = context;
-    struct json_span moved = drill_find_row(json_list(seen, "moved"), "region", wait->region);
-    wait->split_brain_writes = -1;
-    (void)json_get_i64(moved, "strays", &wait->split_brain_writes);
-    return json_is_text(moved, "state", "FENCED") && drill_has_verdict(seen, wait->region, "OK");
-}
-
-/* The lab owns its servers, so `run return` can execute the steps that `plan return` prints. */
-static enum fs_status run_return_command(struct drill *drill, struct err *err)
-{
-    const char *const words[] = {"--config", drill->config,       "run",    "return",
-                                 "--region", drill->report->from, "--json", NULL};
-    struct json_span end;
-    int code = 0;
-    enum fs_status status = drill_command_json(&drill->runner, words, RETURN_NS, &end, &code, err);
-    return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
-}
-
-/* The failover deleted the region's old origins, so there is no fence to wait for. */
-static enum fs_status start_all_at_once(struct drill *drill, struct drill_phase *phase,
-                                        struct err *err)
-{
-    const char *region = drill->report->from;
-    enum fs_status status = drill_fault(drill, err, "start", region, NULL);
-    drill_note(phase, "%s is OK; its servers started all at once", region);
-    return status == ST_OK ? drill_await_verdict(drill, region, "OK", HEALTHY_NS, err) : status;
-}
-
-static enum fs_status start_old_region(struct drill *drill, struct drill_phase *phase,
-                                       struct err *err)
-{
-    struct return_wait wait = {.region = drill->report->from, .split_brain_writes = -1};
-    if (keeps_names(drill)) {
-        return start_all_at_once(drill, phase, err);
-    }
-    enum fs_status status = run_return_command(drill, err);
-    status = status == ST_OK
-                 ? drill_await(&drill->runner, "the old region is not OK, or not fenced", is_back,
-                               &wait, HEALTHY_NS, err)
-                 : status;
-    if (status != ST_OK) {
-        return status;
-    }
-    if (wait.split_brain_writes > 0) {
-        return err_set(err, ST_CORRUPT, "the old region accepted %lld split-brain writes",
-                       (long long)wait.split_brain_writes);
-    }
-    (void)snprintf(phase->text, sizeof(phase->text), "%s is back and fenced%s", wait.region,
-                   wait.split_brain_writes == 0 ? ", and accepted no split-brain write" : "");
-    return ST_OK;
+    enum fs_status status = region_return_leave_tail(drill, err);
+    return status == ST_OK ? region_loss_kill(drill, phase, err) : status;
 }
 
 /* A failback that is planned before the cluster responds would leave its workloads out. */
 static enum fs_status run_return(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t begin_ns = clock_mono_ns();
-    enum fs_status status = start_old_region(drill, phase, err);
+    enum fs_status status = region_return_start(drill, phase, err);
     if (status == ST_OK && has_kubernetes(drill)) {
         status = drill_kube_await_pods(drill, drill->report->from, err);
         measure(drill, phase, PODS_READY,
@@ -389,13 +335,7 @@ static enum fs_status run_return(struct drill *drill, struct drill_phase *phase,
     return status;
 }
 
-static enum fs_status run_reconcile(struct drill *drill, struct drill_phase *phase, struct err *err)
-{
-    static const char *const words[] = {"reconcile", NULL};
-    return drill_run_plan(drill, phase, words, err);
-}
-
-static enum fs_status run_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+enum fs_status region_loss_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t since_ns = clock_wall_ns();
     enum fs_status status = move_streams(drill, phase, "failback", since_ns / NS_PER_MS, err);
@@ -410,7 +350,7 @@ static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, 
     return drill_audit(drill, err);
 }
 
-static void conclude(struct drill *drill)
+void region_loss_conclude(struct drill *drill)
 {
     char value[DRILL_VALUE_BYTES];
     struct drill_report *report = drill->report;
@@ -452,14 +392,14 @@ static void choose_lab(struct drill *drill)
 }
 
 static const struct drill_step phases[] = {
-    {"kill", "kill the primary region", .run = region_loss_kill},
+    {"kill", "kill the primary region", .run = run_kill},
     {"verdict", "wait for the verdict DOWN", .run = region_loss_verdict},
     {"failover", "fail the streams over to the standby", .run = region_loss_failover},
     {"dns", "point DNS to the standby", .run = region_loss_dns},
     {"verify", "verify the standby, and count the missing messages", .run = region_loss_verify},
     {"return", "start the old region again", .run = run_return},
-    {"reconcile", "copy the messages that only the old region has", .run = run_reconcile},
-    {"failback", "fail the streams back", .run = run_failback},
+    {"reconcile", "copy the messages that only the old region has", .run = region_return_reconcile},
+    {"failback", "fail the streams back", .run = region_loss_failback},
     {"count", "verify that every acknowledged message is stored once", .run = run_count},
     {0},
 };
@@ -471,10 +411,11 @@ const struct drill_kind drill_region_loss = {
     .name = "region-loss",
     .title = "the loss of rg1",
     .summary = "kill the primary region, fail over, and fail back",
-    .lab = {.keeps_names = true},
+    .lab = {.keeps_names = true, .has_single_replica = true},
     .objectives = objectives,
     .phases = phases,
     .check = check,
     .choose_lab = choose_lab,
-    .finish = conclude,
+    .prepare = region_return_prepare,
+    .finish = region_loss_conclude,
 };

@@ -1,5 +1,5 @@
 /*
- * region_loss.h - the first phases of region-loss, for other drills that need a failover.
+ * region_loss.h - the phases of region-loss, for other drills that need a failover.
  *
  * Times count from the kill, so that phase must be a drill's first. The failover's phase must be named
  * "failover", and needs the objective stream_rto. region_loss_verify() needs api_rto and rpo.
@@ -15,5 +15,8 @@ enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *pha
                                     struct err *err);
 enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, struct err *err);
 enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase, struct err *err);
+enum fs_status region_loss_failback(struct drill *drill, struct drill_phase *phase,
+                                    struct err *err);
+void region_loss_conclude(struct drill *drill);
 
 #endif

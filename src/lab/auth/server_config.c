@@ -85,6 +85,9 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
     strbuf_printf(&out, "server_name: %s\nlisten: \"127.0.0.1:%d\"\nhttp: \"127.0.0.1:%d\"\n",
                   layout->nodes[node].name, layout_node_port(layout, node, LAB_PORT_CLIENT),
                   layout_node_port(layout, node, LAB_PORT_MONITOR));
+    if (layout_is_gated(layout, node)) {
+        strbuf_put(&out, "server_tags: [\"farshore:gate\"]\n");
+    }
     strbuf_put(&out, "jetstream {\n  store_dir: ");
     strbuf_put_json(&out, store_dir);
     strbuf_put(&out, "\n  max_mem: 1GB\n  max_file: 64GB\n}\n");

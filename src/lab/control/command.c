@@ -30,6 +30,7 @@
 #include "lab/workload/provision.h"
 #include "lab/workload/saved_state.h"
 #include "lab/workload/worker.h"
+#include "orders.h"
 #include "status_text.h"
 #include "supervisor.h"
 #include "up.h"
@@ -125,6 +126,11 @@ static const struct option_spec up_options[] = {
      "applications bind by name and use a work queue, a KV bucket and an\n"
      "object store; failovers keep stream names (nats-server 2.10 or later)",
      ARG(lab.keeps_names)},
+    {"--single-replica", NULL,
+     "--keep-names, and also a stream and a KV bucket with one replica\nand no tail mirror",
+     ARG(lab.has_single_replica)},
+    {"--no-gate", NULL, "start the servers of rg1 and rg2 without `farshore gate`",
+     ARG(lab.has_no_gate)},
     {"--kubernetes", NULL,
      "run a Kubernetes control plane with simulated nodes in rg1 and rg2\n"
      "(programs: $FARSHORE_KUBERNETES, else those of scripts/kubernetes)",
@@ -204,12 +210,14 @@ static bool is_settled(struct json_span status, const struct fault *fault, const
                        const char *node)
 {
     bool is_dns = strcmp(region, "dns") == 0;
+    bool is_start = fault->kind == FAULT_START || fault->kind == FAULT_REBUILD;
 
     for (struct json_list list = json_list(status, is_dns ? "dns" : "nodes");
          json_list_object(&list);) {
         bool is_meant = node != NULL ? json_is_text(list.item, is_dns ? "server" : "name", node)
                                      : is_dns || json_is_text(list.item, "region", region);
-        if (is_meant && (json_u64(list.item, "pid") > 0) != (fault->kind == FAULT_START)) {
+        if (is_meant &&
+            ((json_u64(list.item, "pid") > 0) != is_start || json_is_true(list.item, "ending"))) {
             return false;
         }
     }
@@ -217,7 +225,7 @@ static bool is_settled(struct json_span status, const struct fault *fault, const
         for (struct json_list all = json_list(sites.item, "processes"); json_list_object(&all);) {
             bool is_meant = node != NULL ? json_is_text(all.item, "name", node)
                                          : json_is_text(sites.item, "region", region);
-            if (is_meant && (json_u64(all.item, "pid") > 0) != (fault->kind == FAULT_START)) {
+            if (is_meant && (json_u64(all.item, "pid") > 0) != is_start) {
                 return false;
             }
         }
@@ -268,7 +276,8 @@ static int run_fault(const struct args *args)
     layout_add_dns(&layout);
     lab_kube_add_processes(&layout);
     if (fault_parse(&layout, args->operand_count, args->operands, &fault, NULL) == ST_OK &&
-        (fault.kind == FAULT_KILL || fault.kind == FAULT_TERM || fault.kind == FAULT_START)) {
+        (fault.kind == FAULT_KILL || fault.kind == FAULT_TERM || fault.kind == FAULT_START ||
+         fault.kind == FAULT_REBUILD)) {
         return wait_settled(dir, &fault, &layout);
     }
     return fflush(stdout) == 0 ? 0 : 1;
@@ -287,6 +296,7 @@ static const struct subcommand fault_subcommand = {
         "a region with its application\n"
         "  cont REGION[/NODE]     SIGCONT\n"
         "  start REGION[/NODE]    start what was killed or has ended\n"
+        "  rebuild REGION[/NODE]  kill the NATS servers, and start them with empty stores\n"
         "With --kubernetes, a region includes its cluster, whose processes are NODEs too: "
         "rg1-api,\n"
         "rg1-etcd, rg1-controllers, rg1-scheduler, rg1-kubelet, and those of the add-ons.\n"
@@ -305,7 +315,7 @@ static const struct subcommand fault_subcommand = {
         "  disk full|ok REGION      no space left on the region's disks\n"
         "  rate N                   the workload publishes N messages per second from now on\n"
         "\n"
-        "kill, term, stop, cont and start wait at most 10 s for the processes to follow.\n"
+        "kill, term, stop, cont, start and rebuild wait at most 10 s for the processes to follow.\n"
         "Exit codes: 0 done; 1 failed, or not supported here; 64 usage error or unknown name\n",
     .options = dir_option,
     .takes_operands = true,
@@ -500,6 +510,20 @@ static int run_worker(int argc, char **argv)
     _exit((int)status); /* nats.c's threads may still be inside a call */
 }
 
+/* `orders JOB DIR`, for the drills. */
+static int run_orders(const char *job, const char *dir)
+{
+    struct lab_layout layout = {.dir = ""};
+    struct err err = {.status = ST_OK};
+
+    (void)setenv("SSL_CERT_FILE", "/dev/null", 1);
+    bool is_done =
+        layout_load(dir, &layout, &err) == ST_OK && orders_run(&layout, job, &err) == ST_OK;
+    int code = is_done ? 0 : exit_code(&err);
+    (void)fflush(stdout);
+    _exit(code); /* nats.c's threads may still be inside a call */
+}
+
 /* ---- the command line ---- */
 
 static int report_mistake(const char *word, const struct option_parser *parser,
@@ -584,6 +608,9 @@ int lab_command(int argc, char **argv)
     }
     if (strcmp(word, "worker") == 0) {
         return run_worker(argc - 2, argv + 2);
+    }
+    if (strcmp(word, "orders") == 0) {
+        return argc == 4 ? run_orders(argv[2], argv[3]) : EXIT_USAGE;
     }
     if (strcmp(word, "supervise") == 0) {
         return argc == 3 ? supervisor_main(argv[2]) : EXIT_USAGE;

@@ -57,6 +57,12 @@ static bool act_on_node(struct supervisor *supervisor, enum fault_kind kind, int
         return node->state == NODE_RUNNING && node_signal(supervisor, index, SIGSTOP);
     case FAULT_CONT:
         return node->state == NODE_FROZEN && node_signal(supervisor, index, SIGCONT);
+    case FAULT_REBUILD:
+        if (index < supervisor->layout.node_count) {
+            node_end(supervisor, index, SIGKILL);
+            node->is_wipe_wanted = true;
+        }
+        return node_start(supervisor, index, err) == ST_OK && index < supervisor->layout.node_count;
     case FAULT_START:
         if (is_alive && !node->is_ending) {
             return false;
@@ -89,6 +95,8 @@ static const char *done_text(enum fault_kind kind)
         return "thawed:";
     case FAULT_START:
         return "started:";
+    case FAULT_REBUILD:
+        return "started with an empty store:";
     case FAULT_CUT:
     case FAULT_STALL:
     case FAULT_HEAL:
@@ -113,9 +121,11 @@ static void inject_region_app(struct supervisor *supervisor, const struct fault 
     bool was_killed = supervisor->is_app_killed[fault->region];
     bool was_frozen = supervisor->is_app_frozen[fault->region];
     bool is_end = fault->kind == FAULT_KILL || fault->kind == FAULT_TERM;
-    bool is_killed = is_end || (was_killed && fault->kind != FAULT_START);
+    bool is_start = fault->kind == FAULT_START || fault->kind == FAULT_REBUILD;
+    bool is_killed = is_end || (was_killed && !is_start);
     bool is_frozen =
-        !is_killed && (fault->kind == FAULT_STOP || (was_frozen && fault->kind != FAULT_CONT));
+        !is_killed && (fault->kind == FAULT_STOP ||
+                       (was_frozen && fault->kind != FAULT_CONT && fault->kind != FAULT_REBUILD));
 
     if (is_killed != was_killed || is_frozen != was_frozen) {
         strbuf_printf(reply, "%s application", is_end ? " and the" : "; also the");
@@ -262,6 +272,7 @@ enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *f
     case FAULT_STOP:
     case FAULT_CONT:
     case FAULT_START:
+    case FAULT_REBUILD:
         return inject_nodes(supervisor, fault, reply, err);
     case FAULT_CUT:
     case FAULT_STALL:

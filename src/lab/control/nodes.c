@@ -3,6 +3,7 @@
  *
  * Why:   `lab status` must distinguish an injected fault from a crash, so is_ending records that an
  *        exit was requested.
+ * How:   a server's gate stands in for the server until it exits, so every fault reaches it.
  * Rules: a server is a child of this process, and dies with it (process.h).
  */
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "lab/auth/server_config.h"
 #include "lab/env/dns.h"
@@ -17,6 +19,7 @@
 
 /* An API server whose etcd is gone, or that has open watches, takes a minute to shut down. */
 #define KUBE_GRACE_S 5.
+#define GATE_WAIT "5s" /* for another region to answer */
 
 static void on_grace_over(struct ev_loop *loop, ev_timer *timer, int events)
 {
@@ -27,60 +30,45 @@ static void on_grace_over(struct ev_loop *loop, ev_timer *timer, int events)
     (void)process_signal(&node->process, SIGKILL);
 }
 
-static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
-{
-    struct supervised_node *node = watcher->data;
-    struct supervisor *supervisor = node->supervisor;
-    int index = (int)(node - supervisor->nodes);
-
-    (void)events;
-    ev_child_stop(loop, watcher);
-    ev_timer_stop(loop, &node->grace);
-    node->state = node->is_ending ? NODE_STOPPED : NODE_EXITED;
-    node->exit_status = watcher->rstatus;
-    node->is_ending = false;
-    memset(&node->process, 0, sizeof(node->process));
-    if (node->state == NODE_EXITED) {
-        log_write(LOG_LEVEL_ERROR, "lab", "%s exited unexpectedly, wait status %d",
-                  supervisor->layout.nodes[index].name, node->exit_status);
-    }
-    if (node->is_start_wanted && !supervisor->is_ending) {
-        struct err err = {.status = ST_OK};
-        node->is_start_wanted = false;
-        if (node_start(supervisor, index, &err) != ST_OK) {
-            log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
-        }
-    }
-    supervisor_save_processes(supervisor);
-    supervisor_child_gone(supervisor);
-}
-
 bool node_is_alive(const struct supervised_node *node)
 {
     return node->process.pid > 0;
 }
 
-static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struct process_id *out,
-                                 struct err *err)
+void node_store(const struct supervisor *supervisor, int index, char out[NODE_PATH_BYTES])
 {
-    const char *name = supervisor->layout.nodes[index].name;
-    char config[LAB_PATH_BYTES + 64];
-    char log[LAB_PATH_BYTES + 64];
-    char store[LAB_PATH_BYTES + 64];
-    const char *argv[] = {"nats-server", "-c", config, NULL};
-    struct process_spawn spawn = {.path = supervisor->layout.nats_server,
-                                  .argv = argv,
+    const struct lab_node *node = &supervisor->layout.nodes[index];
+
+    (void)snprintf(out, NODE_PATH_BYTES, "%s/%s", supervisor->disks[node->region].store,
+                   node->name);
+}
+
+/* Start a NATS server, or its gate. Both write to the server's log. */
+static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struct err *err)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+    struct supervised_node *node = &supervisor->nodes[index];
+    const char *name = layout->nodes[index].name;
+    const char *region = layout->regions[layout->nodes[index].region].name;
+    char config[NODE_PATH_BYTES], yaml[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    char store[NODE_PATH_BYTES];
+    const char *server[] = {"nats-server", "-c", config, NULL};
+    const char *gate[] = {"farshore", "gate",   "--config", yaml,     "--store", store, "--region",
+                          region,     "--name", name,       "--wait", GATE_WAIT, NULL};
+    struct process_spawn spawn = {.path = node->is_in_gate ? "/proc/self/exe" : layout->nats_server,
+                                  .argv = node->is_in_gate ? gate : server,
                                   .stdin_fd = -1,
                                   .stdout_fd = -1,
                                   .stderr_fd = -1,
                                   .log_path = log};
 
-    (void)snprintf(config, sizeof(config), "%s/%s.conf", supervisor->layout.dir, name);
-    (void)snprintf(log, sizeof(log), "%s/logs/%s.log", supervisor->layout.dir, name);
-    (void)snprintf(store, sizeof(store), "%s/%s",
-                   supervisor->disks[supervisor->layout.nodes[index].region].store, name);
-    enum fs_status status = server_config_write(&supervisor->layout, index, store, err);
-    return status == ST_OK ? process_spawn(&spawn, name, out, err) : status;
+    (void)snprintf(config, sizeof(config), "%s/%s.conf", layout->dir, name);
+    (void)snprintf(yaml, sizeof(yaml), "%s/farshore.yaml", layout->dir);
+    (void)snprintf(log, sizeof(log), "%s/logs/%s.log", layout->dir, name);
+    node_store(supervisor, index, store);
+    (void)dir_make(store);
+    enum fs_status status = server_config_write(layout, index, store, err);
+    return status == ST_OK ? process_spawn(&spawn, name, &node->process, err) : status;
 }
 
 static enum fs_status spawn_kube(const struct lab_layout *layout, int index, struct process_id *out,
@@ -100,21 +88,22 @@ static enum fs_status spawn_kube(const struct lab_layout *layout, int index, str
     return process_spawn(&spawn, name, out, err);
 }
 
-enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err)
+static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events);
+
+static enum fs_status launch(struct supervisor *supervisor, int index, bool is_gate,
+                             struct err *err)
 {
     struct supervised_node *node = &supervisor->nodes[index];
     int dns = index - supervisor->layout.node_count;
 
-    if (node_is_alive(node)) {
-        node->is_start_wanted = node->is_ending;
-        return ST_OK;
-    }
+    node->is_in_gate = is_gate;
     enum fs_status status =
         index >= supervisor->layout.server_count
             ? spawn_kube(&supervisor->layout, index, &node->process, err)
-        : dns < 0 ? spawn_nats(supervisor, index, &node->process, err)
+        : dns < 0 ? spawn_nats(supervisor, index, err)
                   : dns_start(&supervisor->layout, (enum lab_dns)dns, &node->process, err);
     if (status != ST_OK) {
+        node->is_in_gate = false;
         return status;
     }
     node->supervisor = supervisor;
@@ -127,6 +116,61 @@ enum fs_status node_start(struct supervisor *supervisor, int index, struct err *
     ev_child_start(supervisor->loop, &node->child);
     supervisor_save_processes(supervisor);
     return ST_OK;
+}
+
+static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
+{
+    struct supervised_node *node = watcher->data;
+    struct supervisor *supervisor = node->supervisor;
+    int index = (int)(node - supervisor->nodes);
+    bool was_gate = node->is_in_gate;
+    bool was_frozen = node->state == NODE_FROZEN;
+    struct err err = {.status = ST_OK};
+
+    (void)events;
+    ev_child_stop(loop, watcher);
+    ev_timer_stop(loop, &node->grace);
+    node->state = node->is_ending ? NODE_STOPPED : NODE_EXITED;
+    node->exit_status = watcher->rstatus;
+    node->is_ending = node->is_in_gate = false;
+    memset(&node->process, 0, sizeof(node->process));
+    if (node->state == NODE_EXITED && was_gate && node->exit_status == 0) {
+        if (launch(supervisor, index, false, &err) == ST_OK && was_frozen) {
+            (void)node_signal(supervisor, index, SIGSTOP);
+        }
+    } else if (node->state == NODE_EXITED) {
+        log_write(LOG_LEVEL_ERROR, "lab", "%s %s, wait status %d",
+                  supervisor->layout.nodes[index].name,
+                  was_gate ? "did not pass its gate" : "exited unexpectedly", node->exit_status);
+    } else if (node->is_start_wanted && !supervisor->is_ending) {
+        node->is_start_wanted = false;
+        (void)node_start(supervisor, index, &err);
+    }
+    if (err.status != ST_OK) {
+        log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
+    }
+    supervisor_save_processes(supervisor);
+    supervisor_child_gone(supervisor);
+}
+
+enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err)
+{
+    struct supervised_node *node = &supervisor->nodes[index];
+    const struct lab_node *place = &supervisor->layout.nodes[index];
+
+    if (node_is_alive(node)) {
+        node->is_start_wanted = node->is_ending;
+        return ST_OK;
+    }
+    if (node->is_wipe_wanted) {
+        enum fs_status status =
+            dir_remove_tree(supervisor->disks[place->region].store, place->name, err);
+        if (status != ST_OK) {
+            return status;
+        }
+        node->is_wipe_wanted = false;
+    }
+    return launch(supervisor, index, layout_is_gated(&supervisor->layout, index), err);
 }
 
 void node_end(struct supervisor *supervisor, int index, int signal_number)
@@ -149,7 +193,9 @@ bool node_signal(struct supervisor *supervisor, int index, int signal_number)
 {
     struct supervised_node *node = &supervisor->nodes[index];
 
-    if (!node_is_alive(node) || !process_signal(&node->process, signal_number)) {
+    /* A gate that has just exited hands the frozen state on to its server. */
+    if (!node_is_alive(node) ||
+        (!process_signal(&node->process, signal_number) && !node->is_in_gate)) {
         return false;
     }
     node->state = signal_number == SIGSTOP ? NODE_FROZEN : NODE_RUNNING;

@@ -32,12 +32,16 @@ static void put_nodes(struct json_out *out, const struct supervisor *supervisor)
     for (int i = 0; i < layout->node_count; i++) {
         const struct lab_node *node = &layout->nodes[i];
         const struct supervised_node *state = &supervisor->nodes[i];
+        char store[NODE_PATH_BYTES];
+        node_store(supervisor, i, store);
         json_open(out, NULL, '{');
         json_text(out, "name", node->name);
         json_text(out, "region", layout->regions[node->region].name);
         json_int(out, "pid", state->process.pid);
         json_text(out, "state", node_state_text(state));
         json_bool(out, "ending", state->is_ending);
+        json_bool(out, "in_gate", state->is_in_gate);
+        json_text(out, "store", store);
         json_int(out, "client_port", layout_node_port(layout, i, LAB_PORT_CLIENT));
         json_int(out, "monitor_port", layout_node_port(layout, i, LAB_PORT_MONITOR));
         json_int(out, "gateway_port", layout_node_port(layout, i, LAB_PORT_GATEWAY));
@@ -307,6 +311,7 @@ void report_status(const struct supervisor *supervisor, struct strbuf *text)
     json_text(&out, "topology", layout_topology_text(layout->topology));
     json_int(&out, "base_port", layout->base_port);
     json_int(&out, "supervisor_pid", getpid());
+    json_bool(&out, "gate", layout->has_gate);
     json_bool(&out, "usable", supervisor->is_committed);
     put_nodes(&out, supervisor);
     put_apps(&out, supervisor);

@@ -30,9 +30,10 @@ static void print_servers(struct json_span status)
                  "MONITOR");
     for (struct json_list nodes = json_list(status, "nodes"); json_list_object(&nodes);) {
         struct json_span node = nodes.item;
+        bool is_waiting = json_is_true(node, "in_gate") && json_is_text(node, "state", "running");
         (void)printf("%-8s %-6s %-8s %8" PRIu64 " %7" PRIu64 " %8" PRIu64 "\n",
                      text_of(node, "name").text, text_of(node, "region").text,
-                     text_of(node, "state").text, json_u64(node, "pid"),
+                     is_waiting ? "in gate" : text_of(node, "state").text, json_u64(node, "pid"),
                      json_u64(node, "client_port"), json_u64(node, "monitor_port"));
     }
 }

@@ -56,18 +56,39 @@ void supervisor_save_processes(struct supervisor *supervisor)
     }
 }
 
-/* A gateway connection comes from the region of the server that owns its other end. */
+/* The region whose client port this is, behind the proxy; -1 for a gateway's port. */
+static int find_client_region(const struct lab_layout *layout, int port)
+{
+    for (int i = 0; i < layout->node_count; i++) {
+        if (port == layout_node_port(layout, i, LAB_PORT_WAN_CLIENT)) {
+            return layout->nodes[i].region;
+        }
+    }
+    return -1;
+}
+
+/*
+ * A gateway connection comes from the region of the server that owns its other end. A client comes
+ * from `here`, except a gate that queries another region: it must feel its own region's faults.
+ */
 static int identify_source(void *context, int peer_port, int local_port)
 {
     const struct supervisor *supervisor = context;
+    const struct lab_layout *layout = &supervisor->layout;
+    int target = find_client_region(layout, local_port);
     pid_t pids[LAB_NODES_MAX];
+    bool is_any = false;
 
-    for (int i = 0; i < supervisor->layout.node_count; i++) {
-        pids[i] = supervisor->nodes[i].process.pid;
+    for (int i = 0; i < layout->node_count; i++) {
+        const struct supervised_node *node = &supervisor->nodes[i];
+        bool is_candidate = target < 0 || (node->is_in_gate && layout->nodes[i].region != target);
+        pids[i] = is_candidate ? node->process.pid : 0;
+        is_any = is_any || is_candidate;
     }
-    int owner = peer_find_owner(peer_socket_inode(peer_port, local_port), pids,
-                                supervisor->layout.node_count);
-    return owner < 0 ? -1 : supervisor->layout.nodes[owner].region;
+    int owner =
+        is_any ? peer_find_owner(peer_socket_inode(peer_port, local_port), pids, layout->node_count)
+               : -1;
+    return owner >= 0 ? layout->nodes[owner].region : target >= 0 ? layout_here(layout) : -1;
 }
 
 /* Listen on each region's public address, to which DNS points, for its servers and application. */
@@ -110,8 +131,8 @@ static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
                               region, layout_node_port(layout, i, LAB_PORT_GATEWAY), err);
         if (status == ST_OK) {
             status = proxy_listen(supervisor->proxy, LOOPBACK,
-                                  layout_node_port(layout, i, LAB_PORT_WAN_CLIENT), here, region,
-                                  layout_node_port(layout, i, LAB_PORT_CLIENT), err);
+                                  layout_node_port(layout, i, LAB_PORT_WAN_CLIENT), PROXY_IDENTIFY,
+                                  region, layout_node_port(layout, i, LAB_PORT_CLIENT), err);
         }
     }
     for (int i = 0; i < LAB_ENDPOINTS && status == ST_OK; i++) {

@@ -20,6 +20,7 @@
 #include "lab/wan/proxy.h"
 
 #define SUPERVISOR_LINE_BYTES 4096
+#define NODE_PATH_BYTES (LAB_PATH_BYTES + 64)
 
 enum node_state {
     NODE_STOPPED, /* not started, or stopped on request */
@@ -37,6 +38,8 @@ struct supervised_node {
     enum node_state state;
     bool is_ending;       /* was signalled to exit, and still runs */
     bool is_start_wanted; /* start it again when it has ended */
+    bool is_wipe_wanted;  /* empty its store before the next start */
+    bool is_in_gate;      /* the process is the server's gate, which the server then replaces */
     int exit_status;      /* wait status of the last one that ended by itself */
     ev_child child;
     ev_timer grace; /* kills a Kubernetes process that outlasts SIGTERM */
@@ -123,6 +126,7 @@ void supervisor_save_processes(struct supervisor *supervisor);
 enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err);
 void node_end(struct supervisor *supervisor, int index, int signal_number);
 bool node_signal(struct supervisor *supervisor, int node, int signal_number);
+void node_store(const struct supervisor *supervisor, int index, char out[NODE_PATH_BYTES]);
 bool node_is_alive(const struct supervised_node *node);
 const char *node_state_text(const struct supervised_node *node);
 

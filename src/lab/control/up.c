@@ -96,7 +96,9 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     layout->has_no_observer = options->has_no_observer;
     layout->has_operator = strcmp(auth, "operator") == 0;
     layout->has_tls = options->has_tls;
-    layout->keeps_names = options->keeps_names;
+    layout->keeps_names = options->keeps_names || options->has_single_replica;
+    layout->has_single_replica = options->has_single_replica;
+    layout->has_gate = !options->has_no_gate;
     layout->has_addon[LAB_ADDON_VELERO] = options->has_velero;
     layout->has_addon[LAB_ADDON_SECRETS] = options->has_secrets;
     layout->has_addon[LAB_ADDON_ARGOCD] = options->has_argocd;
@@ -156,7 +158,7 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
 
     if (status == ST_OK && up->layout.keeps_names &&
         server_compare_versions(up->version, "2.10.0") < 0) {
-        up->layout.keeps_names = false;
+        up->layout.keeps_names = up->layout.has_single_replica = false;
         (void)snprintf(text, sizeof(text),
                        "nats-server %s cannot keep stream names (2.10 or later can): starting "
                        "without --keep-names",

@@ -26,6 +26,14 @@
 #define LAB_OBJECT_CHUNK_PREFIX "$O." LAB_OBJECT_BUCKET ".C."
 #define LAB_OBJECT_META_PREFIX "$O." LAB_OBJECT_BUCKET ".M."
 
+/* With --single-replica, it has a stream with two consumers and a KV bucket of one replica each. */
+#define LAB_ORDERS_STREAM "ORDERS"
+#define LAB_ORDERS_PREFIX "orders."
+#define LAB_ORDERS_STEADY "steady"
+#define LAB_ORDERS_ROAMING "roaming"
+#define LAB_LOCKS_STREAM "KV_LOCKS"
+#define LAB_LOCKS_PREFIX "$KV.LOCKS."
+
 /* An origin stream in rg1. Its mirror in rg2 is called STREAM_MIRROR. */
 struct lab_origin {
     const char *stream;

@@ -80,6 +80,12 @@ void layout_add_kube_process(struct lab_layout *layout, int region, const char *
     process->region = region;
 }
 
+bool layout_is_gated(const struct lab_layout *layout, int node)
+{
+    return layout->has_gate && node < layout->node_count &&
+           layout->nodes[node].region < LAB_ENDPOINTS;
+}
+
 int layout_process_count(const struct lab_layout *layout)
 {
     return layout->server_count + layout->kube_count;
@@ -244,6 +250,12 @@ enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
     if (layout->keeps_names) {
         strbuf_put(&out, "keep_names yes\n");
     }
+    if (layout->has_single_replica) {
+        strbuf_put(&out, "single_replica yes\n");
+    }
+    if (layout->has_gate) {
+        strbuf_put(&out, "gate yes\n");
+    }
     if (layout->has_kubernetes) {
         strbuf_printf(&out, "kubernetes %s\n", layout->kubernetes);
     }
@@ -298,6 +310,15 @@ static bool load_kubernetes(struct lab_layout *layout, const char *key, const ch
     return false;
 }
 
+static bool *find_flag(struct lab_layout *layout, const char *key)
+{
+    return strcmp(key, "tls") == 0              ? &layout->has_tls
+           : strcmp(key, "keep_names") == 0     ? &layout->keeps_names
+           : strcmp(key, "single_replica") == 0 ? &layout->has_single_replica
+           : strcmp(key, "gate") == 0           ? &layout->has_gate
+                                                : NULL;
+}
+
 static bool load_line(struct lab_layout *layout, char *line)
 {
     char *value = strchr(line, ' ');
@@ -325,12 +346,9 @@ static bool load_line(struct lab_layout *layout, char *line)
         return load_int(value, &layout->extra_accounts) &&
                layout->extra_accounts < LAB_ACCOUNTS_MAX;
     }
-    if (strcmp(line, "tls") == 0) {
-        layout->has_tls = strcmp(value, "yes") == 0;
-        return true;
-    }
-    if (strcmp(line, "keep_names") == 0) {
-        layout->keeps_names = strcmp(value, "yes") == 0;
+    bool *flag = find_flag(layout, line);
+    if (flag != NULL) {
+        *flag = strcmp(value, "yes") == 0;
         return true;
     }
     if (strcmp(line, "account_key") == 0) {

@@ -103,7 +103,9 @@ struct lab_layout {
     bool has_no_observer;
     bool has_operator; /* operator mode; else passwords */
     bool has_tls;
-    bool keeps_names; /* applications bind by name, and failovers keep the names */
+    bool keeps_names;        /* applications bind by name, and failovers keep the names */
+    bool has_single_replica; /* the streams of control/orders.h */
+    bool has_gate;
     bool has_kubernetes;
     bool has_addon[LAB_ADDONS];
     /* In operator mode: the public key of SYS, then of each application account. */
@@ -125,6 +127,9 @@ bool layout_has_dns(const struct lab_layout *layout);
 
 /* Last, add a process of a region's Kubernetes cluster, named REGION-NAME. */
 void layout_add_kube_process(struct lab_layout *layout, int region, const char *name);
+
+/* True for a server that starts through `farshore gate`. The arbiter has no streams. */
+bool layout_is_gated(const struct lab_layout *layout, int node);
 
 /* The rows of nodes[]: the servers and the Kubernetes processes. */
 int layout_process_count(const struct lab_layout *layout);

@@ -16,11 +16,12 @@
 #include "wan.h"
 
 enum fault_form {
-    FORM_TARGET, /* REGION[/NODE] */
-    FORM_LINK,   /* A-B */
-    FORM_DELAY,  /* A-B MS */
-    FORM_RATE,   /* A-B BYTES */
-    FORM_APP,    /* 503|down|ok REGION */
+    FORM_TARGET,  /* REGION[/NODE] */
+    FORM_SERVERS, /* the same, but only NATS servers */
+    FORM_LINK,    /* A-B */
+    FORM_DELAY,   /* A-B MS */
+    FORM_RATE,    /* A-B BYTES */
+    FORM_APP,     /* 503|down|ok REGION */
     FORM_CONTROL,
     FORM_DISK,
     FORM_MESSAGES, /* N */
@@ -38,6 +39,7 @@ static const struct fault_verb fault_table[] = {
     {.name = "stop", .kind = FAULT_STOP, .form = FORM_TARGET},
     {.name = "cont", .kind = FAULT_CONT, .form = FORM_TARGET},
     {.name = "start", .kind = FAULT_START, .form = FORM_TARGET},
+    {.name = "rebuild", .kind = FAULT_REBUILD, .form = FORM_SERVERS},
     {.name = "cut", .kind = FAULT_CUT, .form = FORM_LINK},
     {.name = "stall", .kind = FAULT_STALL, .form = FORM_LINK},
     {.name = "heal", .kind = FAULT_HEAL, .form = FORM_LINK},
@@ -53,8 +55,8 @@ static const struct fault_verb fault_table[] = {
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill",  "term",      "stop", "cont",    "start", "cut",  "stall", "heal",
-    "delay", "bandwidth", "app",  "control", "disk",  "rate", NULL,
+    "kill", "term",  "stop",      "cont", "start",   "rebuild", "cut",  "stall",
+    "heal", "delay", "bandwidth", "app",  "control", "disk",    "rate", NULL,
 };
 
 const char *const *fault_verbs(void)
@@ -229,6 +231,7 @@ static const char *form_usage(enum fault_form form)
 {
     switch (form) {
     case FORM_TARGET:
+    case FORM_SERVERS:
         return "REGION[/NODE]";
     case FORM_LINK:
         return "A-B";
@@ -250,7 +253,8 @@ static const char *form_usage(enum fault_form form)
 
 static int form_words(enum fault_form form)
 {
-    return form == FORM_TARGET || form == FORM_LINK || form == FORM_CONTROL || form == FORM_MESSAGES
+    return form == FORM_TARGET || form == FORM_SERVERS || form == FORM_LINK ||
+                   form == FORM_CONTROL || form == FORM_MESSAGES
                ? 1
                : 2;
 }
@@ -263,6 +267,12 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
     switch (form) {
     case FORM_TARGET:
         return parse_target(layout, words[0], out, err);
+    case FORM_SERVERS:
+        status = parse_target(layout, words[0], out, err);
+        return status == ST_OK &&
+                       (out->node >= layout->node_count || out->region >= layout->region_count)
+                   ? err_set(err, ST_INVALID, "only a region or a NATS server can be rebuilt")
+                   : status;
     case FORM_LINK:
         return parse_link(layout, words[0], out, err);
     case FORM_DELAY:
@@ -292,7 +302,8 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
     out->node = -1;
     if (count < 1) {
         return err_set(err, ST_INVALID,
-                       "a fault is needed: kill, term, stop, cont, start, cut, stall, heal, delay, "
+                       "a fault is needed: kill, term, stop, cont, start, rebuild, "
+                       "cut, stall, heal, delay, "
                        "bandwidth, app, control, disk or rate");
     }
     for (size_t i = 0; i < FAULT_VERBS; i++) {

@@ -17,6 +17,7 @@ enum fault_kind {
     FAULT_STOP,
     FAULT_CONT,
     FAULT_START,
+    FAULT_REBUILD,
     FAULT_CUT,
     FAULT_STALL,
     FAULT_HEAL,
@@ -37,8 +38,8 @@ enum fault_mode {
 
 struct fault {
     enum fault_kind kind;
-    int region;  /* kill … start, app, disk */
-    int node;    /* kill … start: -1 for the whole region */
+    int region;  /* kill … rebuild, app, disk */
+    int node;    /* kill … rebuild: -1 for the whole region */
     int place_a; /* cut … bandwidth */
     int place_b;
     int64_t value; /* milliseconds, bytes a second or messages a second */

@@ -9,6 +9,7 @@
  */
 #include "provision.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 
 #include <stdio.h>
@@ -162,6 +163,28 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
                            : status;
 }
 
+static enum fs_status create_single(natsConnection *nc, const struct lab_provision *provision,
+                                    struct err *err)
+{
+    struct lab_provision single = *provision;
+    single.replicas = 1;
+    struct provision_item origins[] = {
+        stream_item(&single, LAB_ORDERS_STREAM, LAB_ORDERS_PREFIX ">"),
+        stream_item(&single, LAB_LOCKS_STREAM, LAB_LOCKS_PREFIX ">"),
+    };
+    struct provision_item followers[] = {
+        mirror_item(&single, LAB_ORDERS_STREAM),
+        mirror_item(&single, LAB_LOCKS_STREAM),
+        stream_item(&single, LAB_ORDERS_STREAM, ""),
+        stream_item(&single, LAB_ORDERS_STREAM, ""),
+    };
+    origins[1].kind = followers[1].kind = PROVISION_BUCKET;
+    followers[2].durable = LAB_ORDERS_STEADY;
+    followers[3].durable = LAB_ORDERS_ROAMING;
+    enum fs_status status = provision_create(nc, origins, ARRAY_COUNT(origins), err);
+    return status == ST_OK ? provision_create(nc, followers, ARRAY_COUNT(followers), err) : status;
+}
+
 static enum fs_status create_extra(natsConnection *nc, const struct lab_provision *provision,
                                    struct err *err)
 {
@@ -214,6 +237,9 @@ enum fs_status lab_provision_run(const struct lab_provision *provision, struct e
     if (status == ST_OK && provision->has_apps) {
         status = create_apps(nc, provision, err);
     }
+    if (status == ST_OK && provision->has_single_replica) {
+        status = create_single(nc, provision, err);
+    }
     if (status == ST_OK) {
         status = create_extra(nc, provision, err);
     }
@@ -228,17 +254,18 @@ enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct er
     for (int i = 0; i < layout_account_count(layout); i++) {
         struct lab_login login;
         struct err cause = {.status = ST_OK};
-        const struct lab_provision provision = {.urls = urls,
-                                                .login = &login,
-                                                .account = &lab_accounts[i],
-                                                .has_own_streams = i == 0,
-                                                .has_tail_mirrors = layout->keeps_names,
-                                                .has_apps = layout->keeps_names && i == 0,
-                                                .origin_cluster = layout->regions[0].name,
-                                                .mirror_cluster = layout->regions[1].name,
-                                                .replicas = 3,
-                                                .extra_streams =
-                                                    i == 0 ? layout->extra_streams : 0};
+        const struct lab_provision provision = {
+            .urls = urls,
+            .login = &login,
+            .account = &lab_accounts[i],
+            .has_own_streams = i == 0,
+            .has_tail_mirrors = layout->keeps_names,
+            .has_apps = layout->keeps_names && i == 0,
+            .has_single_replica = layout->has_single_replica && i == 0,
+            .origin_cluster = layout->regions[0].name,
+            .mirror_cluster = layout->regions[1].name,
+            .replicas = 3,
+            .extra_streams = i == 0 ? layout->extra_streams : 0};
         login_of_user(layout, lab_accounts[i].app_user, &login);
         enum fs_status status = lab_provision_run(&provision, &cause);
         if (status != ST_OK) {

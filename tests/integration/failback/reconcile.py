@@ -253,7 +253,7 @@ def play(scene):
 def one(server):
     say = Say("reconcile " + os.path.basename(server).replace("nats-server-", ""))
     try:
-        with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "0", has_observer=True) as lab, \
+        with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "0", has_observer=True) as lab, \
                 Regions(FARSHORE, STOP_AT, version(server), lab, say) as scene:
             play(scene)
     except Exception as failure:  # pylint: disable=broad-except # another server's row goes on

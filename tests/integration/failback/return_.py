@@ -181,7 +181,7 @@ def play(server, load, is_killed):
     version = os.path.basename(server).replace("nats-server-", "")
     say = Say("return " + version)
     options = [*PRODUCTION, "--rate", "200"] + (["--streams", str(streams)] if streams else [])
-    with Lab(FARSHORE, server, say, *options, has_observer=True) as lab:
+    with Lab(FARSHORE, server, say, "--no-gate", *options, has_observer=True) as lab:
         before = lab.audit() if is_killed else None
         with Watch(FARSHORE, lab.config, say) as watch:
             lose(lab, say, watch)
@@ -240,7 +240,7 @@ def uptime(lab, node):
 def single(server):
     """A stream with one replica leads itself: its servers return without what they knew of the meta group."""
     say = Say("single " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "50", has_observer=True) as lab:
+    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab:
         make_single(app(lab, "rg2"), say)
         with Watch(FARSHORE, lab.config, say) as watch:
             say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", account="APP", stream="SOLO"), 40)

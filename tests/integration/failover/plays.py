@@ -28,7 +28,8 @@ class Play:
         server, (name, words, has_observer, play, _, *has_dns) = job
         say = Say("%s %s" % (name, ".".join(str(part) for part in version(server))))
         try:
-            with Lab(self.options.farshore, server, say, *words, has_observer=has_observer, has_dns=any(has_dns)) as lab, \
+            with Lab(self.options.farshore, server, say, "--no-gate", *words, has_observer=has_observer,
+                     has_dns=any(has_dns)) as lab, \
                     Scene(self.options.farshore, self.options.stop_at, version(server), lab, say) as scene:
                 play(scene)
         except Failure as failure:

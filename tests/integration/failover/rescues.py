@@ -47,7 +47,7 @@ def check_refusal(lab, say):
 
 
 def rescue(server, say):
-    with Lab(FARSHORE, server, say, "--topology", "3+3", "--rate", "60", has_observer=True) as lab, \
+    with Lab(FARSHORE, server, say, "--no-gate", "--topology", "3+3", "--rate", "60", has_observer=True) as lab, \
             Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         if version(lab) < (2, 15):
@@ -101,7 +101,7 @@ def resume(lab, say, run):
 
 
 def reopen(server, say):
-    with Lab(FARSHORE, server, say, "--rate", "60", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, "--no-gate", "--rate", "60", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
         client = app(lab, "rg2")
         say.wait("the observer has heard a server of rg1", lambda: is_kept(client, "servers", cluster="rg1"), 45)
         lose(lab, say, watch, "term")
@@ -116,7 +116,7 @@ def reopen(server, say):
 
 
 def lapse(server, say):
-    with Lab(FARSHORE, server, say, "--topology", "3+3", "--rate", "20", has_observer=True) as lab, \
+    with Lab(FARSHORE, server, say, "--no-gate", "--topology", "3+3", "--rate", "20", has_observer=True) as lab, \
             Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         run = interrupt(lab, say, lambda lines: "rescue" in steps_sent(lines), "terminate")

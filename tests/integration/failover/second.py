@@ -99,7 +99,7 @@ def main():
         version = os.path.basename(server).rsplit("-", 1)[1]
         say = Say("second " + version)
         try:
-            with Lab(farshore, server, say, "--rate", "0", has_observer=True) as lab, \
+            with Lab(farshore, server, say, "--no-gate", "--rate", "0", has_observer=True) as lab, \
                     Scene(farshore, None, tuple(int(part) for part in version.split(".")), lab, say) as scene:
                 play(scene)
         except Exception:  # pylint: disable=broad-except # the other server is played all the same

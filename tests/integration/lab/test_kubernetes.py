@@ -150,7 +150,7 @@ def nodes(say: Say) -> None:
 
 def returning(say: Say) -> None:
     """`run return` brings back the cluster of a region that was frozen, and lost a process, before a failover."""
-    with Lab(FARSHORE, labs.nats_servers()[-1], say, "--kubernetes", "--rate", "10", has_observer=True) as lab:
+    with Lab(FARSHORE, labs.nats_servers()[-1], say, "--kubernetes", "--no-gate", "--rate", "10", has_observer=True) as lab:
         with labs.Watch(FARSHORE, lab.config, say) as watch:
             watch.wait("all is well", labs.is_well, 60)
             lab.fault("stop", "rg1")

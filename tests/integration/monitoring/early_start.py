@@ -131,11 +131,11 @@ def check_run(lab: Lab) -> None:
 
 def main() -> int:
     try:
-        with Lab(FARSHORE, nats_servers()[-1], say, "--rate", "20", has_observer=True) as lab:
+        with Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "20", has_observer=True) as lab:
             check_healthy(lab)
             check_outage(lab)
             check_run(lab)
-        with Lab(FARSHORE, nats_servers()[-1], say, "--rate", "0") as lab:
+        with Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "0") as lab:
             say.check(farshore(lab, "status").why == "there is no verdict from an observer", "no observer: a full look")
     except Failure as failure:
         say("FAIL", str(failure))

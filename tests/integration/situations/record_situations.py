@@ -52,7 +52,7 @@ def record_group(farshore, group, wanted):
     if not rows:
         return True
     say = Say(name)
-    with Lab(farshore, nats_servers()[-1], say, "--rate", str(rate), "--topology", topology) as lab:
+    with Lab(farshore, nats_servers()[-1], say, "--no-gate", "--rate", str(rate), "--topology", topology) as lab:
         return all([record(farshore, lab, say, row) for row in rows])
 
 

@@ -126,7 +126,7 @@ class Run:
         say = Say("%s %s" % (name, label(server)))
         started = time.monotonic()
         options = ["--rate", str(rate)] + (["--topology", topology] if topology != "3+3+1" else [])
-        with Lab(self.options.farshore, server, say, *options) as lab:
+        with Lab(self.options.farshore, server, say, "--no-gate", *options) as lab:
             for row in self.runnable(lab, server, rows):
                 for number in range(self.times(row)):
                     make = functools.partial(Scene, self.options.farshore, lab, say, row.hold_s or self.options.hold)

@@ -77,7 +77,7 @@ def kill_once(scene, lab, say, is_cut_off, pulse):
 def run_once(whole, server, rate, number, say, pulse):
     """In a lab of its own: then what the origin acknowledged is what it holds, from its first message on."""
     log = "%s-loss-%d-%d.jsonl" % (os.path.basename(server).replace("nats-server-", ""), rate, number)
-    with Lab(whole.options.farshore, server, say, "--rate", str(rate)) as lab:
+    with Lab(whole.options.farshore, server, say, "--no-gate", "--rate", str(rate)) as lab:
         scene = Scene(whole.options.farshore, lab, say, whole.options.hold)
         try:
             failed = kill_once(scene, lab, say, number % 2 == 0, pulse)

@@ -59,6 +59,8 @@ static void every_fault_is_understood(void **state)
     assert_int_equal(fault.mode, FAULT_MODE_OK);
     assert_int_equal(parse("disk full rg1", &fault, &err), ST_OK);
     assert_int_equal(fault.mode, FAULT_MODE_FULL);
+    assert_int_equal(parse("rebuild rg1", &fault, &err), ST_OK);
+    assert_int_equal(fault.kind, FAULT_REBUILD);
     assert_int_equal(parse("rate 400", &fault, &err), ST_OK);
     assert_int_equal(fault.kind, FAULT_RATE);
     assert_int_equal(fault.value, 400);
@@ -80,6 +82,8 @@ static void mistakes_name_the_nearest_name(void **state)
         {"bandwidth rg1-rg2 -1", "whole number"},
         {"rate 0", "messages per second from 1 to"},
         {"rate rg1 5", "usage: fault rate N"},
+        {"rebuild dns", "only a region or a NATS server"},
+        {"rebuild dns/ns1", "only a region or a NATS server"},
         {"heal", "usage: fault heal A-B"},
         {"disk full", "usage: fault disk"},
         {"explode rg1", "expected kill, term"},

@@ -1,0 +1,25 @@
+/*
+ * region_return.h - the return of the dead region in the drill region-loss, and its audit.
+ *
+ * The audit needs a lab that keeps names and has --single-replica. In any other lab, the first two
+ * functions do nothing.
+ */
+#ifndef FARSHORE_DRILL_REGION_RETURN_H
+#define FARSHORE_DRILL_REGION_RETURN_H
+
+#include "drill/engine/drill.h"
+
+/* Give the R1 consumers a backlog. */
+enum fs_status region_return_prepare(struct drill *drill, struct err *err);
+
+/* Kill the primary with acknowledged messages that no mirror and no tail mirror has. */
+enum fs_status region_return_leave_tail(struct drill *drill, struct err *err);
+
+/* Start the old region. It fails if the return has harmed a client. */
+enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err);
+
+/* Run `reconcile` with what the gates have set aside. It fails unless the tail is back. */
+enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *phase,
+                                       struct err *err);
+
+#endif
