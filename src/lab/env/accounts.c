@@ -97,7 +97,7 @@ static const char *const bucket_subjects[] = {
     "$JS.ACK.KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
-_Static_assert(LAB_ORIGINS_MAX + 1 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
+_Static_assert(LAB_ORIGINS_MAX + 2 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {
@@ -111,6 +111,7 @@ static struct lab_user observe_user(int number)
     }
     if (number == 0) {
         user.publish[count++] = lab_work_queue.origins[0].probe;
+        user.publish[count++] = LAB_ORDERS_PREFIX "farshore-probe";
     }
     for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
         user.publish[count++] = bucket_subjects[i];

@@ -254,7 +254,8 @@ def check_unfence(lab, say, watch):
 
 def failover(server):
     say = Say("failover " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", RATE, has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", RATE, has_observer=True) as lab, \
+            Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         ends = []
         for stream, is_last in (("AGENTESE,APP2/EVENTS", False), ("APP/EVENTS", True)):
@@ -283,7 +284,8 @@ def fenced_anew(server):
 
 def take_strays(server, name, end_them):
     say = Say(name + " " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "200", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "200", has_observer=True) as lab, \
+            Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         code, steps = act(lab, say, "failover")
         say.check(code == 0, "failover: %s" % steps[-1])
@@ -301,7 +303,8 @@ def take_strays(server, name, end_them):
 
 def fence(server):
     say = Say("fence " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab, \
+            Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         code, steps = act(lab, say, "fence")
         say.check(code == 0, "fence: %s" % steps[-1])

@@ -115,7 +115,8 @@ def recovery(scene: Scene, say: Say, observer: subprocess.Popen) -> None:
 
 def main() -> int:
     say = Say("notifications")
-    with Receiver() as receiver, Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "5") as lab, Scene(lab, say, receiver) as scene:
+    with Receiver() as receiver, Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "5") as lab, \
+            Scene(lab, say, receiver) as scene:
         try:
             observer = outage(scene, say)
             killed_run(scene, say)
