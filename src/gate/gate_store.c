@@ -28,11 +28,16 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
     struct stat outer, inner;
     *store = (struct gate_store){0};
     ready_facts_begin(&store->texts, alloc_heap());
-    if (realpath(dir, base) == NULL || !is_folder(base, &outer)) {
+    if (!is_folder(dir, &outer)) {
         return err_set(err, ST_NOT_FOUND,
                        "--store %.300s is not a folder; give the store_dir of the server's "
                        "configuration, and create it if the server has never run",
                        dir);
+    }
+    /* Resolving /proc/PID/root/... leaves that process's mount namespace, and finds another folder. */
+    if (realpath(dir, base) == NULL || !is_folder(base, &inner) || inner.st_dev != outer.st_dev ||
+        inner.st_ino != outer.st_ino) {
+        text_copy(base, sizeof(base), dir);
     }
     enum fs_status status = path_join(store->root, sizeof(store->root), base, "jetstream", err);
     if (status == ST_OK && !is_folder(store->root, &inner) &&
