@@ -4,7 +4,7 @@
  * Why:   a server starts its old R1 streams and consumers at once, beside their successors. They
  *        acknowledge writes that are then erased, deliver old messages, and grant held locks.
  * How:   two clients publish, pull, and try to create locks that exist. One stays with the standby.
- *        The other connects to the next server of both regions several times a second.
+ *        The other connects anew several times a second, and prefers the primary.
  * Rules: every order has its own subject, so one STREAM.INFO shows which orders are stored.
  * See:   docs/DRILLS.md "The return"
  */
@@ -63,20 +63,14 @@ static struct json_span body_of(const natsMsg *msg)
     return json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
 }
 
-static natsStatus connect_to(const struct lab_layout *layout, const char *urls,
-                             natsConnection **out)
-{
-    struct lab_login login;
-    login_of_user(layout, lab_accounts[0].app_user, &login);
-    return worker_link_connect(out, "farshore-lab-orders", urls, &login, NULL, NULL);
-}
-
-static natsStatus connect_to_region(const struct lab_layout *layout, int region,
-                                    natsConnection **out)
+/* Connect to the first server that runs, from this region up to the standby. */
+static natsStatus connect_to(const struct lab_layout *layout, int region, natsConnection **out)
 {
     char urls[LOGIN_URLS_BYTES];
-    login_urls(layout, region, 1, LAB_PORT_CLIENT, urls);
-    return connect_to(layout, urls, out);
+    struct lab_login login;
+    login_urls(layout, region, 2 - region, LAB_PORT_CLIENT, urls);
+    login_of_user(layout, lab_accounts[0].app_user, &login);
+    return worker_link_connect(out, "farshore-lab-orders", urls, &login, NULL, NULL);
 }
 
 enum outcome {
@@ -237,15 +231,9 @@ static void use_connection(struct client *client, natsConnection *nc)
 static void *run_client(void *context)
 {
     struct client *client = context;
-    const struct lab_layout *layout = client->layout;
-    int servers = layout->regions[0].node_count + layout->regions[1].node_count;
-    for (int turn = 0; !client->should_stop; turn++) {
-        char url[LOGIN_URLS_BYTES];
+    while (!client->should_stop) {
         natsConnection *nc = NULL;
-        (void)snprintf(url, sizeof url, "%s://127.0.0.1:%d", login_scheme(layout),
-                       layout_node_port(layout, turn % servers, LAB_PORT_CLIENT));
-        if ((client->is_roaming ? connect_to(layout, url, &nc)
-                                : connect_to_region(layout, 1, &nc)) == NATS_OK) {
+        if (connect_to(client->layout, client->is_roaming ? 0 : 1, &nc) == NATS_OK) {
             use_connection(client, nc);
         } else {
             clock_sleep_ns(ROUND_NS);
@@ -423,7 +411,7 @@ enum fs_status orders_run(const struct lab_layout *layout, const char *job, stru
     if (!layout->has_single_replica) {
         return err_set(err, ST_REFUSED, "this lab was started without --single-replica");
     }
-    natsStatus connected = connect_to_region(layout, is_fill || is_crash ? 0 : 1, &nc);
+    natsStatus connected = connect_to(layout, is_fill || is_crash ? 0 : 1, &nc);
     if (connected != NATS_OK) {
         return err_set(err, ST_IO, "orders: cannot connect: %s", natsStatus_GetText(connected));
     }
