@@ -7,6 +7,8 @@
  */
 #include "region_loss.h"
 
+#include "farshore/base/clock.h"
+
 #define TAIL_NS (200 * NS_PER_MS)
 #define HEALTHY_NS (180 * NS_PER_S)
 
@@ -39,12 +41,30 @@ static enum fs_status run_retire(struct drill *drill, struct drill_phase *phase,
                : ST_OK;
 }
 
+/* G53 warns of a server that the meta group has not added yet. A waiver would not help. */
+static enum fs_status await_joined(struct drill *drill, struct err *err)
+{
+    static const char *const words[] = {"demote", NULL};
+    for (int64_t until_ns = clock_mono_ns() + HEALTHY_NS; clock_mono_ns() < until_ns;) {
+        struct json_span plan;
+        int code = 0;
+        enum fs_status status = drill_query(drill, "plan", words, &plan, &code, err);
+        if (status != ST_OK ||
+            !json_is_text(drill_find_row(json_list(plan, "guards"), "id", "G53"), "state", "WARN")) {
+            return status;
+        }
+    }
+    return err_set(err, ST_TIMEOUT, "the new servers have not joined the meta group");
+}
+
+/* New names, because the servers ignore a removed name for five minutes, and 2.10 for good. */
 static enum fs_status run_rebuild(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     const char *region = drill->report->from;
-    enum fs_status status = drill_fault(drill, err, "rebuild", region, NULL);
-    drill_note(phase, "%s is OK, with empty disks and its old server names", region);
-    return status == ST_OK ? drill_await_verdict(drill, region, "OK", HEALTHY_NS, err) : status;
+    enum fs_status status = drill_fault(drill, err, "replace", region, NULL);
+    drill_note(phase, "%s is OK, with empty disks and new server names", region);
+    status = status == ST_OK ? drill_await_verdict(drill, region, "OK", HEALTHY_NS, err) : status;
+    return status == ST_OK ? await_joined(drill, err) : status;
 }
 
 static enum fs_status run_demote(struct drill *drill, struct drill_phase *phase, struct err *err)

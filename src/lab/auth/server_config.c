@@ -79,11 +79,12 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
                                    struct err *err)
 {
     struct strbuf out;
-    char name[LAB_NAME_BYTES + 8];
+    char name[LAB_SERVER_NAME_BYTES];
 
+    layout_server_name(layout, node, name);
     strbuf_init(&out, alloc_heap());
     strbuf_printf(&out, "server_name: %s\nlisten: \"127.0.0.1:%d\"\nhttp: \"127.0.0.1:%d\"\n",
-                  layout->nodes[node].name, layout_node_port(layout, node, LAB_PORT_CLIENT),
+                  name, layout_node_port(layout, node, LAB_PORT_CLIENT),
                   layout_node_port(layout, node, LAB_PORT_MONITOR));
     if (layout_is_gated(layout, node)) {
         strbuf_put(&out, "server_tags: [\"farshore:gate\"]\n");

@@ -297,6 +297,7 @@ static const struct subcommand fault_subcommand = {
         "  cont REGION[/NODE]     SIGCONT\n"
         "  start REGION[/NODE]    start what was killed or has ended\n"
         "  rebuild REGION[/NODE]  kill the NATS servers, and start them with empty stores\n"
+        "  replace REGION[/NODE]  the same, under new server names\n"
         "With --kubernetes, a region includes its cluster, whose processes are NODEs too: "
         "rg1-api,\n"
         "rg1-etcd, rg1-controllers, rg1-scheduler, rg1-kubelet, and those of the add-ons.\n"
@@ -315,7 +316,7 @@ static const struct subcommand fault_subcommand = {
         "  disk full|ok REGION      no space left on the region's disks\n"
         "  rate N                   the workload publishes N messages per second from now on\n"
         "\n"
-        "kill, term, stop, cont, start and rebuild wait at most 10 s for the processes to follow.\n"
+        "kill, term, stop, cont, start, rebuild and replace wait at most 10 s for the processes to follow.\n"
         "Exit codes: 0 done; 1 failed, or not supported here; 64 usage error or unknown name\n",
     .options = dir_option,
     .takes_operands = true,

@@ -37,13 +37,13 @@ static void apply_app(struct supervisor *supervisor, int region)
 }
 
 /* Act on one server; false when it was not in a state for that. */
-static bool act_on_node(struct supervisor *supervisor, enum fault_kind kind, int index,
+static bool act_on_node(struct supervisor *supervisor, const struct fault *fault, int index,
                         struct err *err)
 {
     struct supervised_node *node = &supervisor->nodes[index];
     bool is_alive = node_is_alive(node);
 
-    switch (kind) {
+    switch (fault->kind) {
     case FAULT_KILL:
         node_end(supervisor, index, SIGKILL);
         return is_alive;
@@ -61,6 +61,7 @@ static bool act_on_node(struct supervisor *supervisor, enum fault_kind kind, int
         if (index < supervisor->layout.node_count) {
             node_end(supervisor, index, SIGKILL);
             node->is_wipe_wanted = true;
+            supervisor->layout.nodes[index].replacements += fault->has_new_names ? 1 : 0;
         }
         return node_start(supervisor, index, err) == ST_OK && index < supervisor->layout.node_count;
     case FAULT_START:
@@ -146,7 +147,7 @@ static enum fs_status inject_nodes(struct supervisor *supervisor, const struct f
     for (int i = first; i < layout_process_count(&supervisor->layout); i++) {
         bool is_meant = fault->node >= 0 ? i == fault->node
                                          : supervisor->layout.nodes[i].region == fault->region;
-        if (is_meant && act_on_node(supervisor, fault->kind, i, &cause)) {
+        if (is_meant && act_on_node(supervisor, fault, i, &cause)) {
             strbuf_put(reply, done++ == 0 ? done_text(fault->kind) : ",");
             strbuf_printf(reply, " %s", supervisor->layout.nodes[i].name);
         }

@@ -51,10 +51,10 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struc
     const char *name = layout->nodes[index].name;
     const char *region = layout->regions[layout->nodes[index].region].name;
     char config[NODE_PATH_BYTES], yaml[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    char store[NODE_PATH_BYTES];
+    char store[NODE_PATH_BYTES], server_name[LAB_SERVER_NAME_BYTES];
     const char *server[] = {"nats-server", "-c", config, NULL};
     const char *gate[] = {"farshore", "gate",   "--config", yaml,     "--store", store, "--region",
-                          region,     "--name", name,       "--wait", GATE_WAIT, NULL};
+                          region,     "--name", server_name,       "--wait", GATE_WAIT, NULL};
     struct process_spawn spawn = {.path = node->is_in_gate ? "/proc/self/exe" : layout->nats_server,
                                   .argv = node->is_in_gate ? gate : server,
                                   .stdin_fd = -1,
@@ -66,6 +66,7 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struc
     (void)snprintf(yaml, sizeof(yaml), "%s/farshore.yaml", layout->dir);
     (void)snprintf(log, sizeof(log), "%s/logs/%s.log", layout->dir, name);
     node_store(supervisor, index, store);
+    layout_server_name(layout, index, server_name);
     (void)dir_make(store);
     enum fs_status status = server_config_write(layout, index, store, err);
     return status == ST_OK ? process_spawn(&spawn, name, &node->process, err) : status;

@@ -32,7 +32,8 @@ static void put_nodes(struct json_out *out, const struct supervisor *supervisor)
     for (int i = 0; i < layout->node_count; i++) {
         const struct lab_node *node = &layout->nodes[i];
         const struct supervised_node *state = &supervisor->nodes[i];
-        char store[NODE_PATH_BYTES];
+        char store[NODE_PATH_BYTES], server_name[LAB_SERVER_NAME_BYTES];
+        layout_server_name(layout, i, server_name);
         node_store(supervisor, i, store);
         json_open(out, NULL, '{');
         json_text(out, "name", node->name);
@@ -41,6 +42,7 @@ static void put_nodes(struct json_out *out, const struct supervisor *supervisor)
         json_text(out, "state", node_state_text(state));
         json_bool(out, "ending", state->is_ending);
         json_bool(out, "in_gate", state->is_in_gate);
+        json_text(out, "server_name", server_name);
         json_text(out, "store", store);
         json_int(out, "client_port", layout_node_port(layout, i, LAB_PORT_CLIENT));
         json_int(out, "monitor_port", layout_node_port(layout, i, LAB_PORT_MONITOR));

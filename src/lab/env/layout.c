@@ -48,6 +48,7 @@ void layout_build(struct lab_layout *layout, enum lab_topology topology)
             struct lab_node *node = &layout->nodes[layout->node_count++];
             (void)snprintf(node->name, sizeof(node->name), "rg%c-n%c", '1' + i, '1' + n);
             node->region = i;
+            node->replacements = 0;
         }
     }
     layout->server_count = layout->node_count;
@@ -78,6 +79,17 @@ void layout_add_kube_process(struct lab_layout *layout, int region, const char *
 
     (void)snprintf(process->name, sizeof(process->name), "rg%c-%.11s", '1' + region, name);
     process->region = region;
+}
+
+void layout_server_name(const struct lab_layout *layout, int node, char out[LAB_SERVER_NAME_BYTES])
+{
+    const struct lab_node *server = &layout->nodes[node];
+
+    if (server->replacements == 0) {
+        text_copy(out, LAB_SERVER_NAME_BYTES, server->name);
+    } else {
+        (void)snprintf(out, LAB_SERVER_NAME_BYTES, "%s-%d", server->name, server->replacements + 1);
+    }
 }
 
 bool layout_is_gated(const struct lab_layout *layout, int node)

@@ -88,6 +88,7 @@ struct lab_region {
 struct lab_node {
     char name[LAB_NAME_BYTES];
     int region;
+    int replacements; /* by `fault replace`; only the supervisor knows it */
 };
 
 struct lab_layout {
@@ -127,6 +128,10 @@ bool layout_has_dns(const struct lab_layout *layout);
 
 /* Last, add a process of a region's Kubernetes cluster, named REGION-NAME. */
 void layout_add_kube_process(struct lab_layout *layout, int region, const char *name);
+
+/* A server's server_name: rg1-n1, and rg1-n1-2 after its first replacement. */
+#define LAB_SERVER_NAME_BYTES (LAB_NAME_BYTES + 16)
+void layout_server_name(const struct lab_layout *layout, int node, char out[LAB_SERVER_NAME_BYTES]);
 
 /* True for a server that starts through `farshore gate`. The arbiter has no streams. */
 bool layout_is_gated(const struct lab_layout *layout, int node);

@@ -31,6 +31,7 @@ struct fault_verb {
     const char *name;
     enum fault_kind kind;
     enum fault_form form;
+    bool has_new_names;
 };
 
 static const struct fault_verb fault_table[] = {
@@ -40,6 +41,7 @@ static const struct fault_verb fault_table[] = {
     {.name = "cont", .kind = FAULT_CONT, .form = FORM_TARGET},
     {.name = "start", .kind = FAULT_START, .form = FORM_TARGET},
     {.name = "rebuild", .kind = FAULT_REBUILD, .form = FORM_SERVERS},
+    {.name = "replace", .kind = FAULT_REBUILD, .form = FORM_SERVERS, .has_new_names = true},
     {.name = "cut", .kind = FAULT_CUT, .form = FORM_LINK},
     {.name = "stall", .kind = FAULT_STALL, .form = FORM_LINK},
     {.name = "heal", .kind = FAULT_HEAL, .form = FORM_LINK},
@@ -55,7 +57,7 @@ static const struct fault_verb fault_table[] = {
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill", "term",  "stop",      "cont", "start",   "rebuild", "cut",  "stall",
+    "kill", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut",  "stall",
     "heal", "delay", "bandwidth", "app",  "control", "disk",    "rate", NULL,
 };
 
@@ -302,7 +304,7 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
     out->node = -1;
     if (count < 1) {
         return err_set(err, ST_INVALID,
-                       "a fault is needed: kill, term, stop, cont, start, rebuild, "
+                       "a fault is needed: kill, term, stop, cont, start, rebuild, replace, "
                        "cut, stall, heal, delay, "
                        "bandwidth, app, control, disk or rate");
     }
@@ -315,6 +317,7 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
                            form_usage(fault_table[i].form));
         }
         out->kind = fault_table[i].kind;
+        out->has_new_names = fault_table[i].has_new_names;
         return parse_form(layout, fault_table[i].form, words + 1, out, err);
     }
     return refuse_unknown("fault", words[0], verb_names, FAULT_VERBS, err);

@@ -44,6 +44,7 @@ struct fault {
     int place_b;
     int64_t value; /* milliseconds, bytes a second or messages a second */
     enum fault_mode mode;
+    bool has_new_names; /* rebuild: the verb was `replace` */
 };
 
 /*

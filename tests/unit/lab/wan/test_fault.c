@@ -61,6 +61,9 @@ static void every_fault_is_understood(void **state)
     assert_int_equal(fault.mode, FAULT_MODE_FULL);
     assert_int_equal(parse("rebuild rg1", &fault, &err), ST_OK);
     assert_int_equal(fault.kind, FAULT_REBUILD);
+    assert_false(fault.has_new_names);
+    assert_int_equal(parse("replace rg1", &fault, &err), ST_OK);
+    assert_true(fault.has_new_names);
     assert_int_equal(parse("rate 400", &fault, &err), ST_OK);
     assert_int_equal(fault.kind, FAULT_RATE);
     assert_int_equal(fault.value, 400);
