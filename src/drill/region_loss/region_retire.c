@@ -49,8 +49,8 @@ static enum fs_status await_joined(struct drill *drill, struct err *err)
         struct json_span plan;
         int code = 0;
         enum fs_status status = drill_query(drill, "plan", words, &plan, &code, err);
-        if (status != ST_OK ||
-            !json_is_text(drill_find_row(json_list(plan, "guards"), "id", "G53"), "state", "WARN")) {
+        if (status != ST_OK || !json_is_text(drill_find_row(json_list(plan, "guards"), "id", "G53"),
+                                             "state", "WARN")) {
             return status;
         }
     }

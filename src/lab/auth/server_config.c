@@ -83,8 +83,8 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
 
     layout_server_name(layout, node, name);
     strbuf_init(&out, alloc_heap());
-    strbuf_printf(&out, "server_name: %s\nlisten: \"127.0.0.1:%d\"\nhttp: \"127.0.0.1:%d\"\n",
-                  name, layout_node_port(layout, node, LAB_PORT_CLIENT),
+    strbuf_printf(&out, "server_name: %s\nlisten: \"127.0.0.1:%d\"\nhttp: \"127.0.0.1:%d\"\n", name,
+                  layout_node_port(layout, node, LAB_PORT_CLIENT),
                   layout_node_port(layout, node, LAB_PORT_MONITOR));
     if (layout_is_gated(layout, node)) {
         strbuf_put(&out, "server_tags: [\"farshore:gate\"]\n");

@@ -316,7 +316,8 @@ static const struct subcommand fault_subcommand = {
         "  disk full|ok REGION      no space left on the region's disks\n"
         "  rate N                   the workload publishes N messages per second from now on\n"
         "\n"
-        "kill, term, stop, cont, start, rebuild and replace wait at most 10 s for the processes to follow.\n"
+        "kill, term, stop, cont, start, rebuild and replace wait at most 10 s for the processes to "
+        "follow.\n"
         "Exit codes: 0 done; 1 failed, or not supported here; 64 usage error or unknown name\n",
     .options = dir_option,
     .takes_operands = true,

@@ -53,8 +53,8 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struc
     char config[NODE_PATH_BYTES], yaml[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     char store[NODE_PATH_BYTES], server_name[LAB_SERVER_NAME_BYTES];
     const char *server[] = {"nats-server", "-c", config, NULL};
-    const char *gate[] = {"farshore", "gate",   "--config", yaml,     "--store", store, "--region",
-                          region,     "--name", server_name,       "--wait", GATE_WAIT, NULL};
+    const char *gate[] = {"farshore", "gate",   "--config",  yaml,     "--store", store, "--region",
+                          region,     "--name", server_name, "--wait", GATE_WAIT, NULL};
     struct process_spawn spawn = {.path = node->is_in_gate ? "/proc/self/exe" : layout->nats_server,
                                   .argv = node->is_in_gate ? gate : server,
                                   .stdin_fd = -1,

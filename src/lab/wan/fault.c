@@ -57,8 +57,8 @@ static const struct fault_verb fault_table[] = {
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut",  "stall",
-    "heal", "delay", "bandwidth", "app",  "control", "disk",    "rate", NULL,
+    "kill", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut", "stall",
+    "heal", "delay", "bandwidth", "app",  "control", "disk",    "rate",    NULL,
 };
 
 const char *const *fault_verbs(void)
