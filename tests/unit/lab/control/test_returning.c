@@ -266,7 +266,7 @@ static void return_without_meta_state(const char *system_account)
     char text[256];
     struct stat info;
     for (int i = 1; i <= SERVERS; i++) {
-        const char *const folders[] = {"", "jetstream", system_account, "_js_", "_meta_"};
+        const char *const folders[] = {"", "jetstream", system_account, "_js_", "_meta_", "msgs"};
         size_t used = (size_t)snprintf(path, sizeof(path), "%s/s%d", dir, i);
         for (size_t f = 0; f < sizeof(folders) / sizeof(folders[0]); f++) {
             used += (size_t)snprintf(path + used, sizeof(path) - used, "/%s", folders[f]);
@@ -279,9 +279,9 @@ static void return_without_meta_state(const char *system_account)
     }
     assert_int_equal(come_back(1, NULL), ST_OK);
     assert_non_null(strstr(world.said, "forget:rg1-n1 forget:rg1-n2 forget:rg1-n3 together:"));
-    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_/_meta_", dir, system_account);
+    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_/_meta_/msgs", dir, system_account);
     assert_int_not_equal(stat(path, &info), 0);
-    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_", dir, system_account);
+    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_/_meta_", dir, system_account);
     assert_int_equal(stat(path, &info), 0);
 }
 
