@@ -192,6 +192,12 @@ static enum fs_status read_message(struct cursor *cursor, struct err *err)
     if (!json_has(cursor->json, "end")) {
         return malformed(cursor, "it is neither a message nor the end of the folder", err);
     }
+    if (json_is_true(cursor->json, "incomplete")) { /* it must not count as proof of no loss */
+        return malformed(cursor,
+                         "the export could not read all of this folder, so messages may be lost. "
+                         "To import the others, remove \"incomplete\":true from this line",
+                         err);
+    }
     return json_get_u64(cursor->json, "messages", &count) && count == cursor->messages
                ? ST_END
                : malformed(cursor, "the folder does not have as many messages as its end says",

@@ -57,6 +57,7 @@ static void a_cut_or_malformed_file_is_refused_with_its_line(void **state)
         {"{\"folder\":1}\n", "line 1: a head needs"},
         {HEAD HEAD, "line 2: it is neither"},
         {HEAD MESSAGE(11, 1, "a") END(2), "line 3: the folder does not have"},
+        {HEAD "{\"end\":1,\"messages\":0,\"incomplete\":true}\n", "line 2: the export could not"},
         {HEAD MESSAGE(11, 1, "a") MESSAGE(11, 1, "a"), "line 3: seq"},
         {HEAD MESSAGE(11, 1, "a b"), "line 2: subject"},
         {HEAD LINE(11, 1, "{\"base64\":\"YQBi\"}", "", ""), "line 2: subject"},
