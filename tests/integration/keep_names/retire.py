@@ -191,6 +191,20 @@ def renamed(farshore):
               site.publish("orders.new", ["home"])["stream"] == "ORDERS" and site.region_of("ORDERS") == "east")
 
 
+def unobserved(farshore):
+    """The failover's journal is enough to retire the region without an observer, and a new region gets the writes."""
+    with Deployment(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=False) as site:
+        fail_over(site)
+        site.observer.kill()
+        site.finish("retire")
+        retry("the end of the watchdog", lambda: not site.keepers())
+        build(site, "north", "north-n")
+        replace_in_config(site, "north", "primary", "standby")
+        await_peers(site)
+        site.finish("failback")
+        check_protected(site, "ORDERS_MIRROR", "ORDERS", "north", "west")
+
+
 if __name__ == "__main__":
-    for play in parts.select([same_names, new_names, new_region, renamed]):
+    for play in parts.select([same_names, new_names, new_region, renamed, unobserved]):
         play(sys.argv[1])
