@@ -146,10 +146,9 @@ static void log_outages(const struct drill *drill, const struct drill_phase *pha
 }
 
 /* Run a verb that moves the streams, and measure what it does to the clients after since_ms. */
-static enum fs_status move_streams(struct drill *drill, struct drill_phase *phase, const char *verb,
-                                   int64_t since_ms, struct err *err)
+static enum fs_status move_streams(struct drill *drill, struct drill_phase *phase,
+                                   const char *const *words, int64_t since_ms, struct err *err)
 {
-    const char *const words[] = {verb, NULL};
     int64_t gap_ns = -1, since_ns = -1;
     enum fs_status status = drill_run_plan(drill, phase, words, err);
     if (status == ST_OK) {
@@ -171,8 +170,9 @@ static enum fs_status move_streams(struct drill *drill, struct drill_phase *phas
 
 enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
+    static const char *const words[] = {"failover", NULL};
     int64_t since_ns = drill->report->at_ns;
-    enum fs_status status = move_streams(drill, phase, "failover", since_ns / NS_PER_MS, err);
+    enum fs_status status = move_streams(drill, phase, words, since_ns / NS_PER_MS, err);
     return status == ST_OK ? measure_pods(drill, phase, drill->report->to, since_ns, err) : status;
 }
 
@@ -335,12 +335,19 @@ static enum fs_status run_return(struct drill *drill, struct drill_phase *phase,
     return status;
 }
 
-enum fs_status region_loss_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+enum fs_status region_loss_move_back(struct drill *drill, struct drill_phase *phase,
+                                     const char *const *words, struct err *err)
 {
     int64_t since_ns = clock_wall_ns();
-    enum fs_status status = move_streams(drill, phase, "failback", since_ns / NS_PER_MS, err);
+    enum fs_status status = move_streams(drill, phase, words, since_ns / NS_PER_MS, err);
     return status == ST_OK ? measure_pods(drill, phase, drill->report->from, since_ns, err)
                            : status;
+}
+
+static enum fs_status run_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    static const char *const words[] = {"failback", NULL};
+    return region_loss_move_back(drill, phase, words, err);
 }
 
 static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -399,7 +406,7 @@ static const struct drill_step phases[] = {
     {"verify", "verify the standby, and count the missing messages", .run = region_loss_verify},
     {"return", "start the old region again", .run = run_return},
     {"reconcile", "copy the messages that only the old region has", .run = region_return_reconcile},
-    {"failback", "fail the streams back", .run = region_loss_failback},
+    {"failback", "fail the streams back", .run = run_failback},
     {"count", "verify that every acknowledged message is stored once", .run = run_count},
     {0},
 };

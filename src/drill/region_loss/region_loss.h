@@ -15,8 +15,10 @@ enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *pha
                                     struct err *err);
 enum fs_status region_loss_dns(struct drill *drill, struct drill_phase *phase, struct err *err);
 enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase, struct err *err);
-enum fs_status region_loss_failback(struct drill *drill, struct drill_phase *phase,
-                                    struct err *err);
+
+/* Run the verb in words, which returns the writes to the primary, and measure the clients. */
+enum fs_status region_loss_move_back(struct drill *drill, struct drill_phase *phase,
+                                     const char *const *words, struct err *err);
 void region_loss_conclude(struct drill *drill);
 
 #endif

@@ -73,6 +73,13 @@ static enum fs_status run_demote(struct drill *drill, struct drill_phase *phase,
     return drill_run_plan(drill, phase, words, err);
 }
 
+/* A failback is a demote and a switchover, and the first has been done. */
+static enum fs_status run_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    const char *const words[] = {"switchover", "--to", drill->report->from, NULL};
+    return region_loss_move_back(drill, phase, words, err);
+}
+
 static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     drill_note(phase, "no message is missing beyond the stated loss; names, regions, subjects and "
@@ -103,7 +110,7 @@ static const struct drill_step phases[] = {
     {"retire", "give the dead region up", .run = run_retire},
     {"rebuild", "start a new region with empty disks", .run = run_rebuild},
     {"demote", "make the new region the standby", .run = run_demote},
-    {"failback", "move the streams to the new region", .run = region_loss_failback},
+    {"failback", "move the streams to the new region", .run = run_failback},
     {"count", "verify that no further message is missing", .run = run_count},
     {0},
 };
