@@ -32,6 +32,7 @@
 
 struct gate {
     const struct gate_options *options;
+    const char *region;
     struct gate_store store;
     struct gate_query *query;
     struct gate_replies replies; /* of the last round in which another region responded */
@@ -85,7 +86,7 @@ static const char *find_obstacle(const struct gate *gate)
 static bool query_once(struct gate *gate, int64_t round_ns)
 {
     struct gate_replies replies;
-    gate_replies_begin(&replies, gate->options->region, gate->options->name);
+    gate_replies_begin(&replies, gate->region, gate->options->name);
     gate_query_round(gate->query, clock_mono_ns() + round_ns, &replies);
     bool has_news = gate_replies_count_others(&replies) > 0;
     if (!has_news && gate->is_stale) {
@@ -127,7 +128,7 @@ static const char *await_other_regions(struct gate *gate)
         bool has_news = query_once(gate, round_ns);
         const char *obstacle = find_obstacle(gate);
         int64_t now_ns = clock_mono_ns();
-        if (obstacle == NULL || is_running(gate) ||
+        if (obstacle == NULL || is_running(gate) || gate_query_lacks_login(gate->query) ||
             (now_ns >= end_ns && !gate->options->is_strict)) {
             return obstacle;
         }
@@ -176,6 +177,15 @@ static enum fs_status set_aside(struct gate *gate, struct err *err)
     return status;
 }
 
+static enum fs_status refuse_users(const struct gate *gate, bool is_any, struct err *err)
+{
+    pid_t user = gate_find_process(gate->store.root, is_any);
+    return user == 0 ? ST_OK
+                     : err_set(err, ST_REFUSED,
+                               "%.300s is in use by process %ld: stop it, and run the gate again",
+                               gate->store.root, (long)user);
+}
+
 static enum fs_status act(struct gate *gate, const char *obstacle, struct err *err)
 {
     if (!gate->is_stale && obstacle != NULL) {
@@ -189,11 +199,8 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
         report(gate, "no stream of this server was superseded; the server may start");
         return ST_OK;
     }
-    pid_t user = gate_find_process(gate->store.root);
-    if (user != 0) {
-        return err_set(err, ST_REFUSED,
-                       "%.300s is in use by process %ld: stop it, and run the gate again",
-                       gate->store.root, (long)user);
+    if (refuse_users(gate, true, err) != ST_OK) {
+        return ST_REFUSED;
     }
     report_streams(gate);
     if (gate_replies_have_quorum(&gate->replies)) {
@@ -209,11 +216,54 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
     return status;
 }
 
+/* With the wrong region, the gate would take the replacements for this server's neighbours. */
+static void correct_region(struct gate *gate)
+{
+    const struct config *config = gate->options->config;
+    const struct config_region *regions = config->regions.rows;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        if (strcmp(regions[i].name, gate->options->region) != 0 &&
+            gate_store_is_placed_in(&gate->store, regions[i].name)) {
+            gate->region = regions[i].name;
+            report(gate,
+                   "WARNING: this store's streams are placed in %s, so the gate takes that for "
+                   "the server's region; correct --region %s",
+                   gate->region, gate->options->region);
+        }
+    }
+}
+
+static enum fs_status ask_and_act(struct gate *gate, struct err *err)
+{
+    gate->query = gate_query_open(gate->options->config);
+    if (gate->query == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    const char *obstacle = await_other_regions(gate);
+    if (gate_query_lacks_login(gate->query)) {
+        return err_set(err, ST_INVALID, "the view login of %s", gate_query_problem(gate->query));
+    }
+    if (is_running(gate)) {
+        return err_set(err, ST_REFUSED,
+                       "the server %.255s is running: stop it, and run the gate again",
+                       gate->options->name);
+    }
+    return act(gate, obstacle, err);
+}
+
 static enum fs_status check_store(struct gate *gate, struct err *err)
 {
-    enum fs_status status = gate_store_read(&gate->store, gate->options->key, err);
+    enum fs_status status = refuse_users(gate, false, err);
+    status = status == ST_OK ? gate_store_read(&gate->store, gate->options->key, err) : status;
     if (status != ST_OK) {
         return status;
+    }
+    if (gate->store.has_other_files) {
+        report(gate,
+               "WARNING: %s has files, but no folder jetstream. Unless this is the server's first "
+               "start, --store is not its store_dir, and the server starts unchecked",
+               gate->options->store);
+        return ST_OK;
     }
     if (gate->store.stream_count == 0 && gate->store.meta_ns == 0) {
         report(gate, "%s has no JetStream data; the server may start", gate->store.root);
@@ -226,20 +276,13 @@ static enum fs_status check_store(struct gate *gate, struct err *err)
                gate->options->key != NULL ? "the key does not open it"
                                           : "neither --key-env nor --key-file is given");
     }
-    gate->query = gate_query_open(gate->options->config);
-    if (gate->query == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    const char *obstacle = await_other_regions(gate);
-    return is_running(gate) ? err_set(err, ST_REFUSED,
-                                      "the server %.255s is running: stop it, and run the gate again",
-                                      gate->options->name)
-                            : act(gate, obstacle, err);
+    correct_region(gate);
+    return ask_and_act(gate, err);
 }
 
 enum fs_status gate_run(const struct gate_options *options, struct err *err)
 {
-    struct gate gate = {.options = options};
+    struct gate gate = {.options = options, .region = options->region};
     gate_replies_begin(&gate.replies, options->region, options->name);
     enum fs_status status = gate_store_locate(&gate.store, options->store, err);
     int lock = status == ST_OK ? open(gate.store.root, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;

@@ -28,7 +28,8 @@ struct gate_options {
     FILE *out;          /* gets a line for each finding and each change */
 };
 
-/* Returns ST_OK if the server may start. Otherwise it must not, and err says why. */
+/* Returns ST_OK if the server may start. Otherwise it must not, and err says why;
+ * ST_INVALID is an error of the configuration. */
 enum fs_status gate_run(const struct gate_options *options, struct err *err);
 
 #endif

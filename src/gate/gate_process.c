@@ -53,7 +53,8 @@ static bool file_names_path(const char *pid, const char *file, const char *path)
     char seen[2 * FILE_PATH_BYTES];
     struct strbuf text;
     strbuf_init(&text, alloc_wiped());
-    (void)snprintf(seen, sizeof(seen), "/proc/%s/%s/%s", pid, file[0] == '/' ? "root" : "cwd", file);
+    (void)snprintf(seen, sizeof(seen), "/proc/%s/%s/%s", pid, file[0] == '/' ? "root" : "cwd",
+                   file);
     bool is_named = file_read(seen, FILE_REGULAR, TEXT_BYTES_MOST, &text, NULL) == ST_OK &&
                     names_path(text.text, path);
     strbuf_destroy(&text);
@@ -89,14 +90,14 @@ static bool is_server_of(const char *pid, const char *root)
     return is_named && sees_same_folder(pid, root);
 }
 
-pid_t gate_find_process(const char *root)
+pid_t gate_find_process(const char *root, bool is_any)
 {
     pid_t found = 0;
     DIR *dir = opendir("/proc");
     for (const struct dirent *entry; dir != NULL && found == 0 && (entry = readdir(dir)) != NULL;) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
         if (pid > 0 && pid != getpid() &&
-            (has_open_file(entry->d_name, root) || is_server_of(entry->d_name, root))) {
+            ((is_any && has_open_file(entry->d_name, root)) || is_server_of(entry->d_name, root))) {
             found = pid;
         }
     }

@@ -33,6 +33,7 @@ struct gate_query {
     struct nats_queue *queue;
     struct gate_link links[CONFIG_MAX_REGIONS];
     unsigned round;
+    bool has_login; /* one was fetched, or failed for a reason that may pass */
     char problem[ERR_TEXT_BYTES];
 };
 
@@ -84,6 +85,7 @@ static void connect_region(struct gate_query *query, size_t index)
         link->region = region;
         (void)nats_client_connect(query->client, &link->nats, &endpoint, link, &login.err);
     }
+    query->has_login = query->has_login || login.status != ST_NOT_FOUND;
     note_problem(query, region, login.err.text);
     login_forget(&login);
 }
@@ -137,7 +139,7 @@ void gate_query_round(struct gate_query *query, int64_t until_ns, struct gate_re
 {
     query->round++;
     connect_regions(query);
-    while (!gate_replies_are_complete(replies, false)) {
+    while (query->has_login && !gate_replies_are_complete(replies, false)) {
         struct nats_event *event = NULL;
         send_requests(query);
         enum fs_status status = nats_queue_next(query->queue, until_ns, &event);
@@ -149,6 +151,11 @@ void gate_query_round(struct gate_query *query, int64_t until_ns, struct gate_re
         free(event);
     }
     ready_facts_settle(&replies->others);
+}
+
+bool gate_query_lacks_login(const struct gate_query *query)
+{
+    return !query->has_login;
 }
 
 const char *gate_query_problem(const struct gate_query *query)

@@ -45,6 +45,8 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
         text_copy(store->root, sizeof(store->root), base);
         path_parent(base, base);
     }
+    store->has_other_files =
+        !is_folder(store->root, &inner) && !dir_is_empty_but(base, "lost+found");
     /* A rename cannot leave its file system. */
     bool is_mounted =
         is_folder(store->root, &inner) && is_folder(base, &outer) && inner.st_dev != outer.st_dev;
@@ -163,6 +165,20 @@ void gate_store_end(struct gate_store *store)
     free(store->streams);
     ready_facts_end(&store->texts);
     *store = (struct gate_store){0};
+}
+
+bool gate_store_is_placed_in(const struct gate_store *store, const char *region)
+{
+    bool is_named = false;
+    for (size_t i = 0; i < store->stream_count; i++) {
+        struct json_span cluster =
+            json_get(json_span_text(store->streams[i].config), "placement.cluster");
+        if (cluster.length > 0 && !json_is_text(cluster, "", region)) {
+            return false;
+        }
+        is_named = is_named || cluster.length > 0;
+    }
+    return is_named;
 }
 
 /* A stream that only moved keeps its creation time, and may still have a replica in this region. */

@@ -28,6 +28,7 @@ struct gate_store {
     char root[FILE_PATH_BYTES];  /* STORE/jetstream */
     char meta[FILE_PATH_BYTES];  /* the meta group's folder; "" if there is none */
     char aside[FILE_PATH_BYTES]; /* where folders are set aside; it may not exist yet */
+    bool has_other_files;        /* there is no root, but STORE is not empty */
     int64_t meta_ns;             /* the last write of the meta state; 0 if there is none */
     struct gate_stream *streams;
     size_t stream_count;
@@ -45,6 +46,9 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
 /* After gate_store_locate(): list the streams. key may be NULL. Free with gate_store_end(). */
 enum fs_status gate_store_read(struct gate_store *store, const char *key, struct err *err);
 void gate_store_end(struct gate_store *store);
+
+/* True if a stream's placement names this region, and none names another. */
+bool gate_store_is_placed_in(const struct gate_store *store, const char *region);
 
 /*
  * Set each stream's fate. Returns true if the meta state is out of date: a stream is superseded, or

@@ -95,7 +95,8 @@ static int pass_gate(const struct options *options, const char *key)
     int code = load_config(options, &config);
     code = code == 0 ? check_regions(&config, args->region) : code;
     if (code == 0 && gate_run(&gate, &err) != ST_OK) {
-        code = command_fail(EXIT_REFUSED, "gate: %s", err.text);
+        code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
+                            err.text);
     }
     config_destroy(&config);
     return code;

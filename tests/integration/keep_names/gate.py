@@ -5,6 +5,7 @@ usage: gate.py FARSHORE
 import glob
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -101,12 +102,21 @@ def check_tail(site):
 def kept_names(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         done = gate(site, "east-n1")
-        check("the gate refuses a running server", done.returncode == 2 and "is running" in done.stdout, done)
+        check("the gate refuses a running server", done.returncode == 2 and "is in use" in done.stdout, done)
+        shutil.copytree(os.path.join(site.dir, "east-n1"), os.path.join(site.dir, "copy"))
+        done = gate(site, "east-n1", "--store", os.path.join(site.dir, "copy"), "--region", "west")
+        check("also one that only responds, and it corrects a wrong region",
+              done.returncode == 2 and "is running" in done.stdout and "correct --region west" in done.stdout, done)
         site.servers.signal("west-n1", TERM)
         before = files(site, "west-n1")
         done = gate(site, "west-n1")
         check("an ordinary restart passes and changes no file",
               done.returncode == 0 and "waiting" not in done.stdout and files(site, "west-n1") == before, done)
+        creds = site.accounts["SYS"].creds
+        os.rename(creds, creds + ".away")
+        done = gate(site, "west-n1")
+        check("a missing login is an error of the configuration", done.returncode == 78 and "view login" in done.stdout, done)
+        os.rename(creds + ".away", creds)
         site.start("west")
         site.wait_for_meta_leader()
         strand(site)

@@ -82,12 +82,14 @@ static bool has(const struct scene *scene, const char *path)
 
 static void fill_store(const struct scene *scene)
 {
-    put(scene, "SHOP/streams/ORDERS/meta.inf", "{\"Created\":\"" OLD "\",\"subjects\":[\"orders.>\"]}");
+    put(scene, "SHOP/streams/ORDERS/meta.inf",
+        "{\"Created\":\"" OLD "\",\"subjects\":[\"orders.>\"]}");
     put(scene, "SHOP/streams/ORDERS/msgs/1.blk", "");
     put(scene, "SHOP/streams/JOBS/meta.inf", "{\"Created\":\"" OLD "\",\"subjects\":[\"jobs.>\"]}");
     put(scene, "SHOP/streams/JOBS/msgs/1.blk", "");
     put(scene, "SHOP/streams/LOCAL/meta.inf", "{\"Created\":\"" OLD "\",\"subjects\":[\"local\"]}");
-    put(scene, "OTHER/streams/ORDERS/meta.inf", "{\"Created\":\"" OLD "\",\"subjects\":[\"orders.>\"]}");
+    put(scene, "OTHER/streams/ORDERS/meta.inf",
+        "{\"Created\":\"" OLD "\",\"subjects\":[\"orders.>\"]}");
     put(scene, "SYS/_js_/_meta_/msgs/1.blk", "");
     put(scene, "SYS/_js_/_meta_/snapshots/snap.1.1", "");
     put(scene, "SYS/_js_/_meta_/peers.idx", "");
@@ -253,7 +255,22 @@ static void a_store_from_a_backup_overwrites_nothing(void **state)
     assert_true(compare(scene));
     assert_int_equal(set_aside(scene), ST_OK);
     assert_true(has(scene, ASIDE "/stream/msgs/1.blk"));
-    assert_true(has(scene, "set-aside/streams/SHOP/ORDERS/20260201T000000.000Z-2/stream/msgs/1.blk"));
+    assert_true(
+        has(scene, "set-aside/streams/SHOP/ORDERS/20260201T000000.000Z-2/stream/msgs/1.blk"));
+}
+
+static void the_placements_tell_the_region_only_if_they_agree(void **state)
+{
+    struct scene *scene = *state;
+    (void)compare(scene);
+    assert_false(gate_store_is_placed_in(&scene->store, "east"));
+    put(scene, "SHOP/streams/A/meta.inf", "{\"placement\":{\"cluster\":\"east\"}}");
+    (void)compare(scene);
+    assert_true(gate_store_is_placed_in(&scene->store, "east"));
+    assert_false(gate_store_is_placed_in(&scene->store, "west"));
+    put(scene, "SHOP/streams/MOVING/meta.inf", "{\"placement\":{\"cluster\":\"west\"}}");
+    (void)compare(scene);
+    assert_false(gate_store_is_placed_in(&scene->store, "east"));
 }
 
 static void a_process_with_an_open_file_is_found(void **state)
@@ -262,7 +279,7 @@ static void a_process_with_an_open_file_is_found(void **state)
     char path[FILE_PATH_BYTES];
     int ends[2];
     (void)compare(scene);
-    assert_int_equal(gate_find_process(scene->store.root), 0);
+    assert_int_equal(gate_find_process(scene->store.root, true), 0);
     (void)snprintf(path, sizeof(path), "%s/jetstream/SYS/_js_/_meta_/peers.idx", scene->dir);
     FILE *file = fopen(path, "re");
     assert_non_null(file);
@@ -272,7 +289,8 @@ static void a_process_with_an_open_file_is_found(void **state)
         close(ends[1]);
         _exit((int)read(ends[0], path, 1));
     }
-    assert_int_equal(gate_find_process(scene->store.root), child);
+    assert_int_equal(gate_find_process(scene->store.root, true), child);
+    assert_int_equal(gate_find_process(scene->store.root, false), 0);
     close(ends[0]);
     close(ends[1]);
     (void)fclose(file);
@@ -291,6 +309,7 @@ int main(void)
         TEST(a_failover_since_the_last_write_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),
         TEST(a_store_from_a_backup_overwrites_nothing),
+        TEST(the_placements_tell_the_region_only_if_they_agree),
         TEST(a_process_with_an_open_file_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
