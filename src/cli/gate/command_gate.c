@@ -28,7 +28,7 @@ struct gate_args {
 static const struct option_spec own_table[] = {
     {"--store", "DIR", "the server's store_dir", OWN(store)},
     {"--region", "REGION", "the server's region", OWN(region)},
-    {"--name", "NAME", "the server's server_name; the gate refuses while that server responds",
+    {"--name", "NAME", "the server's server_name, so that the gate does not wait for its reply",
      OWN(name)},
     {"--wait", "TIME", "how long to wait for the other regions (2m)", OWN(wait_ns)},
     {"--strict", NULL, "wait for the other regions without a limit", OWN(strict)},
