@@ -31,6 +31,7 @@ struct plan_recovery {
     uint64_t missing;   /* a lower bound */
     bool awaits_import; /* the gates' folders were not all imported, and may have more */
     bool is_uncounted;  /* a tail mirror must supply known messages, and was not read */
+    bool reads_folders, reads_tail_mirror; /* the sources; set only for a plan's stream */
 };
 
 /* Append "3 or more messages are lost for good", or where they are. Nothing if none is missing. */

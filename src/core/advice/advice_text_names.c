@@ -86,8 +86,13 @@ void step_text_held(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     (void)now;
-    LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
-             ", then fail back or demote it: ");
+    if (region->set_aside.count > 0) { /* the console cannot import, and may cut the line */
+        LINE_ADD(out->text, ADVICE_BYTES,
+                 "first, in a shell, `gate export` and `reconcile --import`: ");
+    } else {
+        LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
+                 ", then fail back or demote it: ");
+    }
     add_streams(out->text, region->set_aside.count > 0 ? region->set_aside : region->held);
     LINE_ADD(out->text, ADVICE_BYTES, " may lack messages that only ", region->name, " has");
     LINE_ADD(out->cost, ADVICE_BYTES,

@@ -287,8 +287,8 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
             STRBUF_PUT(out, "\n");
             strbuf_put_u64(out, view.deleted);
             STRBUF_PUT(out, " of them kept the name and ", view.deleted == 1 ? "was" : "were",
-                       " deleted in ", view.region,
-                       ": a server shows no fence for those, and erases its copy.");
+                       " deleted in ", view.region, ": a server shows no fence for those, and ",
+                       view.has_gates ? "its gate sets its copy aside." : "erases its copy.");
         }
         STRBUF_PUT(out, "\n\n");
     }

@@ -79,21 +79,12 @@ struct region_wiring {
 
 struct region_row {
     char *name;
-    enum region_role role;
-    bool is_configured;
-    enum conn_state conn;
     char *conn_reason;
-    bool is_met;          /* the connected server has confirmed that it is in this region */
-    int64_t conn_mono_ns; /* when it last went up or down; NEVER if it was never up */
-    uint32_t via;         /* region whose connection brought the last answer */
+    int64_t conn_mono_ns; /* when conn last went up or down; NEVER if it was never up */
     int64_t last_mono_ns; /* of the last answer of any of its servers */
     int64_t back_mono_ns; /* when answers began again after a silence; NEVER */
     int64_t life_mono_ns; /* of the last sign of life: an answer, or a connection made */
     int64_t streams_interval_ns;
-    bool is_slowed;
-    bool is_lost;   /* for longer than a reply takes */
-    bool was_apart; /* other regions lost it while it was alive, and have not seen it since */
-    enum verdict verdict;
     struct since since;
     struct conclusion said;    /* the latest conclusion, without hold-down */
     int64_t watch_mono_ns;     /* since when silence counts: we watched, and were not blind */
@@ -111,15 +102,24 @@ struct region_row {
     int64_t alone_mono_ns;     /* since when only this process reaches it; NEVER */
     int64_t edge_mono_ns;      /* when that last changed; NEVER */
     int64_t flaps[FLAPS];      /* when it was lost, the latest ones; NEVER */
-    uint32_t flap_next;
-    char reason[VIEW_REASON_BYTES];
     struct series clients;
+    struct since moved_since;
+    struct region_wiring wiring;
+    enum region_role role;
+    enum conn_state conn;
+    uint32_t via; /* region whose connection brought the last answer */
+    enum verdict verdict;
+    uint32_t flap_next;
     enum moved_state moved;                  /* its streams were fenced or promoted elsewhere */
     uint32_t successors, successor_replicas; /* its failed-over streams, and their replicas */
     uint32_t writers;                        /* current or former origins that accept writes here */
-    struct since moved_since;
-    uint32_t displaced; /* streams deleted here and recreated elsewhere */
-    struct region_wiring wiring;
+    uint32_t displaced;                      /* streams deleted here and recreated elsewhere */
+    bool is_configured;
+    bool is_met; /* the connected server has confirmed that it is in this region */
+    bool is_slowed;
+    bool is_lost;   /* for longer than a reply takes */
+    bool was_apart; /* other regions lost it while it was alive, and have not seen it since */
+    char reason[VIEW_REASON_BYTES];
     bool is_retired; /* by its streams' metadata, until a demote or a failback to a new region */
 };
 

@@ -37,13 +37,13 @@ static bool has_gates(const struct ready_ctx *ctx, const char *region)
     return ready_all_have_gates(ctx->facts, region);
 }
 
-/* Append "rg1: 2 of 3 servers have a gate (none on rg1-n3)". */
-static void list_servers(struct ready_ctx *ctx, const char *region)
+/* Append "1 of 3 in rg1 (not rg1-n2 and 1 more)". */
+static void list_servers(struct ready_ctx *ctx, const char *region, bool is_counted)
 {
     struct ready_number with, all;
     const char *without = NULL;
     uint32_t gated = 0, count = ready_silent_servers(ctx, region, &without);
-    bool has_silent = count > 0;
+    uint32_t silent = count;
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *server = &ctx->facts->servers[i];
         if (server->has_jetstream && text_equal(server->region, region)) {
@@ -53,11 +53,39 @@ static void list_servers(struct ready_ctx *ctx, const char *region)
             without = without == NULL && !server->has_gate ? server->name : without;
         }
     }
+    if (!is_counted) {
+        return;
+    }
     EVIDENCE(ctx, ctx->check->evidence.length > 0 ? ", " : "servers with a gate: ",
              ready_print(&with, gated), " of ", ready_print(&all, count), " in ", region);
     if (gated > 0 && without != NULL) {
-        EVIDENCE(ctx, " (", has_silent ? "no response from " : "not ", without, ")");
+        uint32_t more = (silent > 0 ? silent : count - gated) - 1;
+        EVIDENCE(ctx, " (", silent > 0 ? "no response from " : "not ", without);
+        if (more > 0) {
+            EVIDENCE(ctx, " and ", ready_print(&all, more), " more");
+        }
+        if (silent > 0 && count - gated > silent) {
+            EVIDENCE(ctx, "; ", ready_print(&all, count - gated - silent), " without one");
+        }
+        EVIDENCE(ctx, ")");
     }
+}
+
+/* True only if every server has responded, and none declares a gate. */
+static bool has_no_gate(const struct ready_ctx *ctx)
+{
+    const char *silent = NULL;
+    for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
+        if (ready_silent_servers(ctx, ctx->facts->regions[i].name, &silent) > 0) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        if (ctx->facts->servers[i].has_gate) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* With one replica there is no election, so the old copy serves before it learns of the failover. */
@@ -105,10 +133,14 @@ static void check_gate(struct ready_ctx *ctx)
         return;
     }
     ready_note_age(ctx, ctx->facts_age_ns);
+    bool has_none = has_no_gate(ctx);
+    if (has_none) {
+        EVIDENCE(ctx, "no server has a gate");
+    }
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
         const struct ready_region *region = &ctx->facts->regions[i];
         if (region->role == ROLE_PRIMARY || region->role == ROLE_STANDBY) {
-            list_servers(ctx, region->name);
+            list_servers(ctx, region->name, !has_none);
         }
     }
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
@@ -122,7 +154,8 @@ static void check_gate(struct ready_ctx *ctx)
                  "; at risk with one replica: ", ready_print(&count, ready_count(ctx, READY_WARN)));
         REMEDY(ctx, "give each server a gate: `farshore setup gate`; or give these three replicas");
     } else if (!has_gates(ctx, ctx->primary)) {
-        EVIDENCE(ctx, "; without gates a return needs `plan return`");
+        EVIDENCE(ctx, "; after a failover, ", ctx->primary,
+                 " must not restart by itself: follow `plan return`");
     }
 }
 
@@ -240,14 +273,16 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
                    "reconcile and replace the held ones: `farshore plan failback`, or `demote`");
     }
     if (counts->missing > 0) {
-        ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`");
+        ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`; or, for streams "
+                        "on disk, install gates: `farshore setup gate`");
     }
     if (counts->broken > 0) {
         ADD_REMEDY(ctx, "if one is still not replicating after a minute, replace it: `nats stream "
                         "rm " TAIL_MIRROR_PREFIX "NAME`, then `farshore setup --tail-mirrors`");
     }
     if (counts->impossible > 0) {
-        ADD_REMEDY(ctx, "where a stream cannot have one, remove the cause, or waive the loss of "
+        ADD_REMEDY(ctx, "where a stream cannot have one, remove the cause, install gates if it is "
+                        "on disk, or waive the loss of "
                         "its unreplicated messages in a failover");
     }
 }

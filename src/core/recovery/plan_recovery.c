@@ -39,6 +39,7 @@ struct tail {
     bool has_record;
     const char *mirror; /* the held tail mirror; NULL if none */
     uint64_t held_seq;  /* where that one says the tail begins */
+    bool has_folders;
 };
 
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
@@ -139,6 +140,7 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
     uint64_t count = 0, replicas = 0;
     const char *folders = take_folders(ctx, stream, tail, &count, &replicas);
+    tail->has_folders = count > 0;
     bool is_reported = tail_record_missing(&tail->record) > 0 ||
                        (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
     if (count == 0 && (tail->mirror != NULL || !is_reported)) {
@@ -208,7 +210,9 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->recovery =
         (struct plan_recovery){.missing = tail.mirror == NULL ? missing : 0,
                                .awaits_import = tail_record_awaits_import(&tail.record),
-                               .is_uncounted = tail.mirror != NULL && missing > 0};
+                               .is_uncounted = tail.mirror != NULL && missing > 0,
+                               .reads_folders = tail.has_folders,
+                               .reads_tail_mirror = tail.mirror != NULL};
 }
 
 void plan_note_other_imports(struct plan_ctx *ctx)

@@ -31,6 +31,9 @@ void plan_tails_json(const struct plan *plan, struct json_out *out);
 void plan_tails_text(const struct plan *plan, struct strbuf *out);
 /* The sum over the streams whose folders do, or do not, await an import. */
 struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_import);
+/* What one stream will still lack; from its messages if they were read. */
+const struct plan_recovery *plan_recovery_of(const struct plan *plan,
+                                             const struct plan_stream *stream);
 
 /* ---- plan_kube_out.c: nothing unless Kubernetes is a part of the plan ---- */
 

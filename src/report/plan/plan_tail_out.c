@@ -93,17 +93,23 @@ static void print_left_out(uint64_t count, const char *why, struct strbuf *out)
     }
 }
 
+const struct plan_recovery *plan_recovery_of(const struct plan *plan,
+                                             const struct plan_stream *stream)
+{
+    const struct plan_recovery *own = &stream->recovery;
+    for (const struct plan_tail *tail = plan->tails;
+         tail != NULL && tail < plan->tails + plan->tail_count; tail++) {
+        bool is_final = tail->why[0] == '\0' && !tail->is_continued;
+        own = is_final && text_equal(tail->name, stream->name) ? &tail->recovery : own;
+    }
+    return own;
+}
+
 struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_import)
 {
     struct plan_recovery total = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        const struct plan_recovery *own = &stream->recovery;
-        for (const struct plan_tail *tail = plan->tails;
-             tail != NULL && tail < plan->tails + plan->tail_count; tail++) {
-            bool is_final = tail->why[0] == '\0' && !tail->is_continued;
-            own = is_final && text_equal(tail->name, stream->name) ? &tail->recovery : own;
-        }
+        const struct plan_recovery *own = plan_recovery_of(plan, &plan->streams[i]);
         if (own->awaits_import == awaits_import) {
             total.missing += own->missing;
             total.awaits_import = awaits_import;

@@ -78,6 +78,10 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
     strbuf_put(out, words[guard_exit_code(plan, report)]);
     if (plan->lack != NULL) {
         strbuf_printf(out, ": %s", plan->lack);
+    } else if (plan_total_recovery(plan, true).awaits_import) {
+        strbuf_put(out, ", but it LEAVES OUT gates' folders: see --import below");
+    } else if (plan_total_recovery(plan, false).missing > 0) {
+        strbuf_put(out, ", but some messages are LOST");
     }
     strbuf_put(out, "\n");
 }
@@ -137,6 +141,14 @@ static void print_unreplicated(const struct plan *plan, bool is_verbose, struct 
     listing_end(&listing, out);
 }
 
+static const char *source_of(const struct plan_recovery *recovery)
+{
+    if (recovery->reads_tail_mirror) {
+        return recovery->reads_folders ? "import, tail mirror" : "tail mirror";
+    }
+    return recovery->reads_folders ? "import" : recovery->awaits_import ? "needs --import" : "none";
+}
+
 static const char *method_of(const struct plan *plan, const struct plan_stream *stream)
 {
     if (verb_has(plan->verb, VERB_RETIRES)) {
@@ -145,7 +157,7 @@ static const char *method_of(const struct plan *plan, const struct plan_stream *
     return stream->naming.is_left         ? "not promoted"
            : stream->is_promoted          ? "promoted"
            : !stream->is_relocated        ? name_of(&names_plan_recipe, stream->recipe)
-           : plan->verb == VERB_RECONCILE ? "tail mirror"
+           : plan->verb == VERB_RECONCILE ? source_of(&stream->recovery)
                                           : "move";
 }
 
@@ -162,7 +174,10 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         const struct plan_stream *stream = &plan->streams[i];
         bool has_loss =
             verb_has(plan->verb, VERB_RETIRES) || (!stream->is_promoted && !stream->naming.is_left);
-        if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left ||
+        const struct plan_recovery *left = plan_recovery_of(plan, stream);
+        bool is_short =
+            !is_live && (left->missing > 0 || left->awaits_import || left->is_uncounted);
+        if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left || is_short ||
                                          (has_loss && !stream->loss.is_known))) {
             continue;
         }
@@ -171,7 +186,11 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
                           : stream->naming.is_reclaimed ? stream->origin
                                                         : stream->successor);
         table_cell(table, method_of(plan, stream));
-        if (has_loss) {
+        if (is_short) {
+            cell_of_loss(table, &(struct loss_view){.is_known = left->missing > 0,
+                                                    .low = (int64_t)left->missing,
+                                                    .high = -1});
+        } else if (has_loss) {
             cell_of_loss(table, &stream->loss);
         } else {
             table_cell(table, NULL);

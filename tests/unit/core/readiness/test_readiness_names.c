@@ -258,10 +258,12 @@ static void one_replica_without_gates_is_a_warning_where_the_name_is_kept(void *
 {
     (void)state;
     ORIGIN->replicas = 3;
-    expect_text("gate", READY_GO, "0 of 3 in rg1, 0 of 3 in rg2");
+    expect_text("gate", READY_GO, "no server has a gate; after a failover, rg1 must not restart");
     ORIGIN->replicas = 1;
     expect_text("gate", READY_WARN, "the stream has one replica");
     expect_text("gate", READY_WARN, "`farshore setup gate`");
+    install_gates(1);
+    expect_text("gate", READY_WARN, "1 of 3 in rg1 (not rg1-n2 and 1 more), 0 of 3 in rg2");
     install_gates(2);
     expect_text("gate", READY_WARN, "2 of 3 in rg1 (not rg1-n3)");
     facts.keeps_names = false;

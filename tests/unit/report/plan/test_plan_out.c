@@ -253,6 +253,35 @@ static void what_cannot_be_planned_is_said(void **state)
     world_end(&world);
 }
 
+static void a_reconcile_that_leaves_folders_out_is_not_all_clear(void **state)
+{
+    (void)state;
+    struct plan_stream streams[] = {
+        {.name = "A", .is_relocated = true, .recovery = {.missing = 62, .awaits_import = true}},
+        {.name = "B", .is_relocated = true, .recovery = {.awaits_import = true}},
+        {.name = "C", .is_relocated = true, .recovery = {.reads_folders = true}}};
+    struct plan_step step = {.id = "import.C", .kind = DO_COPY};
+    for (size_t i = 0; i < 3; i++) {
+        streams[i].loss.is_known = true;
+    }
+    const struct plan plan = {.verb = VERB_RECONCILE,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = streams,
+                              .stream_count = 3,
+                              .steps = &step,
+                              .step_count = 1};
+    struct strbuf out;
+    strbuf_init(&out, alloc_heap());
+    plan_text(&plan, &(struct guard_report){0}, false, &out);
+    assert_non_null(strstr(out.text, "but it LEAVES OUT gates' folders"));
+    assert_non_null(strstr(out.text, "import the folders of 1 stream"));
+    assert_non_null(strstr(out.text, "needs --import  at least 62"));
+    assert_non_null(strstr(out.text, "needs --import      unknown"));
+    assert_null(strstr(out.text, "tail mirror"));
+    strbuf_destroy(&out);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -264,6 +293,7 @@ int main(void)
         cmocka_unit_test(who_sleeps_and_who_is_left_alone_is_said),
         cmocka_unit_test(each_stream_is_listed_and_a_shared_remedy_is_printed_once),
         cmocka_unit_test(a_long_table_has_only_the_streams_with_a_problem),
+        cmocka_unit_test(a_reconcile_that_leaves_folders_out_is_not_all_clear),
         cmocka_unit_test(what_cannot_be_planned_is_said),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
