@@ -593,6 +593,23 @@ static void check_webhooks(const struct config *config, struct config_problems *
     }
 }
 
+static void check_accepted_risks(const struct config *config, struct config_problems *problems)
+{
+    const struct config_accept *rows = config->failover.accept.rows;
+    for (size_t i = 0; i < config->failover.accept.count; i++) {
+        const char *risk = name_of(&names_accept_risk, rows[i].entry.risk);
+        bool is_counted = accept_is_counted((enum accept_risk)rows[i].entry.risk);
+        if (is_counted && rows[i].limit_place.line == 0) {
+            config_problem_add(problems, CONFIG_ERROR, rows[i].place,
+                               "failover.accept: the risk %s needs a limit, in messages", risk);
+        } else if (!is_counted && rows[i].limit_place.line != 0) {
+            config_problem_add(problems, CONFIG_ERROR, rows[i].limit_place,
+                               "failover.accept: the risk %s is not counted; remove its limit",
+                               risk);
+        }
+    }
+}
+
 void config_cross_check(const struct config *config, struct config_problems *problems)
 {
     check_regions(config, problems);
@@ -600,6 +617,7 @@ void config_cross_check(const struct config *config, struct config_problems *pro
     config_check_probes(config, problems);
     check_providers(config, problems);
     check_webhooks(config, problems);
+    check_accepted_risks(config, problems);
     const struct config_record *records = config->dns.records.rows;
     for (size_t i = 0; i < config->dns.records.count; i++) {
         check_record(config, &records[i], problems);

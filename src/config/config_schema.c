@@ -302,6 +302,35 @@ static const struct config_map switchover_map = {"switchover", move_keys, ARRAY_
 static const struct config_map failback_map = {"failback", move_keys, ARRAY_COUNT(move_keys),
                                                sizeof(struct config_move)};
 
+static const struct config_key accept_keys[] = {
+    {.name = "stream",
+     .kind = KIND_STREAM,
+     .is_required = true,
+     .offset = AT(config_accept, entry.stream),
+     .help = "account/stream; a trailing * matches any suffix"},
+    {.name = "risk",
+     .kind = KIND_WORD,
+     .is_required = true,
+     .offset = AT(config_accept, entry.risk),
+     .words = &names_accept_risk,
+     .help = "redelivery, loss, unrecoverable, empty, consumers, renamed, unmirrored-move or "
+             "features"},
+    {.name = "limit",
+     .kind = KIND_INT,
+     .offset = AT(config_accept, entry.limit),
+     .place_offset = AT(config_accept, limit_place),
+     .least = 1,
+     .most = INT64_C(1000000000000000),
+     .help = "the most messages of each stream; for redelivery, loss, unrecoverable and empty"},
+    {.name = "reason",
+     .kind = KIND_TEXT,
+     .is_required = true,
+     .offset = AT(config_accept, entry.reason),
+     .help = "why this is acceptable; shown in the plan, and journaled"},
+};
+static const struct config_map accept_map = {
+    "an accepted risk", accept_keys, ARRAY_COUNT(accept_keys), sizeof(struct config_accept)};
+
 static const struct config_key failover_keys[] = {
     {.name = "keep_names",
      .kind = KIND_BOOL,
@@ -314,6 +343,11 @@ static const struct config_key failover_keys[] = {
      .offset = AT(config_failover, priority),
      .help = "account/stream names that come first in every plan, in this order; a trailing * "
              "matches any suffix"},
+    {.name = "accept",
+     .kind = KIND_ROWS,
+     .offset = AT(config_failover, accept),
+     .map = &accept_map,
+     .help = "known risks that need no waiver"},
     STEPS(config_failover),
 };
 static const struct config_map failover_map = {

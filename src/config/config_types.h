@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "config_login.h"
+#include "farshore/core/accept.h"
 #include "farshore/core/names.h"
 
 #define CONFIG_MAX_BYTES (1024 * 1024)
@@ -153,10 +154,17 @@ struct config_move {
     struct config_steps steps;
 };
 
+struct config_accept {
+    struct config_place place;
+    struct accept_entry entry;
+    struct config_place limit_place;
+};
+
 struct config_failover {
     struct config_place place;
     bool keeps_names;
     struct config_list priority; /* const char *: account/stream */
+    struct config_list accept;   /* struct config_accept */
     struct config_steps steps;
 };
 

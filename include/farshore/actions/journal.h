@@ -36,7 +36,8 @@ struct journal_head {
     const char *hash;     /* of the plan */
     const char *sentence; /* the typed confirmation phrase */
     const char
-        *accepted; /* the reasons that its waivers cover (core/guard_accepted.h); not cleaned */
+        *accepted;     /* the reasons that its waivers cover (core/guard_accepted.h); not cleaned */
+    const char *risks; /* the findings that failover.accept covered, one on each line */
     const char *reason;    /* the operator's reason for the run */
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* the user name that the servers report, else the OS user */

@@ -66,8 +66,12 @@ struct guard_finding {
     bool is_waivable; /* not GO, and the operator may waive it */
     bool is_waived;   /* the operator waived it (plan_facts.waivers) */
     bool is_new;      /* the guard was waived, but for another reason (guard_accepted.h) */
-    const char *step; /* id of the next step that evaluates this guard, or NULL */
-    const char *text; /* the evidence, one line of any length */
+    bool has_risk;    /* failover.accept can accept it, as `risk` */
+    enum accept_risk risk;
+    int64_t amount;                      /* of a counted risk, in messages; -1 if unknown */
+    const struct accept_entry *accepted; /* the entry that has made it a GO, or NULL */
+    const char *step;                /* id of the next step that evaluates this guard, or NULL */
+    const char *text;                /* the evidence, one line of any length */
     char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */
     int64_t age_ns;                  /* age of the oldest evidence, or -1 if there is none */
 };
@@ -99,7 +103,8 @@ bool guard_needs_owners(enum plan_kind kind);
 
 void guard_report_end(struct guard_report *report);
 
-/* The result as people read it: "GO", "WARN", "STOP" or "NOT CHECKED". NULL: the guard does not apply. */
+/* The result as people read it: "GO", "WARN", "STOP", "ACCEPTED" or "NOT CHECKED".
+ * NULL: the guard does not apply. */
 const char *guard_result_name(const struct guard_finding *finding);
 
 /* The worst finding that is neither GO nor waived, or NULL. Among equals, root causes come first,

@@ -22,7 +22,7 @@ struct guard_accepted {
     bool has_failed; /* memory ran out: some keys are missing */
 };
 
-/* Add the reason of each waived finding. */
+/* Add the reason of each finding that is waived, or accepted by failover.accept. */
 void guard_accepted_add(struct guard_accepted *accepted, const struct model *model,
                         const struct guard_report *report);
 
@@ -39,6 +39,13 @@ void guard_accepted_parse(struct guard_accepted *accepted, const char *text);
  */
 uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struct model *model,
                               struct guard_report *report);
+
+/*
+ * Once a run is confirmed: waive each risk that failover.accept covered then, although its number may
+ * have grown, or this machine's configuration may lack the entry.
+ */
+void guard_accepted_keep_risks(const struct guard_accepted *accepted, const struct model *model,
+                               struct guard_report *report);
 
 void guard_accepted_end(struct guard_accepted *accepted);
 

@@ -17,6 +17,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/accept.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/fate.h"
 #include "farshore/core/model.h"
@@ -71,6 +72,7 @@ struct plan_request {
     size_t import_count;
     enum plan_floors floors;
     struct stream_priority priority;
+    struct accept_list accept;
     const char *options; /* extra shell-quoted options for the run command, or NULL */
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
@@ -144,6 +146,7 @@ struct plan {
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
     struct custom_plan custom;
+    struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool has_gates;  /* every JetStream server of `from` starts through a gate */

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
+#include "farshore/core/accept.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/names.h"
 #include "farshore/core/priority.h"
@@ -154,6 +155,7 @@ struct ready_facts {
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
     struct stream_priority priority;
+    struct accept_list accept;
     struct ready_control_plane control_plane;
     struct ready_custom_steps custom;
     int64_t silent_streams; /* without the system account: listed, but they did not respond */

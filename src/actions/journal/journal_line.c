@@ -39,6 +39,7 @@ const struct journal_member journal_head_members[] = {
     HEAD("cluster", cluster),
     HEAD("copy", copy),
     {"accepted", offsetof(struct journal_head, accepted), true},
+    {"risks", offsetof(struct journal_head, risks), true},
 };
 const size_t journal_head_member_count = ARRAY_COUNT(journal_head_members);
 

@@ -87,6 +87,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     forms->ask.asked.request.keeps_names = verb_has((enum plan_verb)verb, VERB_TAKES_KEEP_NAMES) &&
                                            forms->host.config->failover.keeps_names;
     forms->ask.asked.request.priority = plan_priority_of(forms->host.config);
+    forms->ask.asked.request.accept = plan_accept_of(forms->host.config);
     forms->ask.asked.request.kube = plan_kube_settings_of(forms->host.config);
     forms->ask.asked.request.custom =
         custom_steps_check(forms->host.config, (enum plan_verb)verb, &forms->ask.asked.problems);

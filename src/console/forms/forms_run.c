@@ -275,6 +275,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
               forms->ask.given);
     current->ask.asked.request.keeps_names = forms->ask.asked.request.keeps_names;
     current->ask.asked.request.priority = forms->ask.asked.request.priority;
+    current->ask.asked.request.accept = forms->ask.asked.request.accept;
     current->ask.asked.request.kube = forms->ask.asked.request.kube;
     current->ask.asked.request.custom = forms->ask.asked.request.custom;
     for (size_t i = 0; i < forms->waiver_count; i++) {

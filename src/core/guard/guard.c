@@ -124,8 +124,39 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->age_ns = age_ns;
     row->text = store_parts(report, parts);
     line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO ? ctx->guard->remedy : "");
-    if (!row->is_waived && state > report->worst) {
-        report->worst = state;
+}
+
+void guard_find_worst(struct guard_report *report)
+{
+    report->worst = report->has_failed ? GUARD_STOP : GUARD_GO;
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        report->worst = !row->is_waived && row->state > report->worst ? row->state : report->worst;
+    }
+}
+
+void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount)
+{
+    struct guard_report *report = ctx->report;
+    if (report->has_failed || !report->rows[report->count - 1].is_waivable) {
+        return;
+    }
+    struct guard_finding *row = &report->rows[report->count - 1];
+    const struct accept_entry *entry =
+        accept_find(ctx->model, &ctx->plan->accept, risk, row->reason.account, row->reason.subject);
+    struct ready_number limit;
+    row->has_risk = true;
+    row->risk = risk;
+    row->amount = amount;
+    if (accept_covers(entry, amount)) {
+        row->accepted = entry;
+        row->state = GUARD_GO;
+        row->is_waivable = row->is_waived = false;
+        row->remedy[0] = '\0';
+        row->text = store_parts(report, TEXT_PARTS(row->text, " (accepted: ", entry->reason, ")"));
+    } else if (entry != NULL) {
+        row->text = store_parts(report, TEXT_PARTS(row->text, " (failover.accept covers at most ",
+                                                   ready_print(&limit, entry->limit), ")"));
     }
 }
 
@@ -287,6 +318,7 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
             ctx.guard->judge(&ctx);
         }
     }
+    guard_find_worst(out);
 }
 
 void guard_evaluate(const struct model *model, const struct plan_facts *facts,
@@ -324,7 +356,7 @@ const char *guard_result_name(const struct guard_finding *finding)
     case GUARD_NOT_APPLICABLE:
         return NULL;
     }
-    return name_of(&names_guard_state, finding->state);
+    return finding->accepted != NULL ? "ACCEPTED" : name_of(&names_guard_state, finding->state);
 }
 
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report)

@@ -11,6 +11,7 @@
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/view_account.h"
+#include "guard_impl.h"
 
 /* Omit the stream in an id such as "G23:JOBS": its spelling depends on the other streams. */
 static void build_key(const struct model *model, const struct guard_finding *finding,
@@ -81,7 +82,7 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
     struct strbuf key;
     strbuf_init(&key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
-        if (report->rows[i].is_waived) {
+        if (report->rows[i].is_waived || report->rows[i].accepted != NULL) {
             build_key(model, &report->rows[i], &key);
             accepted->has_failed = accepted->has_failed || key.has_failed;
             append_key(accepted, key.text, key.length);
@@ -130,6 +131,26 @@ uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struc
     }
     strbuf_destroy(&key);
     return count;
+}
+
+void guard_accepted_keep_risks(const struct guard_accepted *accepted, const struct model *model,
+                               struct guard_report *report)
+{
+    struct strbuf key;
+    bool has_changed = false;
+    strbuf_init(&key, accepted->alloc);
+    for (uint32_t i = 0; i < report->count; i++) {
+        struct guard_finding *row = &report->rows[i];
+        if (row->has_risk && row->is_waivable && !row->is_waived) {
+            build_key(model, row, &key);
+            row->is_waived = !key.has_failed && has_key(accepted, key.text);
+            has_changed = has_changed || row->is_waived;
+        }
+    }
+    strbuf_destroy(&key);
+    if (has_changed) {
+        guard_find_worst(report);
+    }
 }
 
 void guard_accepted_end(struct guard_accepted *accepted)

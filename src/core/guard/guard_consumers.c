@@ -101,6 +101,9 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
                    "until you create the consumers with a compatible config.");
     }
+    if (is_warning) {
+        guard_set_risk(ctx, RISK_CONSUMERS, -1);
+    }
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
     return is_warning;

@@ -23,6 +23,8 @@ static const char intro[] =
     "Waive a WARN by its id, as in `--waive G4`. The id becomes part of the confirmation phrase.\n"
     "No option waives all guards at once. A guard that is evaluated for each stream is waived for\n"
     "each stream: `--waive G23:JOBS`.\n\n"
+    "A risk that [`failover.accept`](CONFIG.md#accepted-risks) covers is ACCEPTED, and needs no "
+    "waiver.\n\n"
     "A waiver covers the reasons that the form showed, or that `farshore run` printed, at the\n"
     "confirmation. Another kind of reason, or a further stream, stops the run before its next "
     "affected\n"

@@ -156,6 +156,15 @@ void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
 #define FIND_BY_STREAM(ctx, kind, stream, state, ...)                                              \
     guard_add_stream_finding((ctx), (kind), (stream), (state), TEXT_PARTS(__VA_ARGS__))
 
+/*
+ * Name the risk of the last finding, a WARN or STOP about one stream. If failover.accept covers it,
+ * the finding becomes a GO. amount is in messages; -1 if it is unknown or the risk is not counted.
+ */
+void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount);
+
+/* Set report->worst again, after a finding's state or waiver has changed. */
+void guard_find_worst(struct guard_report *report);
+
 /* True if the current guard has added a finding. */
 bool guard_has_found(const struct guard_ctx *ctx);
 

@@ -35,6 +35,11 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
             SET_REMEDY(ctx, "Add credentials for that account to operator.app, or accept it with ",
                        "--waive G4.");
         }
+        /* A recreated or rolled-back origin is an accident, which cannot be accepted beforehand. */
+        if (fate_level_of(fate, reason) == FATE_LOSS && reason != FATE_RECREATED &&
+            reason != FATE_ROLLED_BACK) {
+            guard_set_risk(ctx, RISK_LOSS, fate->loss.is_known ? fate->loss.high : -1);
+        }
     }
 }
 

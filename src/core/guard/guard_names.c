@@ -51,6 +51,7 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted",
         ctx->plan->has_gates ? "; a gate cannot save a stream in memory" : "");
+    guard_set_risk(ctx, RISK_UNRECOVERABLE, naming->unrecoverable);
 }
 
 /* Report gaps in the mirror under the plain id G33, so that a routine G33:STREAM waiver for tail
@@ -361,6 +362,7 @@ static void find_renamed(struct guard_ctx *ctx)
         if (stream->naming.obstacle != NULL) {
             FIND_REASON(ctx, "renamed", stream->account, stream->origin, GUARD_WARN, 0,
                         stream->origin, " cannot keep its name: ", stream->naming.obstacle);
+            guard_set_risk(ctx, RISK_RENAMED, -1);
         }
     }
     if (guard_has_found(ctx)) {
@@ -438,6 +440,9 @@ static void check_detached(struct guard_ctx *ctx)
                        ready_print(&count, copied > own ? copied - own : 0),
                        " consumed messages, and created again", is_fragile ? ". It" : "",
                        is_fragile ? risk : "");
+        if (!is_fragile) {
+            guard_set_risk(ctx, RISK_UNMIRRORED_MOVE, -1);
+        }
     }
 }
 

@@ -369,6 +369,7 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
                    count == 1 ? " message" : " messages",
                    " after the last known ack floor may be delivered again");
     remedy_retention(ctx);
+    guard_set_risk(ctx, RISK_REDELIVERY, count);
 }
 
 static void check_retention(struct guard_ctx *ctx)
@@ -392,6 +393,7 @@ static void check_retention(struct guard_ctx *ctx)
                 ready_print(&again, stream->again), stream->again == 1 ? " message" : " messages",
                 " would be delivered again");
             remedy_retention(ctx);
+            guard_set_risk(ctx, RISK_REDELIVERY, stream->again);
         }
     }
     if (unknown > 0) {

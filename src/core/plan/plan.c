@@ -211,6 +211,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
+    plan->accept = request->accept;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
     plan->asked = plan_join_asked(plan, request);
     plan->made_mono_ns = model->mono_ns;

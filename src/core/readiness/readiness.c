@@ -25,6 +25,7 @@
     X(ready_check_quorum)                                                                          \
     X(ready_check_coverage)                                                                        \
     X(ready_check_priority)                                                                        \
+    X(ready_check_accept)                                                                          \
     X(ready_check_complete)                                                                        \
     X(ready_check_fresh)                                                                           \
     X(ready_check_lag)                                                                             \

@@ -172,6 +172,7 @@ void check_take_config(const struct config *config, struct ready_facts *facts)
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
     facts->priority = plan_priority_of(config);
+    facts->accept = plan_accept_of(config);
     check_find_control_plane(config, &facts->control_plane);
     custom_steps_survey(config, &facts->custom);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;

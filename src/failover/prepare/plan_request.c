@@ -83,6 +83,13 @@ struct stream_priority plan_priority_of(const struct config *config)
                                     config->failover.priority.count};
 }
 
+struct accept_list plan_accept_of(const struct config *config)
+{
+    const struct config_accept *rows = config->failover.accept.rows;
+    size_t count = config->failover.accept.count;
+    return (struct accept_list){count > 0 ? &rows->entry : NULL, count, sizeof(*rows)};
+}
+
 struct plan_kube_settings plan_kube_settings_of(const struct config *config)
 {
     const struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
@@ -107,6 +114,7 @@ enum fs_status plan_query_config(const struct options *options, const struct con
                                  struct plan_asked *asked, struct err *err)
 {
     asked->request.priority = plan_priority_of(config);
+    asked->request.accept = plan_accept_of(config);
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&

@@ -116,7 +116,7 @@ static bool is_own_obstacle(const struct live_run *live, size_t step,
 static void report_obstacle(struct live_run *live, struct guard_ctx *guard_ctx,
                             struct guard_report *report)
 {
-    live_run_limit_waivers(live, report);
+    live_run_limit_waivers(live, guard_ctx->step, report);
     const struct guard_finding *row = guard_first_obstacle(report);
     set_remedy(live, guard_ctx, row);
     if (row != NULL) {
@@ -202,6 +202,9 @@ static void make_plan(struct live_run *live, void *context)
     (live->order.canary != NULL ? evaluate_canary : guard_evaluate)(
         model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
     report_obstacle(live, guard_ctx, &report);
+    if (report.worst == GUARD_GO) {
+        live_run_record_risks(live, &report);
+    }
     guard_report_end(&report);
 }
 

@@ -56,7 +56,8 @@ struct live_run {
     struct plan_waiver waivers[OPTIONS_LIST]; /* of a resumed run: new and original waivers */
     char *waived;                             /* storage for the original waivers' ids */
     struct guard_accepted accepted;           /* the reasons that the waivers cover */
-    bool has_resumed;      /* the guards of a resumed run's first step were evaluated */
+    struct strbuf risks; /* a line for each finding that failover.accept covers, for the journal */
+    bool has_resumed;    /* the guards of a resumed run's first step were evaluated */
     bool has_resumed_kube; /* the same for its first Kubernetes step */
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
@@ -121,8 +122,11 @@ void live_run_take_waivers(struct live_run *live);
 /* Call before each guard evaluation. At the start or resume of a run, it records the current
  * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);
-/* Call after each guard evaluation, to un-waive the findings that were never accepted. */
-void live_run_limit_waivers(const struct live_run *live, struct guard_report *report);
+/* Call after each guard evaluation, to un-waive the findings that were never accepted, and to waive
+ * the risks that were. */
+void live_run_limit_waivers(const struct live_run *live, size_t step, struct guard_report *report);
+/* Call with the report that allowed a new run: record what failover.accept has covered. */
+void live_run_record_risks(struct live_run *live, const struct guard_report *report);
 /* Send each blocking finding to the `waiting` hook, except the first, which is the run's result. */
 void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);
 

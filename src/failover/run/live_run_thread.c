@@ -102,6 +102,7 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .hash = live->hash,
                                       .sentence = sentence,
                                       .accepted = accepted,
+                                      .risks = live->risks.length > 0 ? live->risks.text : NULL,
                                       .reason = options->reason,
                                       .death = options->assert_death,
                                       .operator_ = live->user,
@@ -126,7 +127,7 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
     struct strbuf accepted;
     strbuf_init(&accepted, alloc_heap());
     guard_accepted_print(&live->accepted, &accepted);
-    enum fs_status status = accepted.has_failed
+    enum fs_status status = accepted.has_failed || live->risks.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : write_head(live, sentence, accepted.text, out, err);
     strbuf_destroy(&accepted);

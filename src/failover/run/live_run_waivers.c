@@ -34,6 +34,7 @@ void live_run_take_waivers(struct live_run *live)
     const struct journal_state *logged = live->order.logged;
     const char *accepted = logged != NULL ? logged->head.accepted : live->order.shown;
     live->accepted.alloc = alloc_heap();
+    strbuf_init(&live->risks, alloc_heap());
     if (accepted != NULL) {
         guard_accepted_parse(&live->accepted, accepted);
     }
@@ -96,12 +97,29 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
     accept_present(live, plan, step); /* some findings appear only for a single step */
 }
 
-void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)
+void live_run_limit_waivers(const struct live_run *live, size_t step, struct guard_report *report)
 {
     const struct journal_state *logged = live->order.logged;
     /* An older journal stores only guard ids, so its waivers cover any reason. */
     if (logged == NULL || logged->head.accepted != NULL) {
         (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
+    }
+    if (logged != NULL || step != GUARD_ALL) {
+        guard_accepted_keep_risks(&live->accepted, session_model(live->order.session), report);
+    }
+}
+
+void live_run_record_risks(struct live_run *live, const struct guard_report *report)
+{
+    guard_accepted_add(&live->accepted, session_model(live->order.session), report);
+    strbuf_reset(&live->risks);
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row->accepted != NULL) {
+            STRBUF_PUT(&live->risks, row->id, " ", name_of(&names_accept_risk, row->risk), ": ",
+                       row->text, "\n");
+            notify(live, "accepted", row);
+        }
     }
 }
 

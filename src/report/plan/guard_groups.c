@@ -12,7 +12,7 @@ static bool is_alike(const struct guard_finding *a, const struct guard_finding *
 {
     size_t length = strcspn(a->id, ":");
     return a->reason.kind != NULL && a->reason.subject != NULL && b->reason.subject != NULL &&
-           a->state == b->state && a->is_waived == b->is_waived &&
+           a->state == b->state && a->is_waived == b->is_waived && a->accepted == b->accepted &&
            text_equal(a->reason.kind, b->reason.kind) && length == strcspn(b->id, ":") &&
            strncmp(a->id, b->id, length) == 0;
 }

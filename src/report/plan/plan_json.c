@@ -143,6 +143,9 @@ static void put_guards(struct json_out *out, const struct guard_report *report)
         json_age(out, "age_ms", row->age_ns);
         json_bool(out, "waivable", row->is_waivable);
         json_bool(out, "waived", row->is_waived);
+        json_text_if_any(out, "risk",
+                         row->has_risk ? name_of(&names_accept_risk, row->risk) : NULL);
+        json_text_if_any(out, "accepted", row->accepted != NULL ? row->accepted->reason : NULL);
         json_text(out, "check", checks[row->check]);
         put_reason(out, &row->reason);
         json_close(out, '}');

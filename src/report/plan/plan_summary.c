@@ -454,6 +454,7 @@ bool plan_lists_finding(const struct guard_finding *finding)
 enum severity plan_finding_severity(const struct guard_finding *finding)
 {
     return finding->check != GUARD_CHECKED                      ? SEV_UNKNOWN
+           : finding->accepted != NULL                          ? SEV_WARN
            : finding->state == GUARD_GO                         ? SEV_OK
            : finding->state == GUARD_WARN || finding->is_waived ? SEV_WARN
                                                                 : SEV_CRIT;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guard_accepted.h"
 #include "support/core/plan_world.h"
 
 #define ORIGIN(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s." name "\"]," more "}"
@@ -239,6 +239,46 @@ static void a_work_queue_copies_only_its_open_jobs(void **state)
     assert_true(json_is_text(body_of("mirror.X"), "retention", "workqueue"));
     assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "81");
     expect("G23:X", GUARD_WARN, "up to 6 messages");
+}
+
+static void make_accepting(const struct accept_entry *entry)
+{
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = true, .accept = {entry, 1, sizeof(*entry)}};
+    plan_destroy(plan);
+    guard_report_end(&report);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+}
+
+static void a_risk_is_accepted_only_for_its_stream_and_within_its_limit(void **state)
+{
+    static const struct accept_entry within = {"APP/*", RISK_REDELIVERY, 6, "idempotent"},
+                                     below = {"APP/X", RISK_REDELIVERY, 5, "idempotent"},
+                                     other_stream = {"APP/Y", RISK_REDELIVERY, 6, "idempotent"},
+                                     other_risk = {"APP/X", RISK_LOSS, 6, "idempotent"};
+    struct guard_accepted confirmed = {.alloc = alloc_heap()};
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(84);
+    kill_primary();
+    make_accepting(&within);
+    expect("G23:X", GUARD_GO, "may be delivered again (accepted: idempotent)");
+    assert_string_equal(guard_result_name(finding("G23:X")), "ACCEPTED");
+    assert_false(finding("G23:X")->is_waivable);
+    guard_accepted_add(&confirmed, world.model, &report);
+    make_accepting(&other_stream);
+    expect("G23:X", GUARD_WARN, "up to 6 messages");
+    make_accepting(&other_risk);
+    expect("G23:X", GUARD_WARN, "up to 6 messages");
+    make_accepting(&below);
+    expect("G23:X", GUARD_WARN, "(failover.accept covers at most 5)");
+
+    guard_accepted_keep_risks(&confirmed, world.model, &report);
+    assert_true(finding("G23:X")->is_waived);
+    assert_false(finding("G33:X")->is_waived);
+    guard_accepted_end(&confirmed);
+    assert_false(accept_covers(&within, -1));
 }
 
 static void a_work_queue_without_open_jobs_needs_no_waiver(void **state)
@@ -632,6 +672,7 @@ int main(void)
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
+        TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(interest_comes_after_the_consumers),
         TEST(a_bucket_serves_nothing_while_it_copies),
