@@ -29,28 +29,6 @@ bool plan_is_set(const char *config, size_t config_bytes, const char *name)
     return is_set;
 }
 
-static bool is_empty(const char *object)
-{
-    struct json_reader in;
-    json_begin(&in, object, strlen(object));
-    return json_next(&in) == JSON_OBJECT && !json_key(&in) && !in.has_failed;
-}
-
-enum fs_status edit_metadata(const char *config, size_t config_bytes, const struct edit *edits,
-                             size_t count, struct strbuf *out, struct err *err)
-{
-    struct edit edit = {"metadata", NULL};
-    struct json_span metadata = json_get(json_span(config, config_bytes), edit.name);
-    struct strbuf rest;
-    strbuf_init(&rest, out->alloc);
-    metadata = metadata.length > 0 ? metadata : json_span_text("{}");
-    enum fs_status status = edit_object(metadata.text, metadata.length, edits, count, &rest, err);
-    edit.value = status == ST_OK && !is_empty(rest.text) ? rest.text : NULL;
-    status = status == ST_OK ? edit_object(config, config_bytes, &edit, 1, out, err) : status;
-    strbuf_destroy(&rest);
-    return status;
-}
-
 enum fs_status plan_read_config(const char *reported, size_t reported_bytes, struct strbuf *out,
                                 struct err *err)
 {

@@ -222,10 +222,14 @@ void plan_add_unfinished_reclaims(struct plan_ctx *ctx);
 /* Build a reclaimed stream's move record; restore stream->naming from an earlier run's record. */
 void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream);
 void plan_recall_naming(struct plan_stream *stream);
-/* The step that reconciles a stream from its held tail mirror, if it has one. */
-void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
-/* Note the imported folders that belong to no stream of the plan. */
-void plan_note_other_imports(struct plan_ctx *ctx);
+
+struct plan_recovery_part {
+    /* Add the steps that reconcile a stream from its held tail mirror and from imported folders. */
+    void (*add)(struct plan_ctx *ctx, struct plan_stream *stream);
+    /* Note the imported folders that belong to no stream of the plan. */
+    void (*note_other_imports)(struct plan_ctx *ctx);
+};
+extern const struct plan_recovery_part plan_part_recovery;
 
 /* ---- Kubernetes ---- */
 

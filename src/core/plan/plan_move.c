@@ -326,14 +326,14 @@ static void add_copies(struct plan_ctx *ctx)
         if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
         } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
-            plan_add_recovery(ctx, &plan->streams[i]);
+            plan_part_recovery.add(ctx, &plan->streams[i]);
         }
         for (; before < plan->step_count && verb_has(plan->verb, VERB_DEMOTES); before++) {
             struct plan_step *step = &plan->steps[before];
             step->values[step->value_count++] = (struct plan_value){PLAN_SAVES_REFUSED, "true"};
         }
     }
-    plan_note_other_imports(ctx);
+    plan_part_recovery.note_other_imports(ctx);
 }
 
 /* ---- the verbs ---- */

@@ -188,7 +188,7 @@ static bool is_given_up(const struct plan_ctx *ctx, const struct plan_stream *st
            ctx->request->import_count == 0 && ctx->plan->verb != VERB_RECONCILE;
 }
 
-void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
+static void add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     if (is_given_up(ctx, stream)) {
         return;
@@ -215,7 +215,7 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
                                .reads_tail_mirror = tail.mirror != NULL};
 }
 
-void plan_note_other_imports(struct plan_ctx *ctx)
+static void note_other_imports(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     for (size_t i = 0; i < ctx->request->import_count && ctx->request->stream_count == 0; i++) {
@@ -229,3 +229,5 @@ void plan_note_other_imports(struct plan_ctx *ctx)
         }
     }
 }
+
+const struct plan_recovery_part plan_part_recovery = {add_recovery, note_other_imports};
