@@ -14,6 +14,7 @@
 #include "config_login.h"
 #include "farshore/core/accept.h"
 #include "farshore/core/names.h"
+#include "farshore/core/names_probe.h"
 
 #define CONFIG_MAX_BYTES (1024 * 1024)
 #define CONFIG_MAX_DEPTH 32 /* with aliases written out */
@@ -315,6 +316,7 @@ struct config {
     const char *path;    /* the file; NULL for a bare text */
     int64_t interval_ns;
     bool has_mouse, has_no_bell; /* of the console */
+    unsigned write_probes;       /* enum write_mode */
     bool has_no_system_account;  /* every login is in an application account */
     struct config_nats nats;     /* shared settings; config_parse() copies them into the regions */
     struct config_list regions;  /* struct config_region */

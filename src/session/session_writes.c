@@ -246,6 +246,7 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
     struct write_probe_options probe = {.loop = env->loop,
                                         .sink = env->sink,
                                         .interval_ns = env->interval_ns,
+                                        .mode = (enum write_mode)env->config->write_probes,
                                         .connections = count + env->config->regions.count,
                                         .want_view = start_views,
                                         .context = writes};

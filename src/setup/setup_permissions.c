@@ -16,6 +16,7 @@
 #include "farshore/core/view_subjects.h"
 
 #define MONITORING "$SYS.REQ.SERVER.PING\n$SYS.REQ.SERVER.PING.*\n"
+#define PROBING "$SYS.REQ.SERVER.PING.CONNZ\n$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n"
 #define POLLING "$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n$JS.API.CONSUMER.LIST.*\n"
 #define READING_RUNS "farshore.told.run\nfarshore.told.lock\nfarshore.told.state.>\n"
 #define OBSERVING                                                                                  \
@@ -27,10 +28,10 @@ static const struct {
     const char *first; /* only in the account that stores farshore's own streams */
 } publishes[] = {
     [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
-    [SETUP_ACCOUNT_OBSERVE] = {POLLING, OBSERVING},
+    [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING, OBSERVING},
     [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
-    [SETUP_OBSERVE] = {"", OBSERVING},
+    [SETUP_OBSERVE] = {PROBING, OBSERVING},
     [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n"},
 };
 

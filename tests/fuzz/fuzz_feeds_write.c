@@ -31,6 +31,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     write_decode((const char *)data, size, size > 0 ? data[0] + 400 : 503, &answer);
     check_answer(&answer);
     FS_ASSERT(answer.result != WRITE_STORED && answer.result != WRITE_TAKEN);
+    write_decode_info((const char *)data, size, 0, &answer);
+    FS_ASSERT(answer.result != WRITE_TAKEN || text_is_clean(answer.stream, strlen(answer.stream)));
+    struct write_listing listing;
+    write_decode_listing((const char *)data, size, &listing);
+    FS_ASSERT(!listing.is_empty || listing.first[0] == '\0');
     if (size > 0) {
         memcpy(error.text, data, size < sizeof(error.text) ? size : sizeof(error.text) - 1);
     }

@@ -66,4 +66,11 @@ extern const struct name_table names_witness_class;
 extern const struct name_table names_witness_says;
 extern const struct name_table names_confidence;
 
+/* When a write probe is published. Otherwise the stream's leader is queried. */
+enum write_mode {
+    WRITE_UNLESS_SUBSCRIBED,
+    WRITE_ALWAYS,
+    WRITE_NEVER,
+};
+
 #endif

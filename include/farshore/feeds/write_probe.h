@@ -6,7 +6,7 @@
  * `observe` login has a connection, with at most one open probe for each subject.
  *
  * Limits:  it does not show whether the stream has space, or a quorum (newer servers reject before
- *          they replicate). Plain subscribers of the subject see an empty message.
+ *          they replicate). Plain subscribers of the subject see an empty message; see `mode`.
  * Results: one EVT_WRITE each. A late response counts on arrival, with its own round trip, unless a
  *          later probe was answered first. A denied subject is retried after a minute; one whose
  *          probe was stored, never. A probe that was never sent is a note, not a timeout.
@@ -37,7 +37,8 @@ struct write_probe_options {
     struct ev_loop *loop;
     struct event_sink sink;
     int64_t interval_ns; /* 0 is 1 s; at least 100 ms */
-    size_t connections;  /* the maximum, views included */
+    enum write_mode mode;
+    size_t connections; /* the maximum, views included */
     /* Called once, when only write_probe_connect_view() can establish an account. NULL: never. */
     void (*want_view)(void *context);
     void *context;

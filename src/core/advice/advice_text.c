@@ -153,6 +153,13 @@ void step_text_unreachable(const struct situation *now, const struct step_region
                            struct step_view *out)
 {
     (void)now;
+    if (region->is_draining) {
+        text(out, "restart or stop the servers of ");
+        text(out, region->name);
+        text(out, ": they seem to be in lame duck mode, and accept no writes");
+        cost(out, "a failover is possible once they have exited");
+        return;
+    }
     text(out, "reconnect to ");
     text(out, region->name);
     text(out, ", or check from another machine: the other regions still reach it");
@@ -412,9 +419,15 @@ void step_text_stalled(const struct situation *now, const struct step_region *re
                        struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
-    text(out, "check mirror ");
-    text_name(out, region->stalled_name);
-    text(out, ": stalled; is its disk full?");
+    if (region->servers > 0 && 2 * region->servers_up <= region->servers) {
+        text(out, "start the servers of ");
+        text(out, region->name);
+        text(out, ": too few are up for its streams to have leaders");
+    } else {
+        text(out, "check mirror ");
+        text_name(out, region->stalled_name);
+        text(out, ": stalled; is its disk full?");
+    }
     cost(out, "a failover now would ");
     cost_loss(out, &loss);
 }

@@ -64,6 +64,8 @@ static bool is_first_away(const struct model *model, const struct mirror_row *mi
 }
 
 /* True if the lag exceeds the mirror's own limit, or else the objective. */
+#define STUCK_NS (10 * NS_PER_S)
+
 static bool is_late(const struct model *model, const struct mirror_row *mirror)
 {
     bool is_at_least;
@@ -74,6 +76,56 @@ static bool is_late(const struct model *model, const struct mirror_row *mirror)
     int64_t lag_msgs = judge_lag(model, mirror, &lag_ns, &is_at_least);
     return mirror->limits.lag_critical > 0 ? lag_msgs >= mirror->limits.lag_critical
                                            : model->lag_warn_ns > 0 && lag_ns > model->lag_warn_ns;
+}
+
+/* A mirror that refuses a message stays in contact, and seems only a few messages behind. */
+static bool is_stuck(const struct model *model, const struct mirror_row *mirror)
+{
+    const struct stream_row *copy = &model->streams[mirror->stream];
+    const struct stream_row *origin = &model->streams[mirror->origin];
+    bool is_at_least = false;
+    int64_t lag_ns = 0;
+    if (mirror->state == MIRROR_LAST_KNOWN || mirror->state == MIRROR_ASLEEP ||
+        mirror->is_partial || origin->msgs <= 0 ||
+        judge_lag(model, mirror, &lag_ns, &is_at_least) <= 0) {
+        return false;
+    }
+    bool is_idle = origin->last_ts_ns > 0 && model_at_ns(model) - origin->last_ts_ns > STUCK_NS;
+    int64_t moved_ns = history_time_of(&copy->history, copy->last_seq, &is_at_least);
+    return (lag_ns > STUCK_NS || is_idle) &&
+           copy->sample_mono_ns - moved_ns >= (is_at_least ? model->interval_ns : STUCK_NS);
+}
+
+/* What in a stuck mirror's config refuses a message of its origin; NULL if nothing is known to. */
+static const char *find_refusal(const struct model *model, const struct mirror_row *mirror)
+{
+    const struct stream_row *row = &model->streams[mirror->stream];
+    struct json_span copy = json_span_text(row->raw_config);
+    struct json_span origin = json_span_text(model->streams[mirror->origin].raw_config);
+    int64_t most_msgs = wide_signed(json_u64(copy, "max_msgs"));
+    int64_t most_bytes = wide_signed(json_u64(copy, "max_bytes"));
+    uint64_t size = json_u64(copy, "max_msg_size"), origin_size = json_u64(origin, "max_msg_size");
+    if (copy.length == 0 || origin.length == 0) {
+        return NULL;
+    }
+    if (json_is_text(copy, "discard", "new") &&
+        ((most_msgs > 0 && row->msgs >= most_msgs) ||
+         (most_bytes > 0 && row->bytes > most_bytes - most_bytes / 4))) {
+        return "it is stuck, and full with discard new: raise its limits";
+    }
+    if (json_is_true(origin, "allow_rollup_hdrs") && !json_is_true(copy, "allow_rollup_hdrs")) {
+        return "it is stuck, probably on a roll-up: set its allow_rollup_hdrs";
+    }
+    if (size > 0 && (origin_size == 0 || origin_size > size)) {
+        return "it is stuck, probably on a large message: raise its max_msg_size";
+    }
+    if (json_is_true(origin, "allow_msg_schedules")) {
+        return "it is stuck, probably on a schedule, which mirrors before nats-server 2.15 refuse";
+    }
+    if (json_is_true(origin, "allow_msg_ttl") && !json_is_true(copy, "allow_msg_ttl")) {
+        return "it is stuck, probably on a message with a TTL: set its allow_msg_ttl";
+    }
+    return NULL;
 }
 
 /* A problem that needs an operator; NULL none. */
@@ -93,7 +145,7 @@ static const char *mirror_problem(const struct model *model, const struct mirror
     case ORIGIN_PURGED:
         break;
     }
-    return NULL;
+    return is_deleted || !is_stuck(model, mirror) ? NULL : find_refusal(model, mirror);
 }
 
 static void count_stream(struct stream_count *streams, const char *name)
@@ -394,6 +446,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     out->role = model_role_of(model, roles, index);
     out->verdict = row->verdict;
     out->reason = row->reason;
+    out->is_draining = witness_is_draining(model, index);
     out->login_fault = witness_login_fault(row);
     out->conn_fault = row->conn_mono_ns == NEVER ? row->conn_reason : NULL;
     view_verdict(model, index, &verdict);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/health/hold_served.h"
+#include "core/health/witness_impl.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/core/view_account_api.h"
@@ -126,6 +127,9 @@ static void remedy_life(struct guard_ctx *ctx)
     } else if (verdict == VERDICT_PARTITION) {
         SET_REMEDY(ctx, "Repair the gateways to ", from_name(ctx),
                    ", or stop all of its servers, so that it accepts no more writes.");
+    } else if (witness_is_draining(ctx->model, ctx->from)) {
+        SET_REMEDY(ctx, "The servers of ", from_name(ctx), " seem to be in lame duck mode. ",
+                   "Restart them, or stop them so that the region becomes DOWN.");
     } else if (verdict == VERDICT_UNREACHABLE) {
         SET_REMEDY(ctx, "Repair this machine's connection to ", from_name(ctx),
                    ": the other regions reach it.");

@@ -237,6 +237,10 @@ void reason_build(struct model *model, uint32_t region, const struct witness *wi
         put(row, "; no other region reaches it: split-brain risk");
         break;
     case VERDICT_UNREACHABLE:
+        if (witness_is_draining(model, region)) {
+            put(row, "; only its gateways are up, as in lame duck mode");
+            break;
+        }
         put(row, "; still reachable from ");
         (void)put_sources(model, row, witnesses, count, true);
         break;

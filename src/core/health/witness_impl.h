@@ -122,6 +122,12 @@ int witness_side(const struct witness *witness, enum verdict verdict);
 void witness_text(const struct model *model, uint32_t region, const struct witness *witness,
                   size_t number, struct witness_view *out);
 
+/*
+ * True if the region is unreachable, and its gateways are up although the meta leader has lost all of
+ * its servers too. This machine's network is then not the cause: servers in lame duck mode do that.
+ */
+bool witness_is_draining(const struct model *model, uint32_t region);
+
 /* True if all of the region's servers have announced a shutdown. */
 bool witness_has_left(const struct model *model, uint32_t region);
 

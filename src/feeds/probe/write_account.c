@@ -101,9 +101,13 @@ static void send_request(struct write_conn *conn, const char *subject, const cha
                             NULL);
 }
 
-static struct write_conn *view_for(const struct write_conn *conn)
+struct write_conn *write_find_view(const struct write_conn *conn)
 {
     struct write_conn *found = NULL;
+    if (!conn->probe->has_wanted_view && conn->probe->want_view != NULL) {
+        conn->probe->has_wanted_view = true;
+        conn->probe->want_view(conn->probe->context);
+    }
     for (int c = 0; c < conn->probe->conn_count; c++) {
         struct write_conn *view = &conn->probe->conns[c];
         if (view->is_view && view->is_up && !view->is_request_denied &&
@@ -116,14 +120,9 @@ static struct write_conn *view_for(const struct write_conn *conn)
 
 static void look_up_account(struct write_conn *conn)
 {
-    struct write_probe *probe = conn->probe;
-    struct write_conn *view = view_for(conn);
+    struct write_conn *view = write_find_view(conn);
     struct nats_link_status status;
     struct strbuf body;
-    if (!probe->has_wanted_view && probe->want_view != NULL) {
-        probe->has_wanted_view = true;
-        probe->want_view(probe->context);
-    }
     if (view == NULL) {
         return;
     }

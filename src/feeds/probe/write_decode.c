@@ -14,6 +14,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/view_subjects.h"
 #include "farshore/net/nats_conn.h"
 
 #define WRONG_LAST_SEQUENCE 10071
@@ -74,4 +75,36 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
     } else {
         read_answer(json_span(data, length), out);
     }
+}
+
+void write_decode_info(const char *data, size_t length, int status, struct write_answer *out)
+{
+    struct json_span info = json_span(data, length);
+    char subject[SUBJECT_BYTES] = "";
+    struct json_list subjects = json_list(info, "config.subjects");
+    if (json_list_string(&subjects)) {
+        (void)json_get_text(subjects.item, "", subject, sizeof(subject));
+    }
+    bool has_leader = !json_has(info, "cluster") || json_has(info, "cluster.leader");
+    memset(out, 0, sizeof(*out));
+    out->result = WRITE_NO_RESPONDERS;
+    if (status == 0 && has_leader && subject[0] != '\0' &&
+        !subject_is_parking(subject, strlen(subject)) &&
+        json_get_text(info, "config.name", out->stream, sizeof(out->stream))) {
+        out->result = WRITE_TAKEN;
+    }
+    (void)json_get_text(info, "error.description", out->text, sizeof(out->text));
+    if (out->text[0] == '\0') {
+        text_copy(out->text, sizeof(out->text), "by STREAM.INFO, without a probe");
+    }
+}
+
+void write_decode_listing(const char *data, size_t length, struct write_listing *out)
+{
+    struct json_span reply = json_span(data, length);
+    bool is_connz = json_has(reply, "data");
+    struct json_list rows = json_list(reply, is_connz ? "data.connections" : "streams");
+    *out = (struct write_listing){.is_valid = is_connz || json_has(reply, "streams")};
+    out->is_empty = !json_list_next(&rows);
+    (void)json_get_text(rows.item, "", out->first, sizeof(out->first));
 }

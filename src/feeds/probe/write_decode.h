@@ -26,4 +26,14 @@ struct write_answer {
 /* `status` is that of a server's status message, else 0. An unknown reply is an error. */
 void write_decode(const char *data, size_t length, int status, struct write_answer *out);
 
+/* The same for STREAM.INFO: TAKEN if the stream has a leader and subjects that are not a fence's. */
+void write_decode_info(const char *data, size_t length, int status, struct write_answer *out);
+
+/* A reply to CONNZ or STREAM.NAMES. */
+struct write_listing {
+    bool is_valid, is_empty;
+    char first[DECODE_NAME_BYTES]; /* the first stream's name */
+};
+void write_decode_listing(const char *data, size_t length, struct write_listing *out);
+
 #endif

@@ -12,32 +12,56 @@
 
 #include <ev.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/core/account.h"
 #include "farshore/core/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
+#include "write_decode.h"
 
 #define WRITE_RTTS 8
 #define WRITE_NAME_BYTES 256
 #define WRITE_STOPPED 64 /* subjects never probed again; when full, all probing stops */
 
-/* The tag of a request: a probe, or a request about an account. */
+#define WRITE_INFO_SUBJECT_BYTES (WRITE_NAME_BYTES + 32)
+#define WRITE_DENIED_AGAIN_NS NS_PER_MINUTE
+
+enum write_request_kind {
+    WRITE_REQUEST_PROBE,
+    WRITE_REQUEST_INFO, /* in place of a probe */
+    WRITE_REQUEST_OWNER,
+    WRITE_REQUEST_CONNZ,
+};
+
+/* The tag of a request: about a slot's subject, or about an account. */
 struct write_request {
-    struct write_conn *about; /* whose account is requested; NULL: it is a probe */
-    uint64_t subject;         /* its hash: the slot may hold another one by now */
+    struct write_conn *about; /* whose account is requested; NULL: the other members count */
+    enum write_request_kind kind;
     int slot;
+    uint64_t subject; /* its hash: the slot may hold another one by now */
+};
+
+enum write_subscribers {
+    WRITE_SUBSCRIBERS_UNASKED,
+    WRITE_SUBSCRIBERS_UNKNOWN,
+    WRITE_SUBSCRIBERS_NONE,
+    WRITE_SUBSCRIBERS_SOME,
 };
 
 struct write_slot {
     uint64_t hash; /* of account key and subject; 0: free */
     char account_key[ACCOUNT_BYTES];
     char account[WRITE_NAME_BYTES], stream[WRITE_NAME_BYTES], subject[SUBJECT_BYTES];
+    char owner[WRITE_NAME_BYTES]; /* of the subject, by STREAM.NAMES; "" is `stream` */
+    enum write_subscribers subscribers;
+    int64_t asked_ns;               /* for them; 0 never */
+    bool has_reply, has_subscriber; /* since then */
 };
 
 /* One subject as one connection sees it. */
 struct write_state {
     uint64_t open_id; /* 0: no probe is open */
     uint64_t answered_id;
-    int64_t denied_until_ns;
+    int64_t denied_until_ns, info_denied_until_ns;
     unsigned sent;    /* probes so far, counted up to 2 */
     bool is_proven;   /* a stream answered it: the login is of its account */
     bool is_reported; /* the lack of proof was reported */
@@ -58,6 +82,7 @@ struct write_conn {
     enum write_account account_state;
     char account_key[ACCOUNT_BYTES]; /* the last that was established; "" none */
     bool is_request_denied;          /* USER.INFO; of a view CONNZ */
+    bool is_connz_denied;            /* of a login that is not a view */
     int64_t up_ns, retried_ns;
     uint64_t first_id; /* earlier probes were sent before account_key was established */
     bool is_up;
@@ -78,6 +103,7 @@ struct write_probe {
     ev_timer ticker, account_timer;
     unsigned step, steps; /* each tick probes the slots of one step */
     bool is_stopped;
+    enum write_mode mode;
     void (*want_view)(void *context);
     void *context;
     bool has_wanted_view;
@@ -110,6 +136,25 @@ void write_account_denied(struct write_conn *conn);
 
 /* Is the slot's subject this connection's to probe? */
 bool write_may_probe(const struct write_conn *conn, int slot);
+
+/* A view connection that is up, or NULL. The first call has the views connected. */
+struct write_conn *write_find_view(const struct write_conn *conn);
+
+/* ---- write_quiet.c ---- */
+
+/* Ask the servers who subscribes to the slot's subject, if that is due. */
+void write_check_subscribers(struct write_probe *probe, int slot, int64_t now_ns);
+void write_take_subscribers(struct write_conn *conn, int slot, const struct write_listing *listing);
+
+/* The window for those replies is over. Returns true if the slot has waited for that. */
+bool write_close_subscribers(struct write_slot *row);
+
+/* Ask which stream has the slot's subject now. */
+void write_request_owner(struct write_conn *conn, int slot);
+void write_info_subject(const struct write_slot *row, char out[WRITE_INFO_SUBJECT_BYTES]);
+
+/* Returns false if the denied request is none of this file's. */
+bool write_take_query_denial(struct write_conn *conn, const struct nats_error *error);
 
 /* ---- write_request.c ---- */
 

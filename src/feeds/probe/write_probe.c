@@ -129,6 +129,7 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     }
     probe->loop = options->loop;
     probe->sink = options->sink;
+    probe->mode = options->mode;
     probe->conn_capacity = options->connections;
     probe->want_view = options->want_view;
     probe->context = options->context;

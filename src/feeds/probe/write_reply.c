@@ -16,7 +16,6 @@
 #include "write_decode.h"
 #include "write_impl.h"
 
-#define DENIED_AGAIN_NS NS_PER_MINUTE
 #define SOURCE_BYTES (WRITE_NAME_BYTES + 48)
 #define LINE_BYTES 512
 
@@ -102,7 +101,7 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
         conn->is_deaf = false;
     }
     if (is_refused) { /* the next login may be of another account */
-        conn->is_request_denied = false;
+        conn->is_request_denied = conn->is_connz_denied = false;
         conn->account_key[0] = '\0';
         for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
             conn->states[s].is_proven = false;
@@ -123,13 +122,16 @@ static void take_denial(struct write_conn *conn, const struct nats_error *error)
         write_account_denied(conn);
         return;
     }
+    if (write_take_query_denial(conn, error)) {
+        return;
+    }
     for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
         struct write_state *state = &conn->states[s];
         if (strcmp(probe->slots[s].subject, error->denied_subject) == 0 &&
             write_may_probe(conn, s)) {
             state->open_id = 0;
             state->answered_id = probe->last_id; /* what was sent until now is settled */
-            state->denied_until_ns = clock_mono_ns() + DENIED_AGAIN_NS;
+            state->denied_until_ns = clock_mono_ns() + WRITE_DENIED_AGAIN_NS;
             write_emit(
                 conn, s,
                 (struct evt_write){.result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});
@@ -210,14 +212,28 @@ static void take_answer(struct write_conn *conn, int slot, const struct nats_res
 
 bool write_on_result(void *context, const struct nats_result *result)
 {
-    const struct write_probe *probe = context;
+    struct write_probe *probe = context;
+    struct write_conn *conn = result->request->link->context;
     struct write_request tag;
     memcpy(&tag, result->request->tag, sizeof(tag));
     if (tag.about != NULL) {
         const struct account_id *account = result->data;
         write_account_answered(tag.about, null_if_empty(account->key));
-    } else if (probe->slots[tag.slot].hash == tag.subject) { /* else it is not probed any more */
-        take_answer(result->request->link->context, tag.slot, result);
+    } else if (probe->slots[tag.slot].hash != tag.subject) {
+        return true; /* it is not probed any more */
+    } else if (tag.kind == WRITE_REQUEST_CONNZ) {
+        write_take_subscribers(conn, tag.slot, result->data);
+    } else if (tag.kind == WRITE_REQUEST_OWNER) {
+        const struct write_listing *listing = result->data;
+        if (!listing->is_empty) {
+            text_copy(probe->slots[tag.slot].owner, WRITE_NAME_BYTES, listing->first);
+        }
+    } else {
+        const struct write_answer *answer = result->data;
+        if (tag.kind == WRITE_REQUEST_INFO && answer->result != WRITE_TAKEN) {
+            write_request_owner(conn, tag.slot);
+        }
+        take_answer(conn, tag.slot, result);
     }
     return true;
 }
@@ -232,6 +248,14 @@ void write_on_reply(void *context, const struct nats_reply *reply)
         write_account_read(tag.about, reply);
         return;
     }
-    write_decode(reply->message->data, reply->message->length, reply->message->status, &answer);
+    const struct nats_message *message = reply->message;
+    if (tag.kind == WRITE_REQUEST_CONNZ || tag.kind == WRITE_REQUEST_OWNER) {
+        struct write_listing listing;
+        write_decode_listing(message->data, message->length, &listing);
+        nats_reply_post(reply, &listing, sizeof(listing));
+        return;
+    }
+    (tag.kind == WRITE_REQUEST_INFO ? write_decode_info : write_decode)(
+        message->data, message->length, message->status, &answer);
     nats_reply_post(reply, &answer, sizeof(answer));
 }

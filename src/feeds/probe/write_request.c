@@ -63,21 +63,45 @@ static void note_unsent(struct write_conn *conn)
     }
 }
 
-static void send_probe(struct write_conn *conn, int slot)
+static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
 {
     static const struct nats_header header = {"Nats-Expected-Last-Sequence", LAST_SEQUENCE};
     struct write_probe *probe = conn->probe;
-    const struct write_request tag = {.subject = probe->slots[slot].hash, .slot = slot};
-    const struct nats_outgoing message = {
-        .subject = probe->slots[slot].subject, .headers = &header, .header_count = 1};
+    char info[WRITE_INFO_SUBJECT_BYTES];
+    const struct write_request tag = {.kind = is_quiet ? WRITE_REQUEST_INFO : WRITE_REQUEST_PROBE,
+                                      .subject = probe->slots[slot].hash,
+                                      .slot = slot};
+    const struct nats_outgoing message = {.subject = is_quiet ? info : probe->slots[slot].subject,
+                                          .headers = &header,
+                                          .header_count = is_quiet ? 0 : 1};
     const struct nats_request_options options = {
         .timeout_ns = window_of(conn), .tag = &tag, .tag_bytes = sizeof(tag)};
     uint64_t id = 0;
+    write_info_subject(&probe->slots[slot], info);
     if (nats_request_send(&conn->link, &message, &options, &id) == ST_OK) {
         conn->states[slot].open_id = probe->last_id = id;
         conn->states[slot].sent += conn->states[slot].sent < 2 ? 1 : 0;
     } else {
         note_unsent(conn);
+    }
+}
+
+static void send_slot(struct write_probe *probe, int slot, int64_t now_ns)
+{
+    enum write_subscribers subscribers = probe->slots[slot].subscribers;
+    bool is_checked = probe->mode == WRITE_UNLESS_SUBSCRIBED;
+    bool is_quiet = is_checked ? subscribers != WRITE_SUBSCRIBERS_NONE : probe->mode == WRITE_NEVER;
+    if (is_checked && subscribers == WRITE_SUBSCRIBERS_UNASKED) {
+        return;
+    }
+    for (int c = 0; c < probe->conn_count; c++) {
+        struct write_conn *conn = &probe->conns[c];
+        const struct write_state *state = &conn->states[slot];
+        if (conn->is_up && !conn->is_deaf && state->open_id == 0 &&
+            now_ns >= (is_quiet ? state->info_denied_until_ns : state->denied_until_ns) &&
+            write_may_probe(conn, slot)) {
+            send_probe(conn, slot, is_quiet);
+        }
     }
 }
 
@@ -89,14 +113,10 @@ void write_send_due(struct write_probe *probe)
         if (probe->slots[s].hash == 0 || write_is_stopped(probe, probe->slots[s].hash)) {
             continue;
         }
-        for (int c = 0; c < probe->conn_count; c++) {
-            struct write_conn *conn = &probe->conns[c];
-            const struct write_state *state = &conn->states[s];
-            if (conn->is_up && !conn->is_deaf && state->open_id == 0 &&
-                now_ns >= state->denied_until_ns && write_may_probe(conn, s)) {
-                send_probe(conn, s);
-            }
+        if (probe->mode == WRITE_UNLESS_SUBSCRIBED) {
+            write_check_subscribers(probe, s, now_ns);
         }
+        send_slot(probe, s, now_ns);
     }
 }
 
@@ -128,6 +148,13 @@ void write_close_window(void *context, const struct nats_request *request)
     struct write_request tag;
     (void)context;
     memcpy(&tag, request->tag, sizeof(tag));
+    if (tag.kind == WRITE_REQUEST_CONNZ) {
+        struct write_slot *row = &conn->probe->slots[tag.slot];
+        if (row->hash == tag.subject && write_close_subscribers(row)) {
+            send_slot(conn->probe, tag.slot, clock_mono_ns());
+        }
+        return;
+    }
     if (conn->states[tag.slot].open_id != request->id) {
         return; /* it was denied, or its subject is not probed any more */
     }
@@ -142,6 +169,9 @@ void write_close_window(void *context, const struct nats_request *request)
     const char *detail = conn->is_up ? "no response: the outcome is unknown"
                                      : "the connection broke before a response";
     conn->has_unsent = false;
+    if (tag.kind == WRITE_REQUEST_INFO) {
+        write_request_owner(conn, tag.slot);
+    }
     if (write_is_proven(conn, tag.slot, "no response")) {
         write_emit(conn, tag.slot,
                    (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});

@@ -85,7 +85,6 @@ static const struct lab_user view_user = {
 /* What the observer needs in the account that has farshore's buckets. */
 static const char *const bucket_subjects[] = {
     "$KV.FARSHORE_STATE.>",
-    "$JS.API.STREAM.INFO.KV_FARSHORE_STATE",
     "$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE",
     "$JS.API.DIRECT.GET.KV_FARSHORE_STATE",
     "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>",
@@ -97,7 +96,7 @@ static const char *const bucket_subjects[] = {
     "$JS.ACK.KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
-_Static_assert(LAB_ORIGINS_MAX + 2 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
+_Static_assert(LAB_ORIGINS_MAX + 5 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {
@@ -116,6 +115,9 @@ static struct lab_user observe_user(int number)
     for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
         user.publish[count++] = bucket_subjects[i];
     }
+    user.publish[count++] = "$SYS.REQ.SERVER.PING.CONNZ";
+    user.publish[count++] = "$JS.API.STREAM.NAMES";
+    user.publish[count++] = "$JS.API.STREAM.INFO.*";
     if (number > 0) { /* farshore must identify an account with and without this permission */
         user.publish[count] = "$SYS.REQ.USER.INFO";
     }

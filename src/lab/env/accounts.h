@@ -13,7 +13,7 @@
 #define LAB_ORIGINS_MAX 2
 #define LAB_DURABLES_MAX 3
 #define LAB_USERS_MAX (2 + 2 * LAB_ACCOUNTS_MAX)
-#define LAB_SUBJECTS_MAX 16
+#define LAB_SUBJECTS_MAX 20
 
 #define LAB_SUBJECT_AGENTESE "agentese.>"
 #define LAB_SUBJECT_EVENTS "events.>"

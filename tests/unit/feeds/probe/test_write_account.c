@@ -55,8 +55,11 @@ static int begin(void **state)
     memset(&test, 0, sizeof(test));
     fake_nats_reset();
     test.loop = ev_loop_new(EVFLAG_AUTO);
-    const struct write_probe_options options = {
-        .loop = test.loop, .sink = {.put = put}, .connections = CONNS, .want_view = want_view};
+    const struct write_probe_options options = {.mode = WRITE_ALWAYS,
+                                                .loop = test.loop,
+                                                .sink = {.put = put},
+                                                .connections = CONNS,
+                                                .want_view = want_view};
     if (write_probe_open(&test.probe, &options, NULL) != ST_OK) {
         return -1;
     }

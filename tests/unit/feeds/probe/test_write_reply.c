@@ -67,7 +67,8 @@ static int begin(void **state)
     fake_nats_reset();
     now_ns = NS_PER_MINUTE;
     loop = ev_loop_new(EVFLAG_AUTO);
-    struct write_probe_options options = {.loop = loop, .sink = {.put = put}, .connections = 1};
+    struct write_probe_options options = {
+        .mode = WRITE_ALWAYS, .loop = loop, .sink = {.put = put}, .connections = 1};
     assert_int_equal(write_probe_open(&probe, &options, NULL), ST_OK);
     assert_int_equal(write_probe_connect(probe, &(struct nats_endpoint){.name = "rg2"}, 0, 1, NULL),
                      ST_OK);
