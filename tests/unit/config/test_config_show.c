@@ -29,6 +29,7 @@ static const char given[] =
 static const char shown[] = "version: 1\n"
                             "name: farshore\n"
                             "interval: 1s\n"
+                            "write_probes: auto\n"
                             "regions:\n"
                             "  - name: rg1\n"
                             "    role: primary\n"
