@@ -2,8 +2,8 @@
  * command_check.c - `farshore check`: would a failover work now?
  *
  * Why:   the causes of a failed failover usually exist weeks earlier.
- * How:   a session observes as `status` does, while another thread surveys the servers. The
- *        readiness checks then evaluate both results.
+ * How:   a session observes as `status` does, while another thread surveys the servers. Then the
+ *        failover is planned as if the primary died now, and the checks evaluate all three results.
  * Rules: nothing is changed on any server. A signal ends the command without a report.
  * See:   docs/SETUP.md "Check readiness"
  */
@@ -14,7 +14,9 @@
 #include <ev.h>
 
 #include "commands.h"
+#include "failover/prepare/check_survey.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/forecast.h"
 #include "farshore/net/nats_lib.h"
 #include "live_session.h"
 #include "report/status/check.h"
@@ -31,14 +33,24 @@ struct check_ctx {
     bool is_surveyed;
     enum fs_status status; /* of the survey */
     struct err err;
-    struct ready_facts facts;
+    const char *primary; /* a copy of its name, for the thread */
+    struct check_inputs inputs;
 };
 
 static void *survey_entry(void *context)
 {
     struct check_ctx *check_ctx = context;
     check_ctx->status = check_survey(check_ctx->config, NULL, &check_ctx->is_stopping,
-                                     check_ctx->cancel_fd, &check_ctx->facts, &check_ctx->err);
+                                     check_ctx->cancel_fd, &check_ctx->inputs, &check_ctx->err);
+    ev_async_send(check_ctx->live.loop, &check_ctx->surveyed);
+    return NULL;
+}
+
+static void *logins_entry(void *context)
+{
+    struct check_ctx *check_ctx = context;
+    check_open_logins(check_ctx->config, check_ctx->primary, check_ctx->cancel_fd,
+                      &check_ctx->inputs);
     ev_async_send(check_ctx->live.loop, &check_ctx->surveyed);
     return NULL;
 }
@@ -57,7 +69,7 @@ static int print_report(struct check_ctx *check_ctx)
     struct ready_report report;
     struct strbuf out;
     const char *name = check_ctx->config->name;
-    ready_evaluate(session_model(check_ctx->live.session), &check_ctx->facts, alloc_heap(),
+    check_evaluate(check_ctx->config, session_model(check_ctx->live.session), &check_ctx->inputs,
                    &report);
     strbuf_init(&out, alloc_heap());
     if (check_ctx->options->json) {
@@ -77,6 +89,22 @@ static int print_report(struct check_ctx *check_ctx)
     return code;
 }
 
+/* Keep observing until the thread has ended. A signal cancels it. */
+static void await_thread(struct check_ctx *check_ctx)
+{
+    while (!check_ctx->live.is_interrupted && !check_ctx->is_surveyed) {
+        ev_run(check_ctx->live.loop, EVRUN_ONCE);
+    }
+    if (check_ctx->live.is_interrupted) {
+        atomic_store(&check_ctx->is_stopping, true);
+        if (check_ctx->cancel_fd >= 0) {
+            (void)eventfd_write(check_ctx->cancel_fd, 1);
+        }
+    }
+    pthread_join(check_ctx->thread, NULL);
+    check_ctx->is_surveyed = false;
+}
+
 /* Observe and survey at the same time. Returns the exit code. */
 static int run(struct check_ctx *check_ctx)
 {
@@ -93,14 +121,15 @@ static int run(struct check_ctx *check_ctx)
         return command_fail(STATUS_UNKNOWN, "%s", err.text);
     }
     ev_run(live->loop, 0);
-    while (!live->is_interrupted && !check_ctx->is_surveyed) {
-        ev_run(live->loop, EVRUN_ONCE);
+    await_thread(check_ctx);
+    check_ctx->primary =
+        ready_text(&check_ctx->inputs.facts, forecast_primary(session_model(live->session)));
+    if (!live->is_interrupted && check_ctx->primary != NULL) {
+        if (thread_start(&check_ctx->thread, logins_entry, check_ctx, &err) != ST_OK) {
+            return command_fail(STATUS_UNKNOWN, "%s", err.text);
+        }
+        await_thread(check_ctx);
     }
-    atomic_store(&check_ctx->is_stopping, true);
-    if (check_ctx->cancel_fd >= 0) {
-        (void)eventfd_write(check_ctx->cancel_fd, 1);
-    }
-    pthread_join(check_ctx->thread, NULL);
     if (live->is_interrupted) {
         return STATUS_UNKNOWN;
     }
@@ -118,13 +147,14 @@ static int check(const struct options *options, struct config *config)
     const struct session_options session = {.config = config,
                                             .mode = "check",
                                             .has_no_writes = true, /* `check` only reads */
+                                            .is_brief = true,
                                             .interval_ns = options->interval_ns};
-    ready_facts_begin(&check_ctx.facts, alloc_heap());
+    check_inputs_begin(&check_ctx.inputs);
     int code = live_session_open(&check_ctx.live, session, &err) == ST_OK
                    ? run(&check_ctx)
                    : command_fail(STATUS_UNKNOWN, "%s", err.text);
     live_session_close(&check_ctx.live);
-    ready_facts_end(&check_ctx.facts);
+    check_inputs_end(&check_ctx.inputs);
     if (check_ctx.cancel_fd >= 0) {
         close(check_ctx.cancel_fd);
     }
@@ -148,7 +178,8 @@ const struct command cmd_check = {
     .details =
         "Observes the deployment for a few seconds, queries every stream, consumer, store and "
         "clock,\n"
-        "and tests the operator's logins and the DNS providers' credentials.\nPrints one line for "
+        "and tests the operator's logins and the DNS providers' credentials.\nPlans the failover "
+        "as if the primary died now, and evaluates its guards.\nPrints one line for "
         "each check (GO, WARN, STOP or UNKNOWN) with its evidence,\n"
         "then each problem and its remedy. Changes nothing.\n"
         "Exit codes:\n"

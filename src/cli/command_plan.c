@@ -20,8 +20,7 @@
 #include "commands.h"
 #include "connect/dns_records.h"
 #include "connect/operator.h"
-#include "failover/prepare/plan_kube_query.h"
-#include "failover/prepare/plan_query.h"
+#include "failover/prepare/plan_gather.h"
 #include "failover/prepare/plan_request.h"
 #include "failover/prepare/plan_tails.h"
 #include "failover/prepare/plan_wait.h"
@@ -84,43 +83,6 @@ static void *open_entry(void *context)
     return NULL;
 }
 
-/* Fetch the plan's live facts. Without a usable login, record the reason instead. */
-static void fetch_live_facts(struct plan_command *cmd, const struct plan *plan,
-                             struct plan_live_facts *received, struct plan_facts *facts)
-{
-    struct plan_kube_query *kube = plan_kube_begin(cmd->config, plan);
-    if (cmd->link != NULL) {
-        plan_fetch(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, received);
-        plan_take_live_facts(received, facts);
-    } else {
-        facts->lock.why = cmd->err.text[0] != '\0' ? cmd->err.text : NULL;
-    }
-    facts->kube = received->kube = plan_kube_finish(kube);
-}
-
-/* Build the plan with all live facts. Returns NULL if out of memory. */
-static struct plan *build_plan(struct plan_command *cmd, struct plan_live_facts *received,
-                               struct plan_facts *facts)
-{
-    const struct model *model = session_model(cmd->live.session);
-    const struct plan_request *request = &cmd->asked->request;
-    if (cmd->link != NULL) { /* unfinished moves add streams, so fetch them first */
-        ready_facts_begin(&received->texts, alloc_heap());
-        plan_fetch_moves(operator_api(cmd->link), request->verb, cmd->config->lock.region,
-                         received);
-        facts->moves = received->moves;
-    }
-    struct plan *plan = plan_make(model, facts, request, alloc_heap());
-    if (plan != NULL) {
-        fetch_live_facts(cmd, plan, received, facts);
-    }
-    if (plan_live_facts_more(received)) { /* rebuild with the fetched facts */
-        plan_destroy(plan);
-        plan = plan_make(model, facts, request, alloc_heap());
-    }
-    return plan;
-}
-
 static int print(const struct plan_command *cmd, const struct plan *plan,
                  const struct guard_report *report)
 {
@@ -165,32 +127,30 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
 /* Returns the exit code. */
 static int print_plan(struct plan_command *cmd)
 {
-    struct plan_live_facts received = {0};
-    struct plan_here here = {0};
-    struct plan_facts facts;
+    struct plan_gathered gathered;
     struct guard_report report;
     const struct model *model = session_model(cmd->live.session);
-    plan_past_cluster(model, here.cluster);
-    plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
-    facts.is_dry = true;
-    dns_records_recall(cmd->records, cmd->link != NULL ? operator_api(cmd->link) : NULL,
-                       cmd->config->lock.region, here.past.runs, here.past.run_count,
-                       &cmd->reported);
-    dns_take_readings(&cmd->reported, &facts);
-    struct plan *plan = build_plan(cmd, &received, &facts);
+    const struct plan_sources sources = {.options = cmd->options,
+                                         .config = cmd->config,
+                                         .asked = cmd->asked,
+                                         .api = cmd->link != NULL ? operator_api(cmd->link) : NULL,
+                                         .why_no_api =
+                                             cmd->err.text[0] != '\0' ? cmd->err.text : NULL,
+                                         .records = cmd->records,
+                                         .reported = &cmd->reported};
+    plan_gather(model, &sources, &gathered);
+    struct plan *plan = plan_make(model, &gathered.facts, &cmd->asked->request, alloc_heap());
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
-        plan_live_facts_end(&received);
-        plan_here_end(&here);
+        plan_gathered_end(&gathered);
         return EXIT_NO_PLAN;
     }
     dns_records_print(cmd->records, plan);
-    guard_evaluate(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(model, &gathered.facts, plan, GUARD_ALL, alloc_heap(), &report);
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
-    plan_live_facts_end(&received);
-    plan_here_end(&here);
+    plan_gathered_end(&gathered);
     return code;
 }
 

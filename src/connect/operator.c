@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
 #include "login.h"
@@ -133,7 +134,7 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < options->config->regions.count; i++) {
-        if (config_region_has_urls(&regions[i])) {
+        if (config_region_has_urls(&regions[i]) && !text_equal(regions[i].name, options->without)) {
             add_region(link, options, &regions[i]);
         }
     }

@@ -17,6 +17,7 @@ struct operator_options {
     const struct config *config; /* outlives the link */
     const char *name, *run;      /* connections are called farshore/NAME/RUN */
     bool has_system;             /* open nats.operator.sys, too */
+    const char *without;         /* a region whose logins are left out; may be NULL */
     int cancel_fd;               /* becomes readable to cancel secret commands; -1 if none */
 };
 

@@ -26,7 +26,7 @@ static void run_survey(void *context)
     struct console *console = context;
     struct check_job *job = &console->check_job;
     job->status = check_survey(console->options->config, "not armed", &job->is_stopping,
-                               job->cancel_fd, &job->facts, &job->err);
+                               job->cancel_fd, &job->inputs, &job->err);
 }
 
 static void forget_survey(struct check_job *job)
@@ -47,9 +47,10 @@ static void survey_done(void *context)
     if (job->has_report) {
         ready_report_end(&job->report);
     }
-    ready_evaluate(session_model(console->session), &job->facts, alloc_heap(), &job->report);
+    check_evaluate(console->options->config, session_model(console->session), &job->inputs,
+                   &job->report);
     job->has_report = true;
-    ready_facts_end(&job->facts);
+    check_inputs_end(&job->inputs);
     show_report(console, NULL);
     if (job->status != ST_OK) {
         ui_show_message(console->ui, SEV_WARN, job->err.text);
@@ -71,14 +72,14 @@ void console_check(struct console *console)
     enum fs_status status = nats_lib_open(&job->err);
     if (status == ST_OK) {
         job->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-        ready_facts_begin(&job->facts, alloc_heap());
+        check_inputs_begin(&job->inputs);
         job->is_running = true;
         status = worker_start(&job->worker, console->bridge, &work, &job->err);
     }
     if (status != ST_OK) {
         if (job->is_running) {
             forget_survey(job);
-            ready_facts_end(&job->facts);
+            check_inputs_end(&job->inputs);
         }
         ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
@@ -94,7 +95,7 @@ void console_check_end(struct console *console)
             (void)eventfd_write(job->cancel_fd, 1);
         }
         forget_survey(job);
-        ready_facts_end(&job->facts);
+        check_inputs_end(&job->inputs);
     }
     if (job->has_report) {
         ready_report_end(&job->report);

@@ -8,12 +8,12 @@
 
 #include "console.h"
 #include "console/forms/forms.h"
+#include "failover/prepare/check_survey.h"
 #include "farshore/net/bridge.h"
 #include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 #include "replay/assets.h"
 #include "replay/recorded_screen.h"
-#include "report/status/check.h"
 #include "screen_loop.h"
 #include "session/session.h"
 
@@ -39,7 +39,7 @@ struct lab_job {
 
 /* The readiness check that a worker thread is running, and the last report. */
 struct check_job {
-    struct ready_facts facts;
+    struct check_inputs inputs;
     struct ready_report report;
     struct err err;
     enum fs_status status;

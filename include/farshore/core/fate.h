@@ -115,6 +115,8 @@ bool fate_of_origin(const struct model *model, size_t mirror_index,
                     const struct fate_options *options, struct stream_fate *out);
 
 bool fate_has(const struct stream_fate *fate, enum fate_reason reason);
+/* Is the reason about which messages a mirror has, and not about whether it is promoted? */
+bool fate_is_about_content(enum fate_reason reason);
 enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason reason);
 
 #define FATE_TEXT_BYTES 768

@@ -44,6 +44,21 @@ enum guard_retry {
     GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN, /* STREAM.NAMES did not respond */
 };
 
+/* What a finding means by day, in a plan that assumes the region's death (forecast.h). */
+enum guard_outlook {
+    OUTLOOK_HOLDS,       /* the plan would have it in an outage */
+    OUTLOOK_MOMENTARY,   /* the guard is about the outage or the operator, and is not evaluated */
+    OUTLOOK_UNOBSERVED,  /* it only says that farshore lacks data now */
+    OUTLOOK_UNAVOIDABLE, /* it needs a waiver, and no preparation removes it */
+};
+
+/* How `check` reports a finding. The strings are static. */
+struct guard_day {
+    enum guard_outlook outlook;
+    const char *check;  /* id of the readiness check that takes its result; NULL: only `plan` */
+    const char *remedy; /* a clause that says what to do before an outage; it names no waiver */
+};
+
 #define GUARD_ID_BYTES 520 /* fits an id such as "G23:ACCOUNT/STREAM" */
 #define GUARD_REMEDY_BYTES 256
 
@@ -62,6 +77,7 @@ struct guard_finding {
     enum guard_check check;
     struct guard_reason reason;
     enum guard_retry retry;
+    struct guard_day day;
     bool is_root_cause;
     bool is_waivable; /* not GO, and the operator may waive it */
     bool is_waived;   /* the operator waived it (plan_facts.waivers) */

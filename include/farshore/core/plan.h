@@ -79,6 +79,7 @@ struct plan_request {
     const char *backup;         /* --backup; NULL: the newest completed one */
     struct custom_steps custom; /* the custom steps configured for this verb */
     bool is_without_steps;
+    bool assumes_death; /* for `check`: plan as if `from` died now; such a plan is never run */
 };
 
 /* How far an earlier run moved a stream. All zero if the plan is based on the model alone. */
@@ -149,8 +150,9 @@ struct plan {
     struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
     bool is_without_dns, is_without_kubernetes, keeps_names;
-    bool has_gates;  /* every JetStream server of `from` starts through a gate */
-    bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
+    bool assumes_death; /* as requested */
+    bool has_gates;     /* every JetStream server of `from` starts through a gate */
+    bool is_virtual;    /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
     bool has_failed;       /* out of memory; the plan must not be run */
 };

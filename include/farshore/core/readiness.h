@@ -19,20 +19,17 @@
 #include "farshore/core/names.h"
 #include "farshore/core/readiness_facts.h"
 
-enum ready_result {
-    READY_GO,
-    READY_WARN,
-    READY_UNKNOWN,
-    READY_STOP
-}; /* in ascending precedence */
-
-extern const struct name_table names_ready_result;
-
 /* One stream, region, server or login within a check. */
 struct ready_item {
     enum ready_result result;
     char *name, *text;
     char *account, *account_key; /* name and key of the account that it concerns; NULL none */
+    /* If it is a finding of the plan's guards; else NULL. The first three are static. */
+    const char *guard_title, *kind, *remedy;
+    char *guard;       /* "G23" */
+    char *accept;      /* the entry of failover.accept that would cover it, as YAML; or NULL */
+    bool is_accepted;  /* failover.accept covers it */
+    bool is_elsewhere; /* in the check `plan`: another check shows it */
 };
 
 struct ready_check {
@@ -56,6 +53,8 @@ struct ready_report {
     struct ready_check checks[READY_CHECKS_MOST];
     size_t count;
     enum ready_result worst;
+    char
+        *confirm; /* the phrase that a failover would need; NULL if it has no plan, or is refused */
     bool has_failed; /* out of memory: the report is unreliable */
 };
 
@@ -73,6 +72,15 @@ const char *ready_check_id(size_t n);
 
 /* The result for people: its name, or "NOT CHECKED". */
 const char *ready_check_word(const struct ready_check *check);
+
+/* Do people need to see the item? JSON has all. */
+bool ready_is_notable(const struct ready_item *item);
+
+/* Is the item among the first few notable ones of its guard, or of those without a guard? */
+bool ready_is_shown(const struct ready_check *check, uint32_t index);
+
+/* Append "APP/JOBS: TEXT", or for a finding "G23 Redelivery, APP/JOBS: TEXT". */
+void ready_put_item_line(const struct ready_item *item, struct strbuf *out);
 
 /* 0 GO, 1 WARN, 2 STOP, 3 UNKNOWN. */
 int ready_exit_code(const struct ready_report *report);

@@ -19,6 +19,7 @@
 #include "farshore/core/priority.h"
 #include "farshore/core/readiness_account.h"
 #include "farshore/core/readiness_control_plane.h"
+#include "farshore/core/readiness_plan.h"
 
 /* The steps of failover.steps, switchover.steps and failback.steps. */
 struct ready_custom_steps {
@@ -65,6 +66,7 @@ struct ready_stream {
     /* The operators' own thresholds, metadata io.nats.monitor.*; -1 not given. */
     int64_t lag_critical, seen_critical_ns, peer_expect;
     bool is_leader, has_config, has_bad_monitor, is_filtered; /* a mirror of only some subjects */
+    struct ready_planned planned;
     uint32_t first_copy, next_copy; /* list of its mirrors: 1-based rows, 0 ends */
 };
 
@@ -161,6 +163,7 @@ struct ready_facts {
     int64_t silent_streams; /* without the system account: listed, but they did not respond */
     enum ready_rehearsal rehearsal;
     struct canary_result last_rehearsal;
+    struct ready_plan plan;
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
     struct ready_stream *streams;

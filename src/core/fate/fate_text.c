@@ -41,7 +41,8 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
     X(BUCKET, "bucket", NOTE, "bucket",                                                            \
       "{s} is a bucket, which is promoted only with keep_names: {m} continues to serve reads", "") \
     X(NO_LOGIN, "no-login", CHANGE, "no login",                                                    \
-      "{s} is left out: operator.app has no credentials for account {d}", "")                      \
+      "{s} is left out: operator.app has no credentials for account {d}",                          \
+      "add credentials for that account to operator.app")                                          \
     X(ONLY_SOURCED, "only-sourced", LOSS, "only sourced",                                          \
       "{s} has no mirror in {t}: {d} sources it, but does not take over its subjects or consumers",\
       "create the missing mirrors with `farshore setup --mirrors`, or list the streams under "     \
@@ -103,6 +104,12 @@ enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason r
                    reason != FATE_RECREATED && reason != FATE_ROLLED_BACK
                ? FATE_NOTE
                : reasons[reason].level;
+}
+
+bool fate_is_about_content(enum fate_reason reason)
+{
+    return reason == FATE_RECREATED || reason == FATE_ROLLED_BACK || reason == FATE_START ||
+           reason == FATE_LIMITS || reason == FATE_GAPS || reason == FATE_PURGED;
 }
 
 const char *fate_remedy(enum fate_reason reason)

@@ -114,6 +114,7 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     }
     row->title = ctx->guard->title;
     row->retry = ctx->guard->retry;
+    row->day = ctx->guard->day;
     row->is_root_cause = ctx->guard->is_root_cause;
     row->state = state;
     row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
@@ -188,6 +189,12 @@ void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
     add_finding(ctx, stream->name, reason, state, 0, parts);
 }
 
+struct guard_day *guard_day(struct guard_ctx *ctx)
+{
+    struct guard_report *report = ctx->report;
+    return report->has_failed ? &ctx->nowhere : &report->rows[report->count - 1].day;
+}
+
 bool guard_has_found(const struct guard_ctx *ctx)
 {
     return ctx->report->count > ctx->first_finding;
@@ -229,7 +236,8 @@ bool guard_is_returned(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     enum verdict verdict = ctx->model->regions[ctx->from].verdict;
-    bool is_back = !ctx->needs_death && (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
+    bool is_back = !ctx->needs_death && !plan->assumes_death &&
+                   (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
     bool only_reclaims = verb_has(plan->verb, VERB_RECLAIMS);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         is_back = is_back && plan->streams[i].is_promoted;
@@ -278,7 +286,8 @@ bool guard_needs_owners(enum plan_kind kind)
 
 static bool is_due(const struct guard_ctx *ctx)
 {
-    if (!applies_to_plan(ctx->guard, ctx->plan)) {
+    if (!applies_to_plan(ctx->guard, ctx->plan) ||
+        (ctx->plan->assumes_death && ctx->guard->day.outlook == OUTLOOK_MOMENTARY)) {
         return false;
     }
     if (ctx->step == GUARD_ALL && ctx->guard->is_about_origins &&

@@ -48,6 +48,11 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                 : may_continue      ? " is left out: "
                                     : ": ",
                 stream->lack);
+    if (stream->is_left_out) {
+        guard_day(ctx)->remedy = NULL; /* `coverage` has the remedy of its fate */
+    } else if (stream->is_unread || text_equal(stream->lack, PLAN_NEVER_SEEN)) {
+        guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
+    }
     if (may_continue) {
         SET_REMEDY(ctx, "Continue without the stream with --waive G7. It stays in ",
                    ctx->plan->from, ".");
@@ -86,6 +91,7 @@ const struct guard guard_configs = {
     .id = "G7",
     .title = "Stream configs",
     .judge = check_configs,
+    .day = {.check = "coverage", .remedy = "remove what keeps the stream out of the plan"},
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "

@@ -60,6 +60,7 @@ static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stre
         SET_REMEDY(ctx, "Accept it with --waive G25, and create the missing consumers after the ",
                    "run. `farshore observe` samples them, unless their list exceeds the servers' ",
                    "max_pending.");
+        *guard_day(ctx) = (struct guard_day){OUTLOOK_UNOBSERVED, "consumers", NULL};
     } else {
         guard_set_check(ctx, GUARD_NOT_CHECKED);
     }
@@ -96,6 +97,7 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     if (is_found) {
         FIND_REASON(ctx, consumer_issue_id(issue), stream->account, stream->origin,
                     is_warning ? GUARD_WARN : GUARD_GO, set->age_ns, stream->name, ": ", text.text);
+        guard_day(ctx)->remedy = consumer_issue_remedy(issue);
     }
     if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
@@ -172,6 +174,8 @@ const struct guard guard_consumers = {
     .id = "G25",
     .title = "Consumer positions",
     .judge = check_consumers,
+    .day = {.check = "fit",
+            .remedy = "change these consumers so that they fit the promoted stream"},
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,
     .remedy = "Accept it with --waive G25, and check these consumers after the run. `farshore "

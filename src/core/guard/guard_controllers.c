@@ -102,6 +102,9 @@ const struct guard guard_controllers = {
     .id = "G45",
     .title = "NACK and external-dns",
     .judge = check_controllers,
+    .day = {.check = "controllers",
+            .remedy =
+                "set spec.preventUpdate on the Stream, or take the record out of the DNSEndpoint"},
     .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Stop the controller, or set spec.preventUpdate on the Stream, or change the "

@@ -30,6 +30,8 @@ const struct guard guard_custom_programs = {
     .id = "G46",
     .title = "Custom steps",
     .judge = check_programs,
+    .day = {.check = "custom_steps",
+            .remedy = "install the program, provide the file or set the variable on this machine"},
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_STOP,
     .has_plain_findings = true,
@@ -70,6 +72,7 @@ const struct guard guard_custom_repeats = {
     .id = "G47",
     .title = "Repeated custom steps",
     .judge = check_repeats,
+    .day = {.remedy = "finish the earlier run, which has started the custom steps"},
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_WARN,
     .remedy = "Resume the earlier run, or leave the steps out with --without-steps. With --waive "

@@ -142,6 +142,9 @@ const struct guard guard_steering = {
     .id = "G18",
     .title = "Risk that DNS is reverted",
     .judge = check_steering,
+    .day = {.check = "dns",
+            .remedy = "take the record out of the control of the provider's health checks and of "
+                      "external-dns"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Remove that cause at the DNS provider, for example by disabling the record's health "
@@ -256,6 +259,8 @@ const struct guard guard_served = {
     .id = "G29",
     .title = "Writes in the DNS target",
     .judge = check_served,
+    .day = {.remedy = "delete the standby's mirrors that no failover promotes, and unfence its "
+                      "fenced streams"},
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
     .retry = GUARD_RETRY_ALWAYS,
@@ -303,6 +308,7 @@ const struct guard guard_records = {
     .id = "G30",
     .title = "DNS records and targets",
     .judge = check_records,
+    .day = {.check = "dns", .remedy = "correct the record's targets or the provider's credentials"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Correct the record's targets or the provider's credentials (`farshore check`). A "
@@ -376,6 +382,7 @@ const struct guard guard_ttl = {
     .id = "G31",
     .title = "DNS TTL",
     .judge = check_ttl,
+    .day = {.check = "dns", .remedy = "lower the TTL to 60 s or less"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
@@ -413,6 +420,7 @@ static bool find_unreached(struct guard_ctx *ctx, const struct plan_lead *lead,
                 has_result ? name_of(&names_probe_result, probe->result) : "no probe result yet",
                 has_result && probe->detail != NULL ? " " : "",
                 has_result && probe->detail != NULL ? probe->detail : "");
+    guard_day(ctx)->outlook = has_result ? OUTLOOK_HOLDS : OUTLOOK_UNOBSERVED;
     return true;
 }
 
@@ -457,6 +465,7 @@ const struct guard guard_reached = {
     .id = "G32",
     .title = "Public names in the target",
     .judge = check_reached,
+    .day = {.remedy = "repair the standby's public endpoint"},
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
     .waiver = WAIVE_WARN,

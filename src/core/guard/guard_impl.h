@@ -5,6 +5,9 @@
  * function reports one finding per reason. The descriptor selects verbs and steps by their traits
  * (verb.h, step_kind.h).
  *
+ * `check` evaluates the same guards while the region is alive (plan.assumes_death). A guard that
+ * reads the region's health must then answer for its death, or be OUTLOOK_MOMENTARY.
+ *
  * A guard must never report GO for something unknown. It reports WARN, STOP, or NOT_CHECKED() with
  * the cause.
  */
@@ -29,9 +32,10 @@ struct guard {
     const char *id; /* stored in journals and typed in waivers: never change or reuse one */
     const char *title;
     void (*judge)(struct guard_ctx *ctx);
-    unsigned verbs;  /* applies to verbs with any of these traits; 0 for all verbs */
-    unsigned except; /* does not apply to verbs with any of these traits */
-    unsigned before; /* evaluated again before each step with any of these traits */
+    struct guard_day day; /* the default for its findings; guard_day() changes one */
+    unsigned verbs;       /* applies to verbs with any of these traits; 0 for all verbs */
+    unsigned except;      /* does not apply to verbs with any of these traits */
+    unsigned before;      /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
     bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */
     enum guard_retry retry;
@@ -119,6 +123,7 @@ struct guard_ctx {
     struct guard_report *report;
     const struct guard *guard; /* the guard being evaluated */
     uint32_t first_finding;    /* index of that guard's first finding in the report */
+    struct guard_day nowhere;  /* for guard_day(), once memory has run out */
     const char *next_step;     /* id of the next step that the guard protects, or NULL */
 };
 
@@ -164,6 +169,9 @@ void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount
 
 /* Set report->worst again, after a finding's state or waiver has changed. */
 void guard_find_worst(struct guard_report *report);
+
+/* How `check` reports the last finding, to be changed by the caller. Never NULL. */
+struct guard_day *guard_day(struct guard_ctx *ctx);
 
 /* True if the current guard has added a finding. */
 bool guard_has_found(const struct guard_ctx *ctx);

@@ -169,6 +169,7 @@ static void report_left_out(struct guard_ctx *ctx, const struct kube_side *side)
         if (!is_target) {
             SET_REMEDY(ctx, "That is expected if the region is dead: accept it with --waive G39. ",
                        "Argo CD there goes on syncing when the region returns.");
+            guard_day(ctx)->outlook = OUTLOOK_UNAVOIDABLE;
         }
     } else if (is_target || (side->is_unresponsive && (kube->steps & KUBE_DO_FREEZE) != 0)) {
         NOT_CHECKED(ctx, side->region, ": ", side->unusable, "; nothing is changed there");
@@ -224,6 +225,10 @@ const struct guard guard_kube_cluster = {
     .id = "G39",
     .title = "Kubernetes cluster",
     .judge = check_cluster,
+    .day =
+        {.check = "kubernetes",
+         .remedy =
+             "repair the standby's cluster or the connection to it, and set its operate_context"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Repair the cluster or the connection to it, and set its operate_context. To move "
@@ -305,6 +310,8 @@ const struct guard guard_kube_access = {
     .id = "G40",
     .title = "Kubernetes permissions",
     .judge = check_access,
+    .day = {.check = "kubernetes",
+            .remedy = "give operate_context the roles that `farshore config rbac` prints"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Give operate_context the roles that `farshore config rbac` prints. In a move, "
@@ -329,6 +336,8 @@ const struct guard guard_kube_dry_run = {
     .id = "G41",
     .title = "Kubernetes dry run",
     .judge = check_dry_run,
+    .day = {.check = "kubernetes",
+            .remedy = "correct what the API server or its admission webhook objects to"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what the API server or its admission webhook objects to. In a move, "
@@ -376,6 +385,9 @@ const struct guard guard_kube_workloads = {
     .id = "G42",
     .title = "Standby workloads",
     .judge = check_workloads,
+    .day = {.check = "workloads",
+            .remedy = "deploy the workloads in the standby with the primary's images, and list "
+                      "those without known replicas in kubernetes.replicas"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy =
@@ -409,6 +421,7 @@ const struct guard guard_kube_backup = {
     .id = "G43",
     .title = "Velero backup",
     .judge = check_backup,
+    .day = {.check = "velero", .remedy = "repair the Velero schedule or its storage location"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Choose another backup with --backup NAME, or accept it with --waive G43.",
@@ -447,6 +460,9 @@ const struct guard guard_kube_argocd = {
     .id = "G44",
     .title = "Argo CD",
     .judge = check_argocd,
+    .day = {.check = "argocd",
+            .remedy = "add /spec/replicas to the Application's ignoreDifferences, and "
+                      "/spec/syncPolicy to an ApplicationSet's ignoreApplicationDifferences"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Freeze the parent Application too. For an ApplicationSet, add /spec/syncPolicy to "

@@ -21,6 +21,8 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
         fate_explain(fate, reason, text);
         FIND_REASON(ctx, name_of(&names_fate_reason, reason), fate->account, fate->stream,
                     GUARD_WARN, fate->loss.sample_age_ns, text);
+        guard_day(ctx)->check = fate_is_about_content(reason) ? "complete" : "coverage";
+        guard_day(ctx)->remedy = fate_remedy(reason);
         if (reason == FATE_NO_MIRROR || reason == FATE_ONLY_SOURCED) {
             SET_REMEDY(ctx, "Accept it with --waive G4. Such a stream is not failed over: its ",
                        "subjects accept no writes until the region returns. `farshore setup ",
@@ -49,6 +51,7 @@ static void find_unknown(struct guard_ctx *ctx, const struct stream_fate *fate)
         FIND_REASON(ctx, "mirror-unknown", fate->account, fate->stream, GUARD_WARN, -1,
                     "no mirror of ", fate->stream, " is known: not every server of ", fate->to,
                     " has listed its streams");
+        *guard_day(ctx) = (struct guard_day){OUTLOOK_UNOBSERVED, "coverage", NULL};
     } else if ((fate->action == FATE_PROMOTE || fate_has(fate, FATE_VIRTUAL)) &&
                !fate->loss.is_known && (!fate->loss.is_partial || fate->is_loss_accepted)) {
         FIND_REASON(ctx, "unknown", fate->account, fate->stream, GUARD_WARN,
@@ -57,6 +60,10 @@ static void find_unknown(struct guard_ctx *ctx, const struct stream_fate *fate)
                                                                   : "it is only partly sourced")
                     : fate->msgs < 0      ? "the stream was never seen"
                                           : "there are too few samples of the stream");
+        *guard_day(ctx) = fate->loss.is_partial
+                              ? (struct guard_day){OUTLOOK_UNAVOIDABLE, NULL, NULL}
+                              /* its loss is accepted */
+                              : (struct guard_day){OUTLOOK_UNOBSERVED, "lag", NULL};
     }
 }
 
@@ -115,6 +122,7 @@ const struct guard guard_loss = {
     .id = "G4",
     .title = "Data loss",
     .judge = check_loss,
+    .day = {.check = "lag", .remedy = "find out what slows the gateway or the mirror"},
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_WARN,

@@ -51,6 +51,8 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted",
         ctx->plan->has_gates ? "; a gate cannot save a stream in memory" : "");
+    guard_day(ctx)->outlook =
+        naming->tail == PLAN_TAIL_UNKNOWN ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
     guard_set_risk(ctx, RISK_UNRECOVERABLE, naming->unrecoverable);
 }
 
@@ -67,6 +69,7 @@ static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream
                 " acknowledged messages may be permanently deleted");
     SET_REMEDY(ctx, "Accept the loss with --waive G33. Or fail over with --no-keep-names, "
                     "which keeps the origins, and copy those messages once the region is back.");
+    guard_day(ctx)->remedy = "create the mirror again while its origin is up";
 }
 
 static void check_tails(struct guard_ctx *ctx)
@@ -108,6 +111,10 @@ const struct guard guard_tails = {
     .id = "G33",
     .title = "Recovery of unreplicated data",
     .judge = check_tails,
+    .day = {.check = "tails",
+            .remedy =
+                "give the stream a tail mirror that follows it: `farshore setup --tail-mirrors`; "
+                "or, if it is on disk, install gates: `farshore setup gate`"},
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_DELETES_ORIGIN,
     .waiver = WAIVE_STOP,
@@ -130,6 +137,8 @@ struct need {
     int64_t stored;   /* bytes stored by all replicas */
     int64_t reserved; /* like `stored`, but counting max_bytes in full */
     int64_t largest;  /* bytes reserved by the largest single replica */
+    int64_t each;     /* bytes reserved on every server, by streams with a replica on all of them */
+    int64_t streams;
 };
 
 /* Sum the space for reclaimed streams with this account and replicas; NULL and 0 match all. */
@@ -146,6 +155,8 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
             need.stored = wide_add(need.stored, wide_scale(naming->bytes, naming->replicas, 1));
             need.reserved = wide_add(need.reserved, wide_scale(one, naming->replicas, 1));
             need.largest = wide_later(need.largest, one);
+            need.each = wide_add(need.each, naming->replicas == plan->standby_servers ? one : 0);
+            need.streams++;
         }
     }
     return need;
@@ -174,10 +185,15 @@ static void find_over_limit(struct guard_ctx *ctx, const char *account, struct j
     const struct account_tier tier = account_tier_of(info, replicas);
     for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
         int64_t left = tier.free_bytes[is_in_memory];
-        int64_t needed =
-            space_needed(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0).stored;
-        if (left >= 0 && needed > 0) {
-            (void)find_shortage(ctx, "account ", account, needed, left);
+        const struct need need =
+            space_needed(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0);
+        struct ready_number count;
+        if (tier.is_missing && need.streams > 0) {
+            FIND_REASON(ctx, "no-tier", NULL, account, GUARD_STOP, 0, "the tier R",
+                        ready_print(&count, replicas), " of account ", account,
+                        " does not exist, and a stream would get that many replicas");
+        } else if (left >= 0 && need.stored > 0) {
+            (void)find_shortage(ctx, "account ", account, need.stored, left);
         }
     }
 }
@@ -198,7 +214,7 @@ static void find_full_accounts(struct guard_ctx *ctx)
 static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
     const struct need need = space_needed(ctx->plan, is_in_memory, NULL, 0);
-    int64_t all = 0, most = 0, count = 0;
+    int64_t all = 0, most = 0, least = INT64_MAX, count = 0;
     for (struct json_list servers = json_list(json_span_text(ctx->facts->room.servers), "");
          json_list_object(&servers); count++) {
         struct json_span jsz = servers.item;
@@ -209,9 +225,11 @@ static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
             read_bytes(jsz, is_in_memory ? "config.max_memory" : "config.max_storage") - taken);
         all = wide_add(all, left);
         most = wide_later(most, left);
+        least = left < least ? left : least;
     }
-    if (count > 0 && !find_shortage(ctx, "", ctx->plan->to, need.reserved, all)) {
-        (void)find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most);
+    if (count > 0 && !find_shortage(ctx, "", ctx->plan->to, need.reserved, all) &&
+        !find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most)) {
+        (void)find_shortage(ctx, "the fullest server of ", ctx->plan->to, need.each, least);
     }
     return count;
 }
@@ -233,6 +251,8 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
                        "Start the standby's servers, or fix the operator.sys credentials. Or fail "
                        "over with ",
                        "--no-keep-names now, and run `reclaim` later.");
+            guard_day(ctx)->remedy =
+                "start the standby's servers, or fix the operator.sys credentials";
         }
     }
 }
@@ -267,6 +287,7 @@ static void find_unknown_limits(struct guard_ctx *ctx)
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
                         " are unknown: no response to $JS.API.INFO");
+            guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
         }
     }
 }
@@ -281,6 +302,7 @@ static void check_second_copy(struct guard_ctx *ctx)
     if (ctx->facts->room.servers == NULL) {
         FIND_REASON(ctx, "room-unknown", NULL, NULL, GUARD_WARN, -1, "the free space in ", plan->to,
                     " was not queried");
+        guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
         return;
     }
     bool sees_servers = model_has_system_account(ctx->model);
@@ -308,6 +330,9 @@ const struct guard guard_second_copy = {
     .id = "G34",
     .title = "Space for the second copy",
     .judge = check_second_copy,
+    .day = {.check = "reclaim",
+            .remedy = "raise the storage limits of the standby's servers or of the account, or "
+                      "lower the origins' max_bytes"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
@@ -340,6 +365,7 @@ const struct guard guard_ahead = {
     .id = "G35",
     .title = "Copies ahead of the mirror",
     .judge = check_ahead,
+    .day = {.remedy = "let the other copy read from the standby's mirror, or delete that copy"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
@@ -401,6 +427,9 @@ const struct guard guard_names = {
     .id = "G36",
     .title = "Stream names",
     .judge = check_names,
+    .day = {.check = "names",
+            .remedy = "if a stream cannot keep its name, remove the cause, or have its clients "
+                      "look it up by subject"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
     .remedy = "Accept it with --waive G36. Such a stream is promoted under its mirror's name, and "

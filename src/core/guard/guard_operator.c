@@ -9,6 +9,7 @@
 
 #include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "guard_impl.h"
 
 #define COOLDOWN_NS (3600 * NS_PER_S) /* reversing a run sooner than this needs a waiver */
@@ -58,9 +59,43 @@ static void check_lock_holder(struct guard_ctx *ctx)
          lock->state == LOCK_FREE ? "the lock is free" : "this run holds the lock");
 }
 
+/* True if one of farshore's own streams is in a region whose death the plan assumes. */
+static bool dies_with_region(const struct guard_ctx *ctx, const char *name)
+{
+    const struct model *model = ctx->model;
+    const char *key = ctx->facts->logins.home;
+    bool is_there = false, is_elsewhere = false;
+    for (uint32_t i = 0; ctx->plan->assumes_death && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (text_equal(row->stream, name) && row->gone_mono_ns == NEVER &&
+            (key == NULL || text_equal(view_account_key(model, row->account), key))) {
+            is_there = is_there || row->region == ctx->from;
+            is_elsewhere = is_elsewhere || row->region != ctx->from;
+        }
+    }
+    return is_there && !is_elsewhere;
+}
+
+/* By day it matters whether the lock outlives the region, and not who holds it. True if reported. */
+static bool forecast_lock(struct guard_ctx *ctx)
+{
+    enum lock_state state = ctx->facts->lock.state;
+    if (dies_with_region(ctx, "KV_FARSHORE_LOCK")) {
+        FIND(ctx, GUARD_STOP, 0, "the lock bucket would not respond: it is in ", ctx->plan->from);
+    } else if (state == LOCK_UNASKED) {
+        NOT_CHECKED(ctx, "the lock was not queried");
+    } else if (state != LOCK_MISSING && state != LOCK_SILENT) {
+        FIND(ctx, GUARD_GO, 0, "the lock bucket responds");
+    }
+    return guard_has_found(ctx);
+}
+
 static void check_lock(struct guard_ctx *ctx)
 {
     const struct plan_lock *lock = &ctx->facts->lock;
+    if (ctx->plan->assumes_death && forecast_lock(ctx)) {
+        return;
+    }
     if (lock->state != LOCK_MISSING || ctx->step != GUARD_ALL ||
         plan_find_step(ctx->plan, "setup") == SIZE_MAX) {
         check_lock_holder(ctx);
@@ -73,7 +108,8 @@ static void check_lock(struct guard_ctx *ctx)
              "the bucket FARSHORE_LOCK is not in the account of the first operator.app entry");
         SET_REMEDY(ctx, "Put the credentials of the account that has the bucket first in ",
                    "nats.operator.app: every operator must use the same lock.");
-    } else if (region == ROW_NONE || !judge_answers(ctx->model, region)) {
+    } else if (region == ROW_NONE || !judge_answers(ctx->model, region) ||
+               (ctx->plan->assumes_death && region == ctx->from)) {
         FIND(ctx, GUARD_STOP, 0, "the bucket FARSHORE_LOCK does not exist, and the lock region ",
              name, " does not respond");
         SET_REMEDY(ctx, "Set lock.region in the configuration to a region that is up.");
@@ -87,6 +123,9 @@ const struct guard guard_lock = {
     .id = "G6",
     .title = "Run lock",
     .judge = check_lock,
+    .day = {.check = "buckets",
+            .remedy = "keep the bucket FARSHORE_LOCK in the standby, with a quorum, in the account "
+                      "of the first operator.app login"},
     .before = STEP_SENDS,
     .retry = GUARD_RETRY_WHILE_LOCK_SILENT,
     .remedy = "Wait until the other run ends; the lock of a dead process expires after 15 s. If "
@@ -118,6 +157,7 @@ const struct guard guard_arm = {
     .id = "G9",
     .title = "Arming and reason",
     .judge = check_arm,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Give the run a --reason TEXT. In the console, type :arm first.",
     .go = "The console is armed, or `run` has a `--reason`.",
     .stop = "The console is read-only, or no reason was given.",
@@ -191,6 +231,7 @@ const struct guard guard_waivers = {
     .id = "G10",
     .title = "Waivers",
     .judge = check_waivers,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
     .go = "Each waiver names a guard that can be waived.",
     .stop = "A waiver names no guard, or one that cannot be waived.",
@@ -220,6 +261,7 @@ const struct guard guard_phrase = {
     .id = "G11",
     .title = "Confirmation phrase",
     .judge = check_phrase,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy =
         "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
     .go = "The confirmation phrase matches the plan's exactly.",
@@ -243,6 +285,7 @@ const struct guard guard_hash = {
     .id = "G12",
     .title = "Plan hash",
     .judge = check_hash,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
     .go = "The plan has the hash that `--hash` gives.",
     .stop = "The plan has changed since it was shown.",
@@ -266,6 +309,7 @@ const struct guard guard_expiry = {
     .id = "G20",
     .title = "Expiry of plan and arming",
     .judge = check_expiry,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Create the plan again. In the console, type :arm again.",
     .go = "The plan is less than 5 minutes old, and the console is still armed.",
     .stop = "The plan or the arming has expired.",
@@ -296,6 +340,7 @@ static void check_cooldown(struct guard_ctx *ctx)
         FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
                     " went in the opposite direction ", ago, " ago");
         SET_REMEDY(ctx, "If you mean to reverse it, accept that with --waive G13.");
+        guard_day(ctx)->outlook = OUTLOOK_UNAVOIDABLE;
     }
     if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, last->age_ns, last->run, " finished ", ago, " ago");
@@ -306,6 +351,8 @@ const struct guard guard_cooldown = {
     .id = "G13",
     .title = "Earlier runs",
     .judge = check_cooldown,
+    .day = {.remedy = "finish the earlier run with `farshore run --resume RUN`, or give it up in "
+                      "the console (:run)"},
     .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES | VERB_ONLY_KUBERNETES,
     .waiver = WAIVE_WARN,
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
@@ -339,6 +386,7 @@ const struct guard guard_readiness = {
     .id = "G14",
     .title = "Standby readiness",
     .judge = check_readiness,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what `farshore check` reports, or accept it with --waive G14.",
@@ -351,7 +399,9 @@ const struct guard guard_readiness = {
 /* Warn if move records cannot be stored: steps then refuse to delete their streams. */
 static void find_no_store(struct guard_ctx *ctx)
 {
-    const char *error = ctx->facts->moves.error;
+    const char *error = dies_with_region(ctx, "FARSHORE_JOURNAL")
+                            ? "the stream FARSHORE_JOURNAL would die with its region"
+                            : ctx->facts->moves.error;
     if (error != NULL && ctx->step == GUARD_ALL && guard_will(ctx, STEP_NEEDS_RECORD)) {
         FIND_REASON(ctx, "no-store", NULL, NULL, GUARD_WARN, 0,
                     "the run stops before it deletes a stream unless it can store the streams' "
@@ -359,6 +409,8 @@ static void find_no_store(struct guard_ctx *ctx)
                     error);
         SET_REMEDY(ctx, "Create the stream FARSHORE_JOURNAL with `farshore setup`, or restore its ",
                    "quorum. With --waive G15 the run goes as far as it can.");
+        guard_day(ctx)->check = "buckets";
+        guard_day(ctx)->remedy = "keep the stream FARSHORE_JOURNAL in the standby, with a quorum";
     }
 }
 
@@ -391,6 +443,10 @@ const struct guard guard_journal = {
     .id = "G15",
     .title = "Journal",
     .judge = check_journal,
+    .day =
+        {.check = "places",
+         .remedy =
+             "free disk space in the state directory, or point XDG_STATE_HOME at a writable one"},
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,
     .remedy = "Free disk space in the state directory, or point XDG_STATE_HOME at a writable one. "

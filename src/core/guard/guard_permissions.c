@@ -97,6 +97,9 @@ const struct guard guard_permissions = {
     .id = "G38",
     .title = "Permissions",
     .judge = check_permissions,
+    .day = {.check = "logins",
+            .remedy = "allow the user to publish to that subject; `farshore setup users` prints "
+                      "all that are needed"},
     .waiver = WAIVE_WARN,
     .remedy = "Allow the user to publish to that subject; `farshore setup users` prints all that "
               "are needed. If a step only may need it, --waive G38 accepts the risk.",

@@ -183,6 +183,7 @@ const struct guard guard_death = {
     .id = "G1",
     .title = "Region verdict",
     .judge = check_death,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
@@ -233,6 +234,7 @@ const struct guard guard_hold = {
     .id = "G2",
     .title = "Hold time",
     .judge = check_hold,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
@@ -285,6 +287,7 @@ const struct guard guard_life = {
     .id = "G3",
     .title = "Last sign of life",
     .judge = check_life,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
@@ -375,6 +378,7 @@ const struct guard guard_return = {
     .id = "G17",
     .title = "Split-brain risk",
     .judge = check_return,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS,
     .before = STEP_COMMITS_PROMOTION | STEP_CREATES_CONSUMER,
     .is_about_origins = true,
@@ -415,6 +419,28 @@ static void check_stream_leaders(struct guard_ctx *ctx, uint32_t region)
                 ready_print(&all, poll->requests), " streams in ", name, " have a leader");
 }
 
+/* Report a quorum that exists now, and may not outlive the region. True if it was reported. */
+static bool forecast_quorum(struct guard_ctx *ctx, const struct meta_view *meta)
+{
+    enum tri survives = view_meta_survives(ctx->model, ctx->from);
+    if (meta->has_quorum == TRI_NO || (survives == TRI_YES && meta->leader != NULL)) {
+        return false;
+    }
+    if (survives == TRI_NO && plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
+        NOT_CHECKED(ctx, "no meta quorum without ", from_name(ctx),
+                    ": the plan begins with a rescue");
+    } else if (survives == TRI_NO) {
+        FIND_REASON(ctx, NULL, NULL, from_name(ctx), GUARD_STOP, meta->leader_age_ns,
+                    "the meta group has no quorum without ", from_name(ctx),
+                    ", and a rescue needs nats-server 2.15");
+    } else {
+        FIND_REASON(ctx, NULL, NULL, from_name(ctx), GUARD_STOP, -1,
+                    "unknown whether the meta group has a leader without ", from_name(ctx));
+        guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
+    }
+    return true;
+}
+
 static void check_quorum(struct guard_ctx *ctx)
 {
     struct meta_view meta;
@@ -425,6 +451,9 @@ static void check_quorum(struct guard_ctx *ctx)
         return;
     }
     view_meta(ctx->model, &meta);
+    if (ctx->plan->assumes_death && forecast_quorum(ctx, &meta)) {
+        return;
+    }
     if (meta.has_quorum == TRI_YES && meta.leader != NULL) {
         FIND(ctx, GUARD_GO, meta.leader_age_ns, "the meta leader is ", meta.leader, " in ",
              meta.leader_region, ", ", ready_print(&alive, meta.alive.number), " of ",
@@ -451,6 +480,9 @@ const struct guard guard_quorum = {
     .id = "G21",
     .title = "JetStream meta quorum",
     .judge = check_quorum,
+    .day = {.check = "quorum",
+            .remedy = "add an arbiter in a third region, or upgrade to nats-server 2.15, whose "
+                      "quorum a failover can rescue"},
     .except = VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES,
     .before = STEP_CHANGES_META,
     .retry = GUARD_RETRY_ALWAYS,
@@ -499,6 +531,8 @@ const struct guard guard_standby = {
     .id = "G22",
     .title = "Standby server health",
     .judge = check_standby,
+    .day = {.check = "regions",
+            .remedy = "start the standby's servers, or repair the connection to them"},
     .except = VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES,
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,

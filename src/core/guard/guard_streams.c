@@ -15,6 +15,9 @@
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
 
+#define FLOOR_SAMPLE_NS (10 * NS_PER_S) /* consumers are sampled this often */
+#define BUSY_NS (60 * NS_PER_S)         /* a queue with a newer message is in use */
+
 /* ---- subject ownership ---- */
 
 /* What STREAM.NAMES reported about one stream's subjects. */
@@ -206,6 +209,7 @@ const struct guard guard_fence = {
     .id = "G5",
     .title = "Fence of the origins",
     .judge = check_fence,
+    .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
     .waiver = WAIVE_WARN,
@@ -296,6 +300,9 @@ const struct guard guard_writers = {
     .id = "G8",
     .title = "Subject overlap",
     .judge = check_writers,
+    .day = {.check = "subjects",
+            .remedy = "remove the subjects from the other stream: servers allow an overlap across "
+                      "domains, and both streams would store every message"},
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES,
     .before = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_UNFENCES,
     .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
@@ -346,6 +353,17 @@ static uint64_t last_acked_seq(const struct model *model, const struct stream_ro
     return floor >= origin->first_seq ? floor : origin->first_seq - 1;
 }
 
+/* By day: how many more jobs a queue may finish between the last sample of its floors and its death. */
+static int64_t count_unsampled(const struct guard_ctx *ctx, const struct stream_row *origin)
+{
+    int64_t blind_ns = FLOOR_SAMPLE_NS + judge_streams_interval(ctx->model, origin->region);
+    bool is_busy = origin->peak_per_s > 0 ||
+                   (origin->last_ts_ns > 0 && origin->last_ts_ns > ctx->model->at_ns - BUSY_NS);
+    return ctx->plan->assumes_death && is_busy
+               ? wide_scale(wide_later(origin->peak_per_s, 1), blind_ns, NS_PER_S)
+               : 0;
+}
+
 /* Report redeliveries for a reclaimed stream, whose consumers restart at sampled ack floors. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -357,8 +375,9 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
         int64_t after = wide_signed(model->streams[mirror].last_seq) -
                         wide_signed(last_acked_seq(model, &model->streams[origin]));
-        count = wide_clamp(after, 0, count);
-        if (after <= 0) {
+        int64_t unsampled = count_unsampled(ctx, &model->streams[origin]);
+        count = wide_add(wide_clamp(after, 0, count), unsampled);
+        if (after <= 0 && unsampled == 0) {
             FIND(ctx, GUARD_GO, 0, stream->origin, " keeps its retention ", stream->retention, ": ",
                  stream->mirror, " has no message after the last known ack floor");
             return;
@@ -410,6 +429,8 @@ const struct guard guard_retention = {
     .id = "G23",
     .title = "Redelivery",
     .judge = check_retention,
+    .day = {.check = "retention",
+            .remedy = "make the stream's consumers tolerate repeated messages"},
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_STOP,
@@ -474,6 +495,9 @@ const struct guard guard_room = {
     .id = "G24",
     .title = "Disk space for snapshots",
     .judge = check_room,
+    .day = {.check = "places",
+            .remedy =
+                "free disk space in the state directory, or point XDG_STATE_HOME at a larger disk"},
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_DEMOTES,
     .before = STEP_USES_DISK,
     .waiver = WAIVE_WARN,
@@ -523,6 +547,7 @@ const struct guard guard_verify = {
     .id = "G16",
     .title = "Write verification",
     .judge = check_verify,
+    .day = {.remedy = "put a subject first in the stream's list that a write probe can be sent to"},
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",

@@ -77,7 +77,8 @@ static struct kube_side side_of(struct kube_ctx *ctx, const char *name, size_t r
         side.unusable = "kubernetes.clusters has no entry for this region";
         return side;
     }
-    side.unusable = why_unresponsive(ctx, region);
+    bool is_lost = ctx->plan->assumes_death && text_equal(name, ctx->plan->from);
+    side.unusable = is_lost ? "the API server dies with its region" : why_unresponsive(ctx, region);
     side.is_unresponsive = side.unusable != NULL;
     size_t at = 0;
     while (at < settings->operable_count && !text_equal(settings->operable[at], name)) {

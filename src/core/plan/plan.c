@@ -209,6 +209,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->is_without_dns = request->is_without_dns;
     plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
+    plan->assumes_death = request->assumes_death;
     plan->recipe = request->recipe;
     plan->floors = request->floors;
     plan->accept = request->accept;

@@ -13,7 +13,6 @@
  */
 #include <string.h>
 
-#include "core/health/judge.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
@@ -323,7 +322,7 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     step->undo = is_undo ? "fence the stream again" : "unfence restores the stream's subjects";
     step->undo_subject = step->subject;
     step->undo_body = is_undo ? fenced : own;
-    if (!is_undo && judge_answers(ctx->model, ctx->from)) {
+    if (!is_undo && plan_from_responds(ctx)) {
         plan_add_number(plan, step, PLAN_AWAY, outage_time_of(ctx->model, stream));
     }
 }
@@ -369,7 +368,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
     /* Announcements and the fence watchdog's per-server checks need the system account. */
     bool has_system = model_has_system_account(ctx->model);
     bool is_reopened = has_system && may_reopen && may_be_refused(ctx) &&
-                       (is_any || (has_tails && !judge_answers(ctx->model, ctx->from)));
+                       (is_any || (has_tails && !plan_from_responds(ctx)));
     if (is_reopened && wave.first == 0) {
         add_announcements(ctx, false);
     }

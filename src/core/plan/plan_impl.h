@@ -79,6 +79,8 @@ const char *plan_keep_json(struct plan *plan, struct json_span value);
 
 /* Choose the regions `from` and `to`. On failure, sets plan->lack and returns false. */
 bool plan_take_regions(struct plan_ctx *ctx);
+/* Does the region `from` respond? Never in a plan that assumes its death. */
+bool plan_from_responds(const struct plan_ctx *ctx);
 
 /* ---- streams ---- */
 

@@ -254,7 +254,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_step *step = &plan->steps[plan->step_count - 1];
     if (stream->unseen.is_unseen) {
         plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, row->last_seq);
-    } else if (row->mirror != ROW_NONE && !judge_answers(ctx->model, ctx->from)) {
+    } else if (row->mirror != ROW_NONE && !plan_from_responds(ctx)) {
         plan_add_number(plan, step, PLAN_MIRROR_SEQ, row->last_seq);
     }
 }

@@ -92,6 +92,11 @@ static void choose_default_regions(struct plan_ctx *ctx)
     ctx->to = roles.standby;
 }
 
+bool plan_from_responds(const struct plan_ctx *ctx)
+{
+    return !ctx->plan->assumes_death && judge_answers(ctx->model, ctx->from);
+}
+
 bool plan_take_regions(struct plan_ctx *ctx)
 {
     const struct plan_request *request = ctx->request;

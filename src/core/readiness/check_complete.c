@@ -30,11 +30,17 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
     static const enum fate_reason reasons[] = {FATE_RECREATED, FATE_ROLLED_BACK, FATE_FILTER,
                                                FATE_START,     FATE_LIMITS,      FATE_GAPS,
                                                FATE_PURGED};
+    const struct ready_stream *origin =
+        ready_find_stream(ctx->facts, ready_account_key(ctx, fate->account), fate->stream);
     enum ready_result worst = READY_GO;
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
         char explanation[FATE_TEXT_BYTES];
         if (fate_has(fate, reasons[i])) {
-            enum ready_result result = result_of(fate, reasons[i], contact);
+            const struct ready_finding *finding =
+                ready_find_finding(ctx, origin, "G4", name_of(&names_fate_reason, reasons[i]));
+            enum ready_result result = finding != NULL && finding->is_accepted
+                                           ? READY_GO
+                                           : result_of(fate, reasons[i], contact);
             fate_explain(fate, reasons[i], explanation);
             STRBUF_PUT(text, text->length > 0 ? "; " : "", explanation);
             worst = result > worst ? result : worst;

@@ -9,7 +9,6 @@
 
 #include "core/consumer/consumer_text.h"
 #include "core/model/model_impl.h"
-#include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 
 void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
@@ -28,7 +27,6 @@ void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream 
 
 struct tally {
     uint32_t streams, consumers, left_out, changed, adapted;
-    uint32_t issues; /* of all consumers together */
 };
 
 /* Call a function for each origin that a failover would replace. False: the primary is unknown. */
@@ -121,7 +119,6 @@ static void count_issues(const struct consumer_set *set, struct tally *tally)
 {
     for (uint32_t i = 0; i < set->count; i++) {
         uint32_t issues = set->rows[i].issues & ~UNREPORTED;
-        tally->issues |= issues;
         if (consumer_is_left_out(&set->rows[i])) {
             tally->left_out++;
         } else if ((issues & ((1U << CONSUMER_FIRST_ADAPTED) - 1)) != 0) {
@@ -142,31 +139,16 @@ static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, con
     }
     count_issues(set, tally);
     strbuf_init(&text, ctx->report->alloc);
-    for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
+    /* The other issues are findings of G25. */
+    for (enum consumer_issue issue = CONSUMER_FIRST_ADAPTED; issue < CONSUMER_ISSUES; issue++) {
         strbuf_reset(&text);
         if ((UNREPORTED >> issue & 1) == 0 && consumer_issue_put(set, issue, &text) > 0) {
             ctx->item_account = account;
-            ITEM(ctx, issue < CONSUMER_FIRST_ADAPTED ? READY_WARN : READY_GO, name, text.text);
+            ITEM(ctx, READY_GO, name, text.text);
         }
         ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     }
     strbuf_destroy(&text);
-}
-
-/* Each remedy once. */
-static void put_remedies(struct ready_ctx *ctx, uint32_t issues)
-{
-    for (enum consumer_issue issue = 0; issue < CONSUMER_FIRST_ADAPTED; issue++) {
-        const char *remedy = consumer_issue_remedy(issue);
-        bool is_new = (issues >> issue & 1) != 0;
-        for (enum consumer_issue earlier = 0; earlier < issue; earlier++) {
-            is_new = is_new && ((issues >> earlier & 1) == 0 ||
-                                !text_equal(remedy, consumer_issue_remedy(earlier)));
-        }
-        if (is_new) {
-            ADD_REMEDY(ctx, remedy);
-        }
-    }
 }
 
 static void put_count(struct ready_ctx *ctx, uint32_t count, const char *what)
@@ -193,8 +175,8 @@ static void check_fit(struct ready_ctx *ctx)
     put_count(ctx, tally.adapted, " of them with an adapted config");
     put_count(ctx, tally.changed, " would behave differently");
     put_count(ctx, tally.left_out, " would be left out");
-    put_remedies(ctx, tally.issues);
     report_unsampled(ctx);
+    ready_need_plan(ctx);
 }
 
 const struct ready_check_def ready_check_consumer_fit = {

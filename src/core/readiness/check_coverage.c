@@ -1,8 +1,8 @@
 /*
  * check_coverage.c - would a failover take every stream of the primary along?
  *
- * The answers are those of stream_fate(), which the plan uses too. The inventory scan only shows whether
- * the model knows every stream.
+ * The answers are those of stream_fate(), which the plan uses too; a reason that its guards do not
+ * object to is GO. The inventory scan only shows whether the model knows every stream.
  *
  * See: check_complete.c for the messages that a mirror lacks
  */
@@ -15,17 +15,12 @@ struct coverage {
     bool has_unprotected;
 };
 
-/* The check `complete` reports these. */
-static bool is_about_content(enum fate_reason reason)
-{
-    return reason == FATE_RECREATED || reason == FATE_ROLLED_BACK || reason == FATE_START ||
-           reason == FATE_LIMITS || reason == FATE_GAPS || reason == FATE_PURGED;
-}
-
 static enum ready_result result_of(const struct ready_ctx *ctx, const struct stream_fate *fate,
-                                   enum fate_reason reason)
+                                   const struct ready_stream *scanned, enum fate_reason reason)
 {
-    if (fate_level_of(fate, reason) == FATE_NOTE) {
+    if (fate_level_of(fate, reason) == FATE_NOTE ||
+        (ready_is_cleared(ctx, scanned, "G4", name_of(&names_fate_reason, reason)) &&
+         ready_is_cleared(ctx, scanned, "G7", "cannot-move"))) {
         return READY_GO;
     }
     if (reason == FATE_NO_MIRROR) {
@@ -57,8 +52,8 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     strbuf_init(&text, ctx->report->alloc);
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         char explanation[FATE_TEXT_BYTES];
-        if (fate_has(fate, reason) && !is_about_content(reason)) {
-            enum ready_result result = result_of(ctx, fate, reason);
+        if (fate_has(fate, reason) && !fate_is_about_content(reason)) {
+            enum ready_result result = result_of(ctx, fate, scanned, reason);
             fate_explain(fate, reason, explanation);
             STRBUF_PUT(&text, text.length > 0 ? "; " : "", explanation);
             worst = result > worst ? result : worst;

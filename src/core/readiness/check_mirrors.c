@@ -199,13 +199,9 @@ static void judge_subjects(struct ready_ctx *ctx, const struct ready_stream *mir
              " are not known");
         return;
     }
-    const struct ready_stream *const skip[2] = {origin, mirror};
-    const struct ready_stream *other =
-        ready_find_overlap(ctx->facts, mirror->account, origin->subjects, skip);
-    if (other != NULL) {
-        ITEM(ctx, READY_STOP, name, "its future subjects ", origin->subjects, " overlap ",
-             other->subjects, " of ", other->name, " in ",
-             other->region != NULL ? other->region : "?");
+    const struct ready_finding *overlap = ready_find_finding(ctx, origin, "G8", NULL);
+    if (overlap != NULL) {
+        ITEM(ctx, overlap->result, name, overlap->text);
     } else if (ready_is_fenced(origin)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
@@ -222,19 +218,15 @@ static void check_subjects(struct ready_ctx *ctx)
         return;
     }
     ready_report_counts(ctx, "mirrors could take over their origins' subjects");
-    if (ready_count(ctx, READY_STOP) > 0) {
-        REMEDY(ctx, "remove the subjects from the other stream: servers allow an overlap across "
-                    "domains, and both streams would store every message");
-    }
     if (ctx->has_fenced) {
-        REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
-               "unfence the fenced origins, or resume the run that fenced them");
+        REMEDY(ctx, "unfence the fenced origins, or resume the run that fenced them");
     }
     const char *region = ready_unknown_region(ctx);
     if (region != NULL && ctx->check->result == READY_GO) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "; streams of ", region, " are not all known");
     }
+    ready_need_plan(ctx);
 }
 
 const struct ready_check_def ready_check_subjects = {

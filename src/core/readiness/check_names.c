@@ -8,7 +8,6 @@
 #include "check_consumers.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
-#include "farshore/core/view_coverage.h"
 
 static uint32_t count_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
@@ -20,44 +19,10 @@ static uint32_t count_consumers(const struct ready_ctx *ctx, const struct ready_
     return count;
 }
 
-const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
-                                const struct ready_stream *mirror)
-{
-    if (ready_is_before(ctx, 2, 10)) {
-        return "a server is older than 2.10";
-    }
-    if (origin->sources != NULL) {
-        return "it has sources";
-    }
-    if (origin->has_counters) {
-        return "it has counters";
-    }
-    if (mirror->is_filtered) {
-        return "its mirror has a filter or a transform";
-    }
-    if (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) {
-        return "it is stored in memory, and a server is older than 2.12";
-    }
-    if (origin->has_schedules && ready_is_before(ctx, 2, 15)) {
-        return "it allows message schedules, and a server is older than 2.15";
-    }
-    if (text_equal(origin->retention, "workqueue") && count_consumers(ctx, origin, mirror) == 0) {
-        return "it is a work queue without a consumer";
-    }
-    return NULL;
-}
-
-bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
-                      const struct ready_stream *mirror)
-{
-    return ctx->facts->keeps_names && ready_name_obstacle(ctx, origin, mirror) == NULL;
-}
-
 struct name_counts {
-    uint32_t streams, renamed;
+    uint32_t streams, kept;
     uint32_t buckets, consumers; /* of renamed streams */
     uint32_t changed_consumers;  /* of the others: their deliver policy changes */
-    uint32_t sourced;            /* of the others: another stream sources them */
 };
 
 /* ---- consumers ---- */
@@ -125,24 +90,19 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     struct ready_number number;
     uint32_t consumers = count_consumers(ctx, origin, mirror);
     bool is_wanted = ctx->facts->keeps_names;
-    const char *why = is_wanted ? ready_name_obstacle(ctx, origin, mirror) : "keep_names is off";
+    const char *why = is_wanted ? origin->planned.name_obstacle : "keep_names is off";
     ready_name_item(ctx, name, origin->account, origin->name);
-    counts->renamed++;
+    bool is_accepted = is_wanted && ready_is_cleared(ctx, origin, "G36", "renamed");
     if (stream_is_bucket(origin->name)) {
         counts->buckets++;
-        ITEM(ctx, READY_WARN, name, origin->name[0] == 'K' ? "the KV bucket" : "the object store",
+        ITEM(ctx, is_accepted ? READY_GO : READY_WARN, name,
+             origin->name[0] == 'K' ? "the KV bucket" : "the object store",
              " stays down after a failover, because ", why);
         return;
     }
-    if (text_equal(mirror->storage, "memory") && ready_is_before(ctx, 2, 12) && is_wanted) {
-        ITEM(ctx, READY_WARN, name,
-             "stays down after a failover, because its mirror is stored in memory, "
-             "and a server is older than 2.12; see the check `promotion`");
-        return;
-    }
     counts->consumers += consumers;
-    ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
-         describe_failback(ctx, origin, mirror),
+    ITEM(ctx, is_wanted && !is_accepted ? READY_WARN : READY_GO, name, "becomes ", mirror->name,
+         ", because ", why, describe_failback(ctx, origin, mirror),
          keeps_more(&mirror->limits, &origin->limits)
              ? "; it cannot fail back while its mirror holds more than its own limits allow"
              : "",
@@ -157,10 +117,14 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
 {
     char name[READY_NAME_BYTES];
     counts->streams++;
-    if (!ready_keeps_name(ctx, origin, mirror)) {
+    if (origin->planned.is_left_out && ctx->has_lowest) {
+        return; /* `coverage` reports it */
+    }
+    if (!ready_keeps_name(ctx, origin, mirror) && (ctx->has_lowest || !ctx->facts->keeps_names)) {
         judge_renamed(ctx, origin, mirror, counts);
         return;
     }
+    counts->kept += ctx->has_lowest ? 1 : 0;
     ITEM(ctx, ctx->has_lowest ? READY_GO : READY_UNKNOWN,
          ready_name_item(ctx, name, origin->account, origin->name),
          ctx->has_lowest ? "keeps its name"
@@ -178,29 +142,6 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "holds more than its limits allow, so a failover raises them to what it holds");
     }
     judge_consumers(ctx, origin, mirror, counts);
-}
-
-/*
- * After a crash, a sourcing stream may have more messages than the mirror, so G35 stops the plan.
- */
-static uint32_t judge_sourced(struct ready_ctx *ctx, const struct ready_stream *sourcing)
-{
-    char name[READY_NAME_BYTES];
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
-        const struct ready_stream *mirror = &ctx->facts->streams[i];
-        bool is_copy = mirror->origin != NULL && text_equal(mirror->account, sourcing->account) &&
-                       coverage_lists(sourcing->sources, mirror->origin);
-        const struct ready_stream *origin = is_copy ? ready_failed_over_by(ctx, mirror) : NULL;
-        if (origin != NULL && ready_keeps_name(ctx, origin, mirror)) {
-            ITEM(ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
-                 "is sourced by ", sourcing->name,
-                 ", which may skip messages after a failover; the plan will need --waive G35:",
-                 origin->name);
-            count++;
-        }
-    }
-    return count;
 }
 
 static void report_without(struct ready_ctx *ctx, const struct name_counts *counts)
@@ -226,19 +167,10 @@ static void report_with(struct ready_ctx *ctx, const struct name_counts *counts)
 {
     struct ready_number good;
     struct ready_number all;
-    EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
-             ready_print(&all, counts->streams), " mirrored streams of ", ctx->primary,
-             " keep their names");
+    EVIDENCE(ctx, ready_print(&good, counts->kept), " of ", ready_print(&all, counts->streams),
+             " mirrored streams of ", ctx->primary, " keep their names");
     if (!ctx->has_lowest) {
         EVIDENCE(ctx, "; not every server's version is known");
-    }
-    if (counts->renamed > 0) {
-        REMEDY(ctx, "if a stream cannot keep its name, remove the cause, or have its clients look "
-                    "it up by subject");
-    }
-    if (counts->sourced > 0) {
-        EVIDENCE(ctx, "; sourced by other streams: ", ready_print(&good, counts->sourced));
-        ADD_REMEDY(ctx, "after a failover, compare each sourcing stream with its source");
     }
     if (counts->changed_consumers > 0) {
         EVIDENCE(ctx, "; consumers whose deliver policy changes: ",
@@ -265,12 +197,10 @@ static void check_names(struct ready_ctx *ctx)
         if (origin != NULL) {
             judge_stream(ctx, origin, mirror, &counts);
         }
-        if (mirror->sources != NULL && !coverage_is_own(mirror->name)) {
-            counts.sourced += judge_sourced(ctx, mirror);
-        }
     }
     if (ctx->facts->keeps_names) {
         report_with(ctx, &counts);
+        ready_need_plan(ctx);
     } else {
         report_without(ctx, &counts);
     }

@@ -185,7 +185,8 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
 
 /* What the check has found besides its items. */
 struct retention_notes {
-    uint32_t deleting;     /* origins that delete what is acknowledged, and keep that retention */
+    uint32_t deleting;     /* origins that delete what is acknowledged */
+    uint32_t keeping;      /* of those, the ones that keep that retention */
     uint32_t other_limits; /* mirrors whose limits would replace different ones */
     struct strbuf example; /* the first of those */
 };
@@ -212,7 +213,6 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
                             struct retention_notes *notes)
 {
     char name[READY_NAME_BYTES];
-    struct ready_number again;
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
     ready_name_item(ctx, name, mirror->account, mirror->name);
     if (origin == NULL || origin->retention == NULL) {
@@ -220,17 +220,15 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
              " is not known");
     } else if (strcmp(origin->retention, "limits") == 0) {
         judge_limits(ctx, name, origin, mirror, notes);
-    } else if (ready_keeps_name(ctx, origin, mirror)) {
-        notes->deleting++;
-        ITEM(ctx, READY_GO, name, origin->name, " keeps the retention ", origin->retention,
-             " with its name");
     } else {
-        bool is_other =
-            mirror->retention != NULL && !text_equal(mirror->retention, origin->retention);
-        int64_t more = mirror->msgs > origin->msgs ? mirror->msgs - origin->msgs : 0;
-        ITEM(ctx, READY_STOP, name, origin->name, " has retention ", origin->retention,
-             ": the mirror retains acknowledged messages, so about ", ready_print(&again, more),
-             " messages would be delivered again",
+        const struct ready_finding *finding = ready_find_finding(ctx, origin, "G23", NULL);
+        bool is_other = !ready_keeps_name(ctx, origin, mirror) && mirror->retention != NULL &&
+                        !text_equal(mirror->retention, origin->retention);
+        notes->deleting++;
+        notes->keeping += is_other ? 0 : 1;
+        ITEM(ctx, finding != NULL ? finding->result : READY_GO, name,
+             finding != NULL ? finding->text : origin->name,
+             finding != NULL ? "" : " has the retention ", finding != NULL ? "" : origin->retention,
              is_other ? "; once promoted, it has the retention " : "",
              is_other ? mirror->retention : "");
     }
@@ -239,23 +237,19 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
 static void report_retention(struct ready_ctx *ctx, const struct retention_notes *notes)
 {
     struct ready_number streams;
-    uint32_t stops = ready_count(ctx, READY_STOP);
-    if (stops > 0 || ready_count(ctx, READY_GO) > 0) {
-        EVIDENCE(ctx, ready_print(&streams, stops + notes->deleting),
+    if (ready_count(ctx, READY_UNKNOWN) < ctx->check->item_count) {
+        EVIDENCE(ctx, ready_print(&streams, notes->deleting),
                  " of the mirrored streams delete what is ", "acknowledged");
-        if (notes->deleting > 0) {
-            EVIDENCE(ctx, "; ", ready_print(&streams, notes->deleting),
+        if (notes->keeping > 0) {
+            EVIDENCE(ctx, "; ", ready_print(&streams, notes->keeping),
                      " of them keep that retention");
         }
     } else {
         EVIDENCE(ctx, "unknown whether the mirrored streams delete acknowledged messages");
     }
     ready_report_unknown(ctx, ", ");
-    if (stops > 0) {
-        ctx->check->is_waivable = true;
-        REMEDY(ctx,
-               "make their consumers tolerate repeated messages, then fail over with --waive "
-               "G23:STREAM for each; this check stays STOP as long as they have that retention");
+    if (notes->deleting > 0) {
+        ready_need_plan(ctx);
     }
     if (notes->other_limits > 0) {
         EVIDENCE(ctx, "; ", ready_print(&streams, notes->other_limits),

@@ -19,7 +19,7 @@
 #define SILENCE_MOST_NS (10 * NS_PER_S)
 
 struct tail_counts {
-    uint32_t origins, missing, broken, impossible, held, gated;
+    uint32_t origins, missing, broken, impossible, held, gated, cleared;
 };
 
 /* ---- gates ---- */
@@ -228,6 +228,9 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
         counts->gated++;
         ITEM(ctx, READY_GO, name, "needs no tail mirror: the gates of ", origin->region,
              " set its files aside");
+    } else if (ready_is_cleared(ctx, origin, "G33", "no-tail")) {
+        counts->cleared++;
+        ITEM(ctx, READY_GO, name, "has no tail mirror, and a failover needs no waiver for that");
     } else if (obstacle != NULL) {
         counts->impossible++;
         ITEM(ctx, READY_WARN, name, "cannot have a tail mirror: ", obstacle);
@@ -261,7 +264,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     struct ready_number good;
     struct ready_number all;
     if (ctx->facts->keeps_names) {
-        EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
+        EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO) - counts->cleared), " of ",
                  ready_print(&all, counts->origins), " origins have ",
                  counts->gated > 0 ? "gates or " : "", "a working tail mirror");
     } else {
@@ -281,9 +284,9 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
                         "rm " TAIL_MIRROR_PREFIX "NAME`, then `farshore setup --tail-mirrors`");
     }
     if (counts->impossible > 0) {
-        ADD_REMEDY(ctx, "where a stream cannot have one, remove the cause, install gates if it is "
-                        "on disk, or waive the loss of "
-                        "its unreplicated messages in a failover");
+        ADD_REMEDY(
+            ctx,
+            "where a stream cannot have one, remove the cause, or install gates if it is on disk");
     }
 }
 

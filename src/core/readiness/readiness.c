@@ -54,7 +54,8 @@
     X(ready_check_velero)                                                                          \
     X(ready_check_argocd)                                                                          \
     X(ready_check_secrets)                                                                         \
-    X(ready_check_controllers)
+    X(ready_check_controllers)                                                                     \
+    X(ready_check_plan)
 
 #define DECLARE(check) extern const struct ready_check_def check;
 READY_CHECKS(DECLARE)
@@ -212,7 +213,8 @@ static bool reserve_item(struct ready_ctx *ctx)
 
 static void release_item(const struct fs_alloc *alloc, const struct ready_item *item)
 {
-    char *const texts[] = {item->name, item->text, item->account, item->account_key};
+    char *const texts[] = {item->name,        item->text,  item->account,
+                           item->account_key, item->guard, item->accept};
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         alloc_release(alloc, texts[i], texts[i] != NULL ? strlen(texts[i]) + 1 : 0);
     }
@@ -382,6 +384,7 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
         strbuf_init(&ctx.check->evidence, alloc);
         strbuf_init(&ctx.check->remedy, alloc);
         ready_run_in_topology(&ctx, checks[i]);
+        ready_take_findings(&ctx);
         if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
             REMEDY(&ctx, "see `farshore status` for what does not respond, then check again, e.g. "
                          "with --for 15s");
@@ -404,6 +407,9 @@ void ready_report_end(struct ready_report *report)
         alloc_release(report->alloc, check->items, check->item_capacity * sizeof(*check->items));
         strbuf_destroy(&check->evidence);
         strbuf_destroy(&check->remedy);
+    }
+    if (report->confirm != NULL) {
+        alloc_release(report->alloc, report->confirm, strlen(report->confirm) + 1);
     }
     memset(report, 0, sizeof(*report));
 }

@@ -39,6 +39,10 @@ void ready_facts_end(struct ready_facts *facts)
     for (size_t i = 0; facts->alloc != NULL && i < ARRAY_COUNT(tables); i++) {
         alloc_release(facts->alloc, tables[i], facts->capacities[i] * row_bytes(i));
     }
+    if (facts->alloc != NULL) {
+        alloc_release(facts->alloc, facts->plan.findings,
+                      facts->plan.capacity * sizeof(*facts->plan.findings));
+    }
     texts_drop(facts->alloc, &facts->chunks);
     memset(facts, 0, sizeof(*facts));
 }

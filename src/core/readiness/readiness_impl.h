@@ -137,14 +137,26 @@ const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
 const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
                                                 const struct ready_stream *mirror);
 
-/* ---- check_names.c ---- */
+/* ---- check_plan.c: the plan for the primary's death, and its guards' findings ---- */
 
-/* Why the origin cannot keep its name, as a clause; NULL: it can, as far as versions are known. */
-const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
-                                const struct ready_stream *mirror);
-/* Is keep_names set, and can the origin keep its name? */
+/* Is keep_names set, and does the plan know no reason why the origin cannot keep its name? */
 bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
                       const struct ready_stream *mirror);
+
+/* The stream's first finding of this guard, and of this kind unless that is NULL; NULL none. */
+const struct ready_finding *ready_find_finding(const struct ready_ctx *ctx,
+                                               const struct ready_stream *stream, const char *guard,
+                                               const char *kind);
+
+/* True if the guards have judged the stream (which may be NULL), and that finding is absent or GO. */
+bool ready_is_cleared(const struct ready_ctx *ctx, const struct ready_stream *stream,
+                      const char *guard, const char *kind);
+
+/* For a check that relies on a guard: without a plan, it is not checked. Call it last. */
+void ready_need_plan(struct ready_ctx *ctx);
+
+/* Give the check that has just run the findings whose guard names it. */
+void ready_take_findings(struct ready_ctx *ctx);
 
 /* ---- readiness_contact.c: which mirrors are in contact with their origins ---- */
 

@@ -242,7 +242,7 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
 
 /* ---- begin and end ---- */
 
-static void free_flip(struct check_flip *flip)
+void check_flip_free(struct check_flip *flip)
 {
     if (flip != NULL) {
         dns_readings_end(&flip->reported);
@@ -271,7 +271,7 @@ struct check_flip *check_flip_begin(const struct config *config, struct ready_fa
     if (flip == NULL || flip->outcomes == NULL || flip->changes == NULL || flip->rows == NULL ||
         dns_records_open(&flip->records, config, &flip->is_over, NULL) != ST_OK) {
         facts->has_failed = true;
-        free_flip(flip);
+        check_flip_free(flip);
         return NULL;
     }
     flip->has_thread = thread_start(&flip->thread, test_providers, flip, NULL) == ST_OK;
@@ -298,5 +298,12 @@ void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
     for (size_t i = 0; i < flip->reported.count; i++) {
         add_record(flip, i, facts);
     }
-    free_flip(flip);
+}
+
+void check_flip_lend(struct check_flip *flip, struct plan_sources *sources)
+{
+    if (flip != NULL) {
+        sources->records = flip->records;
+        sources->reported = &flip->reported;
+    }
 }

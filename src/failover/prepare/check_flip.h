@@ -10,6 +10,7 @@
 
 #include "config/config_types.h"
 #include "farshore/core/readiness_facts.h"
+#include "plan_gather.h"
 
 struct check_flip;
 
@@ -18,12 +19,17 @@ struct check_flip;
 struct check_flip *check_flip_begin(const struct config *config, struct ready_facts *facts);
 
 /*
- * Wait for the providers, add a row for each record to the facts, and free `flip` (may be NULL).
+ * Wait for the providers, add a row for each record to the facts. `flip` may be NULL.
  *
  * is_stopping  another thread may set it to end the wait early; may be NULL. The wait is cancelled
  *              45 s after check_flip_begin() in any case.
  */
 void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
                     struct ready_facts *facts);
+
+/* After check_flip_end(): lend the providers and their readings to a plan. `flip` may be NULL. */
+void check_flip_lend(struct check_flip *flip, struct plan_sources *sources);
+
+void check_flip_free(struct check_flip *flip);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * check_survey.c - collect the local facts of a readiness check, then survey the servers.
+ * check_survey.c - collect the facts of a readiness check and of its plan, and evaluate them.
  *
  * Why:   src/feeds can query servers, but does not know where credentials come from.
  * Rules: an operator's credentials are fetched only to be tested, and wiped right afterwards. No
  *        directory is created here; the check only tests whether it could be.
  * See:   docs/SETUP.md "Check readiness"
  */
-#include "report/status/check.h"
+#include "check_survey.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -22,6 +22,7 @@
 #include "connect/login.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/forecast.h"
 #include "farshore/feeds/survey.h"
 #include "plan_request.h"
 
@@ -167,7 +168,7 @@ static void resolve_all(struct fetch_ctx *fetch_ctx)
     }
 }
 
-void check_take_config(const struct config *config, struct ready_facts *facts)
+static void check_take_config(const struct config *config, struct ready_facts *facts)
 {
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
@@ -180,9 +181,10 @@ void check_take_config(const struct config *config, struct ready_facts *facts)
 }
 
 enum fs_status check_survey(const struct config *config, const char *untested,
-                            const atomic_bool *is_stopping, int cancel_fd,
-                            struct ready_facts *facts, struct err *err)
+                            const atomic_bool *is_stopping, int cancel_fd, struct check_inputs *out,
+                            struct err *err)
 {
+    struct ready_facts *facts = &out->facts;
     size_t most = count_logins(config);
     struct fetch_ctx fetch_ctx = {.config = config,
                                   .untested = untested,
@@ -195,7 +197,7 @@ enum fs_status check_survey(const struct config *config, const char *untested,
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     check_take_config(config, facts);
-    struct check_flip *flip = check_flip_begin(config, facts);
+    out->flip = check_flip_begin(config, facts);
     check_directories(config, facts);
     add_logins(&fetch_ctx);
     resolve_all(&fetch_ctx);
@@ -212,6 +214,69 @@ enum fs_status check_survey(const struct config *config, const char *untested,
     explicit_bzero(fetch_ctx.jobs, most * sizeof(*fetch_ctx.jobs));
     free(fetch_ctx.jobs);
     free(fetch_ctx.asked);
-    check_flip_end(flip, is_stopping, facts);
+    check_flip_end(out->flip, is_stopping, facts);
     return status;
+}
+
+void check_inputs_begin(struct check_inputs *inputs)
+{
+    *inputs = (struct check_inputs){0};
+    ready_facts_begin(&inputs->facts, alloc_heap());
+}
+
+void check_inputs_end(struct check_inputs *inputs)
+{
+    operator_close(inputs->link);
+    check_flip_free(inputs->flip);
+    ready_facts_end(&inputs->facts);
+    *inputs = (struct check_inputs){0};
+}
+
+/* ---- the plan ---- */
+
+void check_open_logins(const struct config *config, const char *primary, int cancel_fd,
+                       struct check_inputs *inputs)
+{
+    const struct operator_options options = {.config = config,
+                                             .name = "-",
+                                             .run = "check",
+                                             .has_system = config->failover.keeps_names,
+                                             .without = primary,
+                                             .cancel_fd = cancel_fd};
+    struct err err = {0};
+    bool is_any_working = false;
+    for (uint32_t i = 0; i < inputs->facts.login_count; i++) {
+        const struct ready_login *login = &inputs->facts.logins[i];
+        is_any_working = is_any_working ||
+                         (login->kind == READY_LOGIN_APP && login->state == READY_LOGIN_WORKS &&
+                          !text_equal(login->region, primary));
+    }
+    inputs->may_use_logins = true;
+    if (is_any_working) { /* else the check `logins` says why, and a second try only takes time */
+        (void)operator_open(&inputs->link, &options, &err);
+    }
+}
+
+void check_evaluate(const struct config *config, const struct model *model,
+                    struct check_inputs *inputs, struct ready_report *out)
+{
+    static const struct options defaults;
+    struct plan_asked asked = {.request = {.verb = VERB_FAILOVER, .assumes_death = true}};
+    struct dns_readings no_readings = {0};
+    struct plan_gathered gathered = {0};
+    struct err err = {0};
+    struct plan_sources sources = {.options = &defaults,
+                                   .config = config,
+                                   .asked = &asked,
+                                   .api = inputs->link != NULL ? operator_api(inputs->link) : NULL,
+                                   .is_unarmed = !inputs->may_use_logins,
+                                   .reported = &no_readings};
+    check_flip_lend(inputs->flip, &sources);
+    (void)plan_query_config(&defaults, config, &asked, &err); /* only options can be wrong */
+    if (forecast_primary(model) != NULL) {
+        plan_gather(model, &sources, &gathered);
+    }
+    forecast_make(model, &gathered.facts, &asked.request, &inputs->facts);
+    plan_gathered_end(&gathered);
+    ready_evaluate(model, &inputs->facts, alloc_heap(), out);
 }

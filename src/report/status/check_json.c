@@ -29,6 +29,14 @@ static void put_check(const struct ready_check *check, struct json_out *out)
             json_text(out, "account", item->account);
             json_text(out, "account_key", item->account_key);
         }
+        if (item->guard != NULL) {
+            json_text(out, "guard", item->guard);
+            json_text(out, "title", item->guard_title);
+            json_text(out, "kind", item->kind);
+            json_text(out, "remedy", item->remedy);
+            json_text(out, "accept", item->accept);
+            json_bool(out, "accepted", item->is_accepted);
+        }
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -60,6 +68,7 @@ void check_json(const struct ready_report *report, const char *context, struct s
               name_of(&names_ready_result, report->has_failed ? READY_UNKNOWN : report->worst));
     json_int(&json, "exit_code", ready_exit_code(report));
     json_text(&json, "summary", summary.text);
+    json_text(&json, "confirm", report->confirm);
     put_counts(report, &json);
     json_open(&json, "checks", '[');
     for (size_t i = 0; i < report->count; i++) {

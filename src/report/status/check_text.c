@@ -1,7 +1,7 @@
 /*
  * check_text.c - a readiness report as text: would a failover work, and what to do if not.
  *
- * One line per check, then the remedy and up to ITEMS_SHOWN failing items of each that is not GO.
+ * One line per check, then the remedy and the first failing items of each that is not GO.
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
@@ -10,7 +10,6 @@
 #include "farshore/base/duration.h"
 #include "report/format/table.h"
 
-#define ITEMS_SHOWN 8
 #define AGE_BYTES DURATION_TEXT_BYTES
 
 void check_summary(const struct ready_report *report, struct strbuf *out)
@@ -64,24 +63,33 @@ static void print_lines(const struct ready_report *report, struct strbuf *out)
     table_end(&table, out);
 }
 
+static uint32_t count_notable(const struct ready_check *check)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < check->item_count; i++) {
+        count += ready_is_notable(&check->items[i]) ? 1 : 0;
+    }
+    return count;
+}
+
 static void print_items(const struct ready_check *check, struct strbuf *out)
 {
-    uint32_t shown = 0;
-    uint32_t bad = 0;
+    uint32_t hidden = count_notable(check);
     for (uint32_t i = 0; i < check->item_count; i++) {
         const struct ready_item *item = &check->items[i];
-        if (item->result == READY_GO) {
+        if (!ready_is_shown(check, i)) {
             continue;
         }
-        bad++;
-        if (shown < ITEMS_SHOWN) {
-            shown++;
-            strbuf_printf(out, "  %-7s %s: %s\n", name_of(&names_ready_result, item->result),
-                          item->name, item->text);
+        hidden--;
+        strbuf_printf(out, "  %-7s ", name_of(&names_ready_result, item->result));
+        ready_put_item_line(item, out);
+        strbuf_put_char(out, '\n');
+        if (item->accept != NULL) {
+            strbuf_printf(out, "          - %s\n", item->accept);
         }
     }
-    if (bad > shown) {
-        strbuf_printf(out, "          and %u more: --json lists all\n", bad - shown);
+    if (hidden > 0) {
+        strbuf_printf(out, "          and %u more: --json lists all\n", hidden);
     }
 }
 
@@ -91,8 +99,8 @@ static void print_details(const struct ready_report *report, struct strbuf *out)
     for (int result = READY_STOP; result >= READY_GO; result--) {
         for (size_t i = 0; i < report->count; i++) {
             const struct ready_check *check = &report->checks[i];
-            bool is_fine = check->result == READY_GO && check->remedy.length == 0;
-            if ((int)check->result != result || is_fine) {
+            if ((int)check->result != result ||
+                (check->remedy.length == 0 && count_notable(check) == 0)) {
                 continue;
             }
             strbuf_printf(out, "\n%s %s: %s%s\n", name_of(&names_ready_result, check->result),

@@ -9,8 +9,6 @@
 
 #include "ui/widgets/screen.h"
 
-#define ITEMS_SHOWN 8
-
 static enum severity severity_of(enum ready_result result)
 {
     switch (result) {
@@ -35,24 +33,30 @@ static void put_result(struct line *line, enum ready_result result)
 
 static int draw_items(const struct area *area, int y, const struct ready_check *check)
 {
-    char text[UI_LINE_BYTES * 2];
-    uint32_t bad = 0;
+    struct strbuf text;
+    uint32_t hidden = 0;
+    strbuf_init(&text, alloc_heap());
     for (uint32_t i = 0; i < check->item_count; i++) {
         const struct ready_item *item = &check->items[i];
-        if (item->result == READY_GO) {
+        if (!ready_is_shown(check, i)) {
+            hidden += ready_is_notable(item) ? 1 : 0;
             continue;
         }
-        if (++bad <= ITEMS_SHOWN) {
-            (void)snprintf(text, sizeof(text), "%s %s: %s",
-                           name_of(&names_ready_result, item->result), item->name, item->text);
-            y = line_wrapped(area, y, 6, ROLE_TEXT, text, NULL);
+        strbuf_reset(&text);
+        STRBUF_PUT(&text, name_of(&names_ready_result, item->result), " ");
+        ready_put_item_line(item, &text);
+        y = line_wrapped(area, y, 6, ROLE_TEXT, text.text, NULL);
+        if (item->accept != NULL) {
+            strbuf_reset(&text);
+            STRBUF_PUT(&text, "- ", item->accept);
+            y = line_wrapped(area, y, 8, ROLE_DIM, text.text, NULL);
         }
     }
-    if (bad > ITEMS_SHOWN) {
+    strbuf_destroy(&text);
+    if (hidden > 0) {
         struct line line = line_begin(area, y++);
         line_to(&line, 6);
-        line_printf(&line, ROLE_DIM, "and %u more; farshore check --json lists all",
-                    bad - ITEMS_SHOWN);
+        line_printf(&line, ROLE_DIM, "and %u more; farshore check --json lists all", hidden);
     }
     return y;
 }
@@ -70,9 +74,7 @@ static int draw_check(const struct area *area, int y, const struct ready_check *
     line_field(&line, ROLE_TITLE, 10, check->id);
     y = area->cols < 60 ? line_wrapped(area, y + 1, 4, ROLE_TEXT, check->evidence.text, NULL)
                         : line_wrapped(area, y, 23, ROLE_TEXT, check->evidence.text, &line);
-    if (check->result != READY_GO) {
-        y = draw_items(area, y, check);
-    }
+    y = draw_items(area, y, check);
     if (check->remedy.length > 0) {
         (void)snprintf(text, sizeof(text), "fix: %s", check->remedy.text);
         y = line_wrapped(area, y, 4, check->result == READY_GO ? ROLE_DIM : ROLE_WARN, text, NULL);

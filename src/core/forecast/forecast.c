@@ -1,0 +1,312 @@
+/*
+ * forecast.c - the plan for the primary's death and its guards' findings, as facts of `check`.
+ *
+ * Rules: nothing is judged here. A finding keeps the guard's result, unless its guard says that it
+ *        means something else by day (struct guard_day).
+ * See:   include/farshore/core/forecast.h; tests/unit/core/forecast/test_forecast.c
+ */
+#include "farshore/core/forecast.h"
+
+#include <string.h>
+
+#include "core/health/judge.h"
+#include "core/util/store.h"
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "farshore/core/guard.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/view_account.h"
+#include "farshore/core/view_account_api.h"
+#include "farshore/core/view_topology.h"
+
+const char *forecast_primary(const struct model *model)
+{
+    uint32_t primary = model_roles(model).primary;
+    return primary != ROW_NONE && view_topology_refusal(model) == NULL &&
+                   judge_answers(model, primary)
+               ? model->regions[primary].name
+               : NULL;
+}
+
+static const char *keep_end(struct ready_facts *out, struct strbuf *text)
+{
+    const char *copy = ready_text(out, text->text);
+    out->has_failed = out->has_failed || text->has_failed;
+    strbuf_destroy(text);
+    return copy;
+}
+
+/* NULL if the survey has not found the stream. */
+static struct ready_planned *planned_of(const struct model *model, struct ready_facts *out,
+                                        const char *account, const char *stream)
+{
+    const struct ready_stream *row =
+        account != NULL && stream != NULL
+            ? ready_find_stream(out, view_account_key(model, account), stream)
+            : NULL;
+    return row != NULL ? &out->streams[row - out->streams].planned : NULL;
+}
+
+/* ---- the free space, without the operator's logins ---- */
+
+/* The region's stores as their JSZ would report them; NULL unless all are known. */
+static const char *describe_stores(const struct model *model, const char *region, int64_t expected,
+                                   struct ready_facts *survey)
+{
+    struct strbuf text;
+    int64_t count = 0;
+    strbuf_init(&text, survey->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (uint32_t i = 0; i < survey->server_count; i++) {
+        const struct ready_server *server = &survey->servers[i];
+        if (!server->has_jetstream || !server->has_store || !text_equal(server->region, region)) {
+            continue;
+        }
+        count++;
+        json_open(&out, NULL, '{');
+        json_int(&out, "storage", wide_count(server->store_used_bytes));
+        json_int(&out, "reserved_storage", wide_count(server->store_reserved_bytes));
+        json_int(&out, "memory", wide_count(server->memory_used_bytes));
+        json_int(&out, "reserved_memory", wide_count(server->memory_reserved_bytes));
+        json_open(&out, "config", '{');
+        json_int(&out, "max_storage", wide_count(server->store_limit_bytes));
+        json_int(&out, "max_memory", wide_count(server->memory_limit_bytes));
+        json_close(&out, '}');
+        json_close(&out, '}');
+    }
+    json_close(&out, ']');
+    const char *list = keep_end(survey, &text);
+    return count >= expected || !view_has_system_account(model) ? list : NULL;
+}
+
+/* usages has a row for each of the survey's accounts. */
+static struct plan_room room_of_survey(const struct model *model, const struct plan *plan,
+                                       struct ready_facts *survey, struct plan_usage *usages)
+{
+    struct plan_room room = {.usages = usages};
+    room.servers = describe_stores(model, plan->to, plan->standby_servers, survey);
+    for (uint32_t i = 0; i < survey->account_count; i++) {
+        const struct ready_account *account = &survey->accounts[i];
+        const char *name = view_account_name(model, account->account);
+        bool is_new = account->info != NULL;
+        for (size_t k = 0; k < room.usage_count; k++) {
+            is_new = is_new && !text_equal(usages[k].account, name);
+        }
+        if (is_new) {
+            usages[room.usage_count++] = (struct plan_usage){name, account->info};
+        }
+    }
+    return room;
+}
+
+/* ---- findings ---- */
+
+/* A round number with room to grow, since the amount is that of this moment. */
+static int64_t suggest_limit(int64_t amount)
+{
+    int64_t limit = 100;
+    while (limit / 2 < amount && limit <= INT64_MAX / 10) {
+        limit *= 10;
+    }
+    return limit;
+}
+
+/* NULL if no entry can cover the finding. */
+static const char *suggest_entry(const struct guard_finding *row, struct ready_facts *out)
+{
+    struct strbuf text, name;
+    if (!row->has_risk || row->accepted != NULL || row->reason.account == NULL ||
+        (accept_is_counted(row->risk) && row->amount < 0)) {
+        return NULL;
+    }
+    strbuf_init(&name, out->alloc);
+    strbuf_init(&text, out->alloc);
+    STRBUF_PUT(&name, row->reason.account, "/", row->reason.subject);
+    strbuf_put(&text, "{stream: ");
+    strbuf_put_json(&text, name.text);
+    STRBUF_PUT(&text, ", risk: ", name_of(&names_accept_risk, row->risk));
+    if (accept_is_counted(row->risk)) {
+        strbuf_put(&text, ", limit: ");
+        strbuf_put_i64(&text, suggest_limit(row->amount));
+    }
+    strbuf_put(&text, ", reason: WHY}");
+    out->has_failed = out->has_failed || name.has_failed;
+    strbuf_destroy(&name);
+    return keep_end(out, &text);
+}
+
+static enum ready_result result_of(const struct guard_finding *row)
+{
+    if (row->state == GUARD_GO || row->day.outlook == OUTLOOK_UNAVOIDABLE) {
+        return READY_GO;
+    }
+    return row->day.outlook == OUTLOOK_UNOBSERVED ? READY_UNKNOWN
+           : row->state == GUARD_STOP             ? READY_STOP
+                                                  : READY_WARN;
+}
+
+static void add_finding(const struct model *model, const struct guard_finding *row,
+                        struct ready_facts *out)
+{
+    struct ready_plan *plan = &out->plan;
+    struct ready_finding *finding = table_add(out->alloc, (void **)&plan->findings, &plan->count,
+                                              &plan->capacity, sizeof(*finding));
+    if (finding == NULL) {
+        out->has_failed = true;
+        return;
+    }
+    char guard[GUARD_ID_BYTES];
+    text_copy(guard, strcspn(row->id, ":") + 1, row->id);
+    enum ready_result result = result_of(row);
+    bool has_remedy = (result == READY_WARN || result == READY_STOP) && row->day.remedy != NULL &&
+                      row->day.remedy[0] != '\0';
+    const char *account = row->reason.account;
+    *finding = (struct ready_finding){
+        .guard = ready_text(out, guard),
+        .title = row->title,
+        .kind = row->reason.kind,
+        .check = row->day.check,
+        .account_key = account != NULL ? ready_text(out, view_account_key(model, account)) : NULL,
+        .subject = ready_text(out, row->reason.subject),
+        .result = result,
+        .text = ready_text(out, row->text),
+        .remedy = has_remedy ? row->day.remedy : NULL,
+        .accept = result != READY_UNKNOWN ? suggest_entry(row, out) : NULL,
+        .is_accepted = row->accepted != NULL,
+        .is_waivable = row->is_waivable,
+        .is_listed = row->state != GUARD_GO || row->accepted != NULL};
+    struct ready_planned *planned = planned_of(model, out, account, row->reason.subject);
+    if (planned != NULL && finding->is_listed) {
+        finding->next = planned->first_finding;
+        planned->first_finding = plan->count;
+    }
+}
+
+/* The phrase with every waiver that the plan would need; NULL if a STOP cannot be waived. */
+static const char *make_phrase(const struct plan *plan, const struct guard_report *report,
+                               struct ready_facts *out)
+{
+    struct plan_waiver *waivers = alloc_zeroed(out->alloc, report->count + 1, sizeof(*waivers));
+    struct strbuf phrase;
+    size_t count = 0;
+    bool is_refused = false;
+    if (waivers == NULL) {
+        out->has_failed = true;
+        return NULL;
+    }
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row->state != GUARD_GO && row->day.outlook != OUTLOOK_UNOBSERVED) {
+            is_refused = is_refused || !row->is_waivable;
+            waivers[count].id = row->id;
+            count += count == 0 || strcmp(waivers[count - 1].id, row->id) != 0 ? 1 : 0;
+        }
+    }
+    strbuf_init(&phrase, out->alloc);
+    plan_phrase(plan, waivers, count, &phrase);
+    alloc_release(out->alloc, waivers, (report->count + 1) * sizeof(*waivers));
+    const char *text = keep_end(out, &phrase);
+    return is_refused ? NULL : text;
+}
+
+/* ---- the plan ---- */
+
+static void take_streams(const struct model *model, const struct plan *plan,
+                         struct ready_facts *out)
+{
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        struct ready_planned *planned =
+            planned_of(model, out, plan->fates[i].account, plan->fates[i].stream);
+        if (planned != NULL) {
+            planned->is_judged = true;
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        struct ready_planned *planned = planned_of(model, out, stream->account, stream->origin);
+        if (planned != NULL) {
+            planned->is_left_out = stream->lack != NULL;
+            planned->name_obstacle =
+                ready_text(out, stream->lack != NULL ? stream->lack : stream->naming.obstacle);
+        }
+    }
+}
+
+static void take_plan(const struct model *model, struct plan_facts facts, const struct plan *plan,
+                      struct ready_facts *out)
+{
+    size_t most = out->account_count + 1;
+    struct plan_usage *usages = alloc_zeroed(out->alloc, most, sizeof(*usages));
+    struct guard_report report;
+    if (usages == NULL) {
+        out->has_failed = true;
+        return;
+    }
+    facts.survey = out;
+    facts.room = facts.logins.is_asked ? facts.room : room_of_survey(model, plan, out, usages);
+    guard_evaluate(model, &facts, plan, GUARD_ALL, out->alloc, &report);
+    take_streams(model, plan, out);
+    for (uint32_t i = 0; i < report.count; i++) {
+        add_finding(model, &report.rows[i], out);
+    }
+    out->plan.state = READY_PLAN_MADE;
+    out->plan.has_logins = facts.logins.is_asked;
+    out->plan.confirm = make_phrase(plan, &report, out);
+    out->has_failed = out->has_failed || report.has_failed;
+    guard_report_end(&report);
+    alloc_release(out->alloc, usages, most * sizeof(*usages));
+}
+
+static enum ready_plan_state state_of_refusal(const struct model *model, const struct plan *plan)
+{
+    if (plan->to == NULL || !judge_has_reported(model, model_find_region(model, plan->to))) {
+        return READY_PLAN_UNKNOWN;
+    }
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        if (plan->fates[i].action != FATE_PROMOTED && plan->fates[i].action != FATE_LEAVE_OUT) {
+            return READY_PLAN_IMPOSSIBLE;
+        }
+    }
+    return READY_PLAN_NEEDLESS;
+}
+
+/* The check `regions` has the cause, so it is not repeated. */
+static void explain_no_primary(const struct model *model, struct ready_plan *out)
+{
+    uint32_t primary = model_roles(model).primary;
+    if (view_topology_refusal(model) != NULL) {
+        out->state = READY_PLAN_NEEDLESS;
+        out->why = "this topology has no failover to plan";
+    } else if (primary != ROW_NONE && judge_is_dying(&model->regions[primary])) {
+        out->state = READY_PLAN_NEEDLESS;
+        out->why = "the primary is silent already, so `farshore plan failover` shows the real plan";
+    }
+}
+
+void forecast_make(const struct model *model, const struct plan_facts *facts,
+                   const struct plan_request *request, struct ready_facts *out)
+{
+    out->plan = (struct ready_plan){.findings = out->plan.findings, .capacity = out->plan.capacity};
+    for (uint32_t i = 0; i < out->stream_count; i++) {
+        out->streams[i].planned = (struct ready_planned){0};
+    }
+    if (forecast_primary(model) == NULL) {
+        explain_no_primary(model, &out->plan);
+        return;
+    }
+    struct plan *plan = plan_make(model, facts, request, out->alloc);
+    if (plan == NULL || plan->has_failed) {
+        out->has_failed = true;
+    } else if (plan->lack != NULL) {
+        out->plan.state = state_of_refusal(model, plan);
+        out->plan.why = ready_text(out, plan->lack);
+    } else {
+        take_plan(model, *facts, plan, out);
+    }
+    plan_destroy(plan);
+    if (out->has_failed) { /* a finding may lack its texts */
+        out->plan.state = READY_PLAN_UNKNOWN;
+        out->plan.count = 0;
+    }
+}

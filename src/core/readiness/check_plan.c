@@ -1,0 +1,330 @@
+/*
+ * check_plan.c - the checks `plan` and `reclaim`, and how other checks take the guards' findings.
+ *
+ * How:   `plan` has an item for each finding. A finding whose guard names another check also gives
+ *        that check its result, and people see it only there.
+ * See:   include/farshore/core/forecast.h; tests/unit/core/forecast/test_forecast.c
+ */
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
+#include "readiness_impl.h"
+
+#define ITEMS_SHOWN 8
+#define ACCEPT_REMEDY                                                                              \
+    "to accept a risk, add its line to failover.accept in the configuration, with your reason"
+
+/* ---- for other checks ---- */
+
+bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                      const struct ready_stream *mirror)
+{
+    return ctx->facts->keeps_names && mirror != NULL && origin->planned.name_obstacle == NULL;
+}
+
+const struct ready_finding *ready_find_finding(const struct ready_ctx *ctx,
+                                               const struct ready_stream *stream, const char *guard,
+                                               const char *kind)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    for (uint32_t at = stream != NULL ? stream->planned.first_finding : 0;
+         at != 0 && at <= plan->count; at = plan->findings[at - 1].next) {
+        const struct ready_finding *finding = &plan->findings[at - 1];
+        if (text_equal(finding->guard, guard) &&
+            (kind == NULL || text_equal(finding->kind, kind))) {
+            return finding;
+        }
+    }
+    return NULL;
+}
+
+bool ready_is_cleared(const struct ready_ctx *ctx, const struct ready_stream *stream,
+                      const char *guard, const char *kind)
+{
+    const struct ready_finding *finding = ready_find_finding(ctx, stream, guard, kind);
+    return stream != NULL && stream->planned.is_judged &&
+           (finding == NULL || finding->result == READY_GO);
+}
+
+void ready_need_plan(struct ready_ctx *ctx)
+{
+    enum ready_plan_state state = ctx->facts->plan.state;
+    if (state != READY_PLAN_MADE && ctx->check->result == READY_GO) {
+        ready_raise(ctx, state == READY_PLAN_UNKNOWN ? READY_UNKNOWN : READY_GO);
+        ctx->check->is_unchecked = state != READY_PLAN_UNKNOWN;
+        EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", "there is no plan to check");
+    }
+}
+
+/* ---- findings as items ---- */
+
+static const char *name_of_finding(const struct ready_ctx *ctx, char room[READY_NAME_BYTES],
+                                   const struct ready_finding *finding)
+{
+    if (finding->account_key != NULL && finding->subject != NULL) {
+        return ready_stream_name(room, ready_account_name(ctx, finding->account_key),
+                                 finding->subject);
+    }
+    return finding->subject != NULL ? finding->subject : finding->guard;
+}
+
+static void label_item(struct ready_ctx *ctx, struct ready_item *item,
+                       const struct ready_finding *finding)
+{
+    const struct fs_alloc *alloc = ctx->report->alloc;
+    item->result = finding->result > item->result ? finding->result : item->result;
+    item->guard = alloc_text(alloc, finding->guard);
+    item->guard_title = finding->title;
+    item->kind = finding->kind;
+    item->remedy = finding->remedy;
+    item->accept = finding->accept != NULL ? alloc_text(alloc, finding->accept) : NULL;
+    item->is_accepted = finding->is_accepted;
+    ctx->report->has_failed = ctx->report->has_failed || item->guard == NULL ||
+                              (item->accept == NULL && finding->accept != NULL);
+}
+
+/* NULL without memory. */
+static struct ready_item *add_item(struct ready_ctx *ctx, const struct ready_finding *finding)
+{
+    char name[READY_NAME_BYTES];
+    uint32_t before = ctx->check->item_count;
+    bool is_unavoidable = finding->result == READY_GO && !finding->is_accepted;
+    ctx->item_account = finding->account_key;
+    ITEM(ctx, finding->result, name_of_finding(ctx, name, finding), finding->text,
+         is_unavoidable ? " (needs a waiver, which no preparation avoids)" : "");
+    if (ctx->check->item_count == before) {
+        return NULL;
+    }
+    label_item(ctx, &ctx->check->items[before], finding);
+    return &ctx->check->items[before];
+}
+
+/* The item among the check's first `count` that is about the finding's problem; NULL none. */
+static struct ready_item *find_twin(const struct ready_ctx *ctx, uint32_t count,
+                                    const struct ready_finding *finding)
+{
+    char room[READY_NAME_BYTES];
+    const char *name = name_of_finding(ctx, room, finding);
+    for (uint32_t i = 0; i < count; i++) {
+        struct ready_item *item = &ctx->check->items[i];
+        bool is_in_account = item->account_key == NULL || finding->account_key == NULL ||
+                             text_equal(item->account_key, finding->account_key);
+        if (item->result != READY_GO && item->guard == NULL && is_in_account &&
+            (text_equal(item->name, name) || strstr(item->text, finding->text) != NULL)) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
+{
+    if (remedy != NULL && strstr(ctx->check->remedy.text, remedy) == NULL) {
+        ADD_REMEDY(ctx, remedy);
+    }
+}
+
+static bool is_taken_by(const struct ready_check *check, const struct ready_finding *finding)
+{
+    return finding->result != READY_GO && text_equal(finding->check, check->id);
+}
+
+void ready_take_findings(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    struct ready_check *check = ctx->check;
+    uint32_t own = check->item_count;
+    bool has_remedy = check->remedy.length > 0, has_entry = false;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct ready_finding *finding = &plan->findings[i];
+        if (!is_taken_by(check, finding)) {
+            continue;
+        }
+        if (finding->result > check->result) {
+            EVIDENCE(ctx, check->evidence.length > 0 ? "; " : "", finding->guard, " ",
+                     finding->title, " is ", name_of(&names_ready_result, finding->result));
+            ready_raise(ctx, finding->result);
+        }
+        struct ready_item *twin = find_twin(ctx, own, finding);
+        if (twin != NULL) {
+            label_item(ctx, twin, finding);
+        } else {
+            (void)add_item(ctx, finding);
+        }
+        add_remedy_once(ctx, twin == NULL || !has_remedy ? finding->remedy : NULL);
+        has_entry = has_entry || finding->accept != NULL;
+        check->is_waivable =
+            check->is_waivable || (finding->result == READY_STOP && finding->is_waivable);
+    }
+    add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
+}
+
+/* ---- for people ---- */
+
+bool ready_is_notable(const struct ready_item *item)
+{
+    return !item->is_elsewhere && (item->result != READY_GO || item->guard != NULL);
+}
+
+bool ready_is_shown(const struct ready_check *check, uint32_t index)
+{
+    const struct ready_item *item = &check->items[index];
+    uint32_t before = ready_is_notable(item) ? 0 : ITEMS_SHOWN;
+    for (uint32_t i = 0; i < index && before < ITEMS_SHOWN; i++) {
+        const struct ready_item *other = &check->items[i];
+        bool is_alike =
+            other->guard_title == item->guard_title && other->is_accepted == item->is_accepted;
+        before += is_alike && ready_is_notable(other) ? 1 : 0;
+    }
+    return before < ITEMS_SHOWN;
+}
+
+void ready_put_item_line(const struct ready_item *item, struct strbuf *out)
+{
+    if (item->guard == NULL) {
+        STRBUF_PUT(out, item->name, ": ", item->text);
+        return;
+    }
+    bool has_name = !text_equal(item->name, item->guard);
+    STRBUF_PUT(out, item->guard, " ", item->guard_title, has_name ? ", " : "",
+               has_name ? item->name : "", ": ", item->text);
+}
+
+/* ---- plan ---- */
+
+static bool is_taken(const struct ready_ctx *ctx, const struct ready_finding *finding)
+{
+    for (size_t i = 0; i < ctx->report->count; i++) {
+        if (is_taken_by(&ctx->report->checks[i], finding)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void list_findings(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    bool has_entry = false;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct ready_finding *finding = &plan->findings[i];
+        struct ready_item *item = finding->is_listed ? add_item(ctx, finding) : NULL;
+        if (item != NULL) {
+            item->is_elsewhere = is_taken(ctx, finding);
+            add_remedy_once(ctx, item->is_elsewhere ? NULL : finding->remedy);
+            has_entry = has_entry || (!item->is_elsewhere && finding->accept != NULL);
+        }
+    }
+    add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
+}
+
+/* Add "see `coverage`, `tails`" to the remedy. */
+static void point_to_checks(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    const char *before = ctx->check->remedy.length > 0 ? "; see also `" : "see `";
+    for (size_t k = 0; k < ctx->report->count; k++) {
+        uint32_t at = 0;
+        while (at < plan->count && !is_taken_by(&ctx->report->checks[k], &plan->findings[at])) {
+            at++;
+        }
+        if (at < plan->count) {
+            REMEDY(ctx, before, ctx->report->checks[k].id, "`");
+            before = ", `";
+        }
+    }
+}
+
+static void report_phrase(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    if (plan->confirm != NULL) {
+        ctx->report->confirm = alloc_text(ctx->report->alloc, plan->confirm);
+        ctx->report->has_failed = ctx->report->has_failed || ctx->report->confirm == NULL;
+        ctx->check->is_waivable = ctx->check->result == READY_STOP;
+        EVIDENCE(ctx, "if ", ctx->primary, " died now, the phrase would be \"", plan->confirm,
+                 "\"");
+        ready_report_unknown(ctx, "; findings: ");
+        return;
+    }
+    const char *last = NULL;
+    EVIDENCE(ctx, "if ", ctx->primary, " died now, the failover would be refused by ");
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct ready_finding *finding = &plan->findings[i];
+        if ((finding->result == READY_STOP || finding->result == READY_WARN) &&
+            !finding->is_waivable && finding->title != last) {
+            EVIDENCE(ctx, last != NULL ? ", " : "", finding->guard, " ", finding->title);
+            last = finding->title;
+        }
+    }
+}
+
+static void check_plan(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    switch (plan->state) {
+    case READY_PLAN_UNKNOWN:
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, plan->why != NULL ? plan->why : "the primary has not responded");
+        return;
+    case READY_PLAN_NEEDLESS:
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, plan->why);
+        return;
+    case READY_PLAN_IMPOSSIBLE:
+        ready_raise(ctx, READY_STOP);
+        EVIDENCE(ctx, "no failover can be planned: ", plan->why);
+        REMEDY(ctx, "see the checks above that are STOP");
+        return;
+    case READY_PLAN_MADE:
+        break;
+    }
+    ready_note_age(ctx, ctx->facts_age_ns);
+    list_findings(ctx);
+    point_to_checks(ctx);
+    report_phrase(ctx);
+    if (!plan->has_logins) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, "; the lock and the permissions need the operator's logins");
+    }
+}
+
+const struct ready_check_def ready_check_plan = {
+    .id = "plan",
+    .title = "the failover's plan needs no waiver",
+    .is_of_any_topology = true,
+    .run = check_plan,
+};
+
+/* ---- reclaim: G34 ---- */
+
+static void check_reclaim(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->plan;
+    if (!ctx->facts->keeps_names && ready_knows_streams(ctx)) {
+        ready_note_age(ctx, ctx->facts_age_ns);
+        EVIDENCE(ctx, "not needed: keep_names is off");
+        return;
+    }
+    if (!ready_need_region(ctx, ctx->standby) || !ready_need_region(ctx, ctx->primary)) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct ready_finding *finding = &plan->findings[i];
+        if (text_equal(finding->check, ctx->check->id)) {
+            ctx->check->is_unchecked = !view_has_system_account(ctx->model);
+            ready_raise(ctx, finding->result);
+            EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", finding->text);
+            return;
+        }
+    }
+    EVIDENCE(ctx, plan->state == READY_PLAN_MADE ? "no stream needs a second copy" : "");
+    ready_need_plan(ctx);
+}
+
+const struct ready_check_def ready_check_reclaim = {
+    .id = "reclaim",
+    .title = "the standby has space to restore the original stream names",
+    .run = check_reclaim,
+};
