@@ -88,8 +88,8 @@ static struct plan_room room_of_survey(const struct model *model, const struct p
     room.servers = describe_stores(model, plan->to, plan->standby_servers, survey);
     for (uint32_t i = 0; i < survey->account_count; i++) {
         const struct ready_account *account = &survey->accounts[i];
-        const char *name = view_account_name(model, account->account);
-        bool is_new = account->info != NULL;
+        const char *name = account->key != NULL ? view_account_name(model, account->key) : NULL;
+        bool is_new = name != NULL && account->info != NULL;
         for (size_t k = 0; k < room.usage_count; k++) {
             is_new = is_new && !text_equal(usages[k].account, name);
         }

@@ -3,6 +3,7 @@
 
 After each run, every stream has its name, config, messages and consumers, and accepts writes as before. Any other outcome fails the
 test, unless `farshore check` named the stream beforehand with a matching reason (EXCUSES in matrix_compare.py).
+Every WARN or STOP of the failover's plan must have been in `farshore check` too.
 
 Usage: matrix.py FARSHORE [SEED...]
 
@@ -81,6 +82,14 @@ class Trial:
 
     # ---- farshore ----
 
+    def compare_with_check(self, plan):
+        """`check` is the plan: by day it has named every finding that needs a waiver now."""
+        needed = [guard for guard in plan["guards"] if guard["state"] != "GO"]
+        for guard in needed:
+            if not self.announced.has_foreseen(guard):
+                self.fail(f"check did not name {guard['state']} {guard['id']} {guard.get('reason')}: {guard['text']}")
+        log(f"the plan has {len(needed)} findings that need a waiver; check had {len(self.announced.findings)}")
+
     def plan(self, verb):
         """Returns a plan that can run and its options, or None. What should not have been in its way is a failure."""
         options, until = [], time.monotonic() + PLAN_SECONDS
@@ -91,6 +100,8 @@ class Trial:
             plan = self.lab.json("plan", verb, *options, *chosen)
             self.keep("plan-" + verb, plan)
             if plan["returncode"] in (0, 1) and plan.get("steps"):
+                if verb == "failover":
+                    self.compare_with_check(plan)
                 return plan, options + chosen
             stops = [(guard, ((guard.get("reason") or {}).get("subject") or "").removesuffix("_MIRROR"))
                      for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
@@ -98,7 +109,7 @@ class Trial:
             if stops and all(guard["waivable"] and ":" in guard["id"] for guard, _ in stops) and not is_late:
                 for guard, stream in stops:
                     options += ["--waive", guard["id"]]  # such as G23:JOBS
-                    if not self.announced.warnings(stream):
+                    if verb != "failover" and not self.announced.warnings(stream):
                         self.judge(verb, stream, [Difference("plan-stop", f"{guard['id']}: {guard['text']}")])
             elif announced := {stream for guard, stream in stops if stream not in left_out and guard["id"] == "G7"
                                and self.announced.excuse(stream, Difference(f"left-out-of-{verb}", ""))}:

@@ -15,7 +15,7 @@ Position = collections.namedtuple("Position", "config waiting")  # waiting: the 
 
 RENAMED = ("names", r"^becomes \S+, because")
 LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"))
-EMPTIED = ("names", r"stays down after a failover, because .*in memory")  # no run touches it, and its servers have restarted
+EMPTIED = ("coverage", r"is left out: its mirror uses memory storage")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
 BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
@@ -32,7 +32,6 @@ EXCUSES = {
     "last-seq": (*INCOMPLETE, BEHIND, EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
     "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
     "limit-raised": (BROUGHT_BACK, ("names", r"holds more than its limits allow")),  # to what it holds
-    "plan-stop": (("names", r"will need --waive"),),
     "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),
     "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory
@@ -171,11 +170,19 @@ class Announcements:
 
     def __init__(self, report):
         self.items = collections.defaultdict(list)
+        plan = next(check for check in report["checks"] if check["id"] == "plan")
+        self.findings = {(item["guard"], item["kind"], item["name"]) for item in plan["items"] if not item["accepted"]}
         for check in report["checks"]:
             for item in check.get("items") or ():
                 _, stream, consumer = (*item["name"].split("/", 2), None, None)[:3]
                 if stream:
                     self.items[stream.removesuffix("_MIRROR")].append({**item, "id": check["id"], "consumer": consumer})
+
+    def has_foreseen(self, guard):
+        """Was this finding of a failover's plan in the check `plan`, with the same guard, kind and stream?"""
+        name, reason = guard["id"].partition(":")[0], guard.get("reason") or {}
+        about = "/".join(filter(None, (reason.get("account"), reason["subject"]))) if reason.get("subject") else name
+        return (name, reason.get("kind"), about) in self.findings
 
     def warnings(self, stream):
         return [item for item in self.items[stream] if item["result"] != "GO"]

@@ -10,11 +10,14 @@
 #include <cmocka.h>
 
 #include "core/fate/fate_impl.h"
+#include "farshore/core/forecast.h"
+#include "farshore/core/json_out.h"
 #include "ready_world.h"
 
 struct world world;
 struct ready_facts facts;
 struct ready_report report;
+struct plan_facts night_facts;
 
 /* ---- a world that is well ---- */
 
@@ -126,8 +129,10 @@ void ready_world_begin(unsigned servers)
         world_second(&world);
         post_mirror(1000 + i, 1000 + i, 100 * WORLD_MS);
     }
-    post_config("AGENTESE", NULL, "{}");
-    post_config("AGENTESE_MIRROR", "AGENTESE", "{}");
+    post_config("AGENTESE", NULL, "{\"scanned\":true}");
+    post_config("AGENTESE_MIRROR", "AGENTESE", "{\"scanned\":true}");
+    night_facts = (struct plan_facts){
+        .is_dry = true, .journal = {.is_writable = TRI_YES, .free_bytes = INT64_C(1) << 40}};
     world_list_consumers(&world);
     struct event observer = {.type = EVT_OBSERVER,
                              .u.observer = {.host = "watch1", .recording = RECORDER_ON}};
@@ -204,6 +209,64 @@ void sample_as_scanned(const char *name)
     world_post(&world, &event);
 }
 
+static void put_scanned_config(const struct ready_stream *row, struct strbuf *raw)
+{
+    struct json_out out = json_out_object(raw);
+    json_bool(&out, "scanned", true);
+    json_text(&out, "name", row->name);
+    json_text_if_any(&out, "retention", row->retention);
+    json_text_if_any(&out, "storage", row->storage);
+    json_int(&out, "num_replicas", row->replicas);
+    json_int(&out, "max_bytes", row->limits.bytes);
+    json_bool(&out, "allow_msg_counter", row->has_counters);
+    json_bool(&out, "allow_msg_schedules", row->has_schedules);
+    if (row->subjects != NULL) {
+        json_open(&out, "subjects", '[');
+        json_text(&out, NULL, row->subjects);
+        json_close(&out, ']');
+    }
+    if (row->sources != NULL) {
+        json_open(&out, "sources", '[');
+        json_open(&out, NULL, '{');
+        json_text(&out, "name", row->sources);
+        json_close(&out, '}');
+        json_close(&out, ']');
+    }
+    if (row->origin != NULL) {
+        json_open(&out, "mirror", '{');
+        json_text(&out, "name", row->origin);
+        json_text_if_any(&out, "filter_subject", row->is_filtered ? "agentese.a" : NULL);
+        json_close(&out, '}');
+    }
+    json_close(&out, '}');
+}
+
+/* The plan reads the model, which gets the scan's config and size unless the test has posted a config. */
+static void post_as_scanned(const struct ready_stream *row, const char *account, unsigned server)
+{
+    struct stream_row *known =
+        &world.model->streams[model_find_stream(world.model, account, row->name)];
+    struct strbuf raw;
+    known->bytes = row->bytes;
+    if (known->raw_config != NULL && strstr(known->raw_config, "scanned") == NULL) {
+        return;
+    }
+    strbuf_init(&raw, alloc_heap());
+    put_scanned_config(row, &raw);
+    struct event event = {.type = EVT_STREAM_CONFIG,
+                          .u.stream_config = {.server = world_server_name(server),
+                                              .cluster = row->region,
+                                              .account = account,
+                                              .stream = row->name,
+                                              .subjects = row->subjects,
+                                              .origin = row->origin,
+                                              .external = row->external,
+                                              .sources = row->sources,
+                                              .raw = raw.text}};
+    world_post(&world, &event);
+    strbuf_destroy(&raw);
+}
+
 /* The model's feed would have sampled what the inventory scan found. */
 static void post_unsampled(void)
 {
@@ -218,22 +281,12 @@ static void post_unsampled(void)
         if (sampled != ROW_NONE) {
             world.model->streams[sampled].region = model_find_region(world.model, row->region);
             world.model->streams[sampled].gone_mono_ns = NEVER;
-            continue;
-        }
-        struct event event = world_stream(account, row->name, server, row->last_seq);
-        event.u.stream.account_key = named != NULL ? row->account : NULL;
-        world_post(&world, &event);
-        event = (struct event){.type = EVT_STREAM_CONFIG,
-                               .u.stream_config = {.server = world_server_name(server),
-                                                   .cluster = row->region,
-                                                   .account = account,
-                                                   .stream = row->name,
-                                                   .origin = row->origin,
-                                                   .external = row->external,
-                                                   .sources = row->sources}};
-        if (row->origin != NULL || row->sources != NULL) {
+        } else {
+            struct event event = world_stream(account, row->name, server, row->last_seq);
+            event.u.stream.account_key = named != NULL ? row->account : NULL;
             world_post(&world, &event);
         }
+        post_as_scanned(row, account, server);
     }
     for (unsigned server = 3; server < 6; server++) {
         struct event list = {.type = EVT_STREAMS,
@@ -251,6 +304,11 @@ const struct ready_check *judge(const char *id)
     post_unsampled();
     ready_report_end(&report);
     ready_facts_settle(&facts);
+    const struct plan_request request = {.verb = VERB_FAILOVER,
+                                         .keeps_names = facts.keeps_names,
+                                         .accept = facts.accept,
+                                         .assumes_death = true};
+    forecast_make(world.model, &night_facts, &request, &facts);
     ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_false(report.has_failed);
     for (size_t i = 0; i < report.count; i++) {

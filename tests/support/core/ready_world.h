@@ -7,12 +7,13 @@
 #ifndef FARSHORE_TESTS_CORE_READY_WORLD_H
 #define FARSHORE_TESTS_CORE_READY_WORLD_H
 
-#include "farshore/core/readiness.h"
+#include "farshore/core/plan_facts.h"
 #include "world.h"
 
 extern struct world world;
 extern struct ready_facts facts;
 extern struct ready_report report;
+extern struct plan_facts night_facts; /* of the plan that judge() makes */
 
 /* 7 servers with an arbiter, or 6 without. */
 void ready_world_begin(unsigned servers);

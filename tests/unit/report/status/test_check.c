@@ -12,6 +12,7 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/forecast.h"
 #include "report/status/check.h"
 #include "support/report/world.h"
 
@@ -154,6 +155,13 @@ static void fill(struct ready_facts *facts)
     ready_facts_settle(facts);
 }
 
+static void forecast(struct world *world, struct ready_facts *facts)
+{
+    static const struct plan_facts night = {.journal = {.is_writable = TRI_YES, .free_bytes = -1}};
+    static const struct plan_request request = {.verb = VERB_FAILOVER, .assumes_death = true};
+    forecast_make(world->model, &night, &request, facts);
+}
+
 static void what_is_not_well_comes_with_its_remedy(void **state)
 {
     (void)state;
@@ -173,6 +181,7 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     ready_facts_begin(&facts, alloc_heap());
     facts.mono_ns = model_mono_ns(world.model) - 1500 * NS_PER_MS;
     fill(&facts);
+    forecast(&world, &facts);
     ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_int_equal(ready_exit_code(&report), 2);
     check_all("bad");

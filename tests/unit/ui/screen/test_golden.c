@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/forecast.h"
 #include "farshore/ui/ui.h"
 
 #include "support/dns_names.h"
@@ -462,6 +463,9 @@ static void the_check_page_says_what_to_do(void **state)
     check = &shown;
     shoot(&world, "page-check-begins", "", &sizes[1], LOOK_ASCII);
     begin_facts(&facts, &world);
+    forecast_make(world.model,
+                  &(struct plan_facts){.journal = {.is_writable = TRI_YES, .free_bytes = -1}},
+                  &(struct plan_request){.verb = VERB_FAILOVER, .assumes_death = true}, &facts);
     ready_evaluate(world.model, &facts, alloc_heap(), &report);
     world_run(&world, 5);
     shown = (struct ui_check){&report, NULL};

@@ -1,0 +1,1 @@
+fs_test(forecast SUPPORT core/ready_world core/world)
