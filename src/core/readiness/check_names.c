@@ -117,7 +117,7 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
 {
     char name[READY_NAME_BYTES];
     counts->streams++;
-    if (origin->planned.is_left_out && ctx->has_lowest) {
+    if (origin->planned.is_left_out && ctx->has_lowest && ctx->facts->keeps_names) {
         return; /* `coverage` reports it */
     }
     if (!ready_keeps_name(ctx, origin, mirror) && (ctx->has_lowest || !ctx->facts->keeps_names)) {

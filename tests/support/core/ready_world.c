@@ -244,9 +244,12 @@ static void put_scanned_config(const struct ready_stream *row, struct strbuf *ra
 /* The plan reads the model, which gets the scan's config and size unless the test has posted a config. */
 static void post_as_scanned(const struct ready_stream *row, const char *account, unsigned server)
 {
-    struct stream_row *known =
-        &world.model->streams[model_find_stream(world.model, account, row->name)];
+    uint32_t at = model_find_stream(world.model, account, row->name);
     struct strbuf raw;
+    if (at == ROW_NONE) { /* the model shows its account by key */
+        return;
+    }
+    struct stream_row *known = &world.model->streams[at];
     known->bytes = row->bytes;
     if (known->raw_config != NULL && strstr(known->raw_config, "scanned") == NULL) {
         return;
@@ -302,6 +305,7 @@ static void post_unsampled(void)
 const struct ready_check *judge(const char *id)
 {
     post_unsampled();
+    post_unsampled(); /* the model keeps an origin's config only once it knows a mirror */
     ready_report_end(&report);
     ready_facts_settle(&facts);
     const struct plan_request request = {.verb = VERB_FAILOVER,

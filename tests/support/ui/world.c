@@ -129,6 +129,8 @@ static void put_conn(struct world *world, int region, enum conn_state state)
 static void put_subjects(struct world *world, int region, int server, const char *stream,
                          const char *origin, const char *subjects)
 {
+    const char *raw = subjects != NULL ? "{\"retention\":\"limits\",\"subjects\":[\"a\"]}"
+                                       : "{\"retention\":\"limits\"}";
     world_put(world,
               (struct event){.type = EVT_STREAM_CONFIG,
                              .u.stream_config = {.server = world_server_name(world, region, server),
@@ -139,7 +141,7 @@ static void put_subjects(struct world *world, int region, int server, const char
                                                  .origin = origin,
                                                  .retention = "limits",
                                                  .storage = "file",
-                                                 .raw = "{\"retention\":\"limits\"}",
+                                                 .raw = raw,
                                                  .replicas = 3}});
 }
 

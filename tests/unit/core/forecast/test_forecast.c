@@ -17,8 +17,8 @@ static int begin(void **state)
     (void)state;
     ready_world_begin(7);
     facts.keeps_names = true;
-    stream("AGENTESE_MIRROR")->bytes = 30;
-    for (unsigned i = 0; i < 2; i++) { /* the second sample gives its rate */
+    ORIGIN->bytes = stream("AGENTESE_MIRROR")->bytes = 30;
+    for (unsigned i = 0; i < 2; i++) {
         world_second(&world);
         post_mirror(1015 + i, 1015 + i, 100 * WORLD_MS);
     }
@@ -194,6 +194,7 @@ static void the_night_needs_the_phrase_that_the_day_has_shown(void **state)
     strbuf_init(&phrase, alloc_heap());
     plan_phrase(plan, waivers, guard_waivable_up_to(&guards, GUARD_STOP, waivers, 16), &phrase);
     assert_non_null(strstr(phrase.text, "G4,G23:AGENTESE,G33:AGENTESE"));
+    assert_non_null(report.confirm);
     assert_string_equal(report.confirm, phrase.text);
     strbuf_destroy(&phrase);
     guard_report_end(&guards);

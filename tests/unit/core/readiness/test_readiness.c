@@ -92,7 +92,7 @@ static void the_quorum_warns_where_a_region_takes_it_along(void **state)
     expect_text("quorum", READY_WARN, "rescue");
     expect_text("quorum", READY_WARN, "arbiter");
     post_version("rg2-n1", "rg2", "2.12.4");
-    expect_text("quorum", READY_WARN, "`rescue` needs 2.15");
+    expect_text("quorum", READY_STOP, "`rescue` needs 2.15");
     ready_world_end();
     ready_world_begin(6);
     struct event unheard = {
@@ -100,7 +100,7 @@ static void the_quorum_warns_where_a_region_takes_it_along(void **state)
         .u.server = {
             .server = "rg2-n9", .id = "X", .cluster = "rg2", .via = "rg2", .has_jetstream = true}};
     world_post(&world, &unheard);
-    expect_text("quorum", READY_WARN, "unknown whether `rescue` would work");
+    expect_text("quorum", READY_STOP, "unknown whether `rescue` would work");
     ready_world_end();
 }
 

@@ -112,6 +112,8 @@ static void a_work_queue_stops_and_may_be_waived(void **state)
     ready_world_begin(7);
     stream("AGENTESE")->retention = "workqueue";
     stream("AGENTESE")->msgs = 10;
+    sample_as_scanned("AGENTESE");
+    sample_as_scanned("AGENTESE_MIRROR");
     expect_text("retention", READY_STOP, "about 990 messages");
     assert_true(judge("retention")->is_waivable);
     stream("AGENTESE")->retention = "interest";
@@ -224,7 +226,7 @@ static void a_missing_bucket_is_told_with_its_command(void **state)
     facts.lock_region = "rg1";    /* whoever says so: it would be lost with the streams */
     expect_text("buckets", READY_STOP, "is stored in rg1, the primary");
     facts.lock_region = "rg9";
-    expect("buckets", READY_UNKNOWN);
+    expect_text("buckets", READY_STOP, "no server of rg9"); /* G6: the lock is still in rg1 */
     facts.lock_region = NULL;
     remove_stream("KV_FARSHORE_LOCK");
     add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL)->leader = NULL;
@@ -302,8 +304,8 @@ static void a_silent_server_leaves_its_region_partly_known(void **state)
     remove_stream("KV_FARSHORE_LOCK");
     expect_text("buckets", READY_UNKNOWN, "not found, but some streams of rg2 are unknown");
     add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL);
-    remove_stream("AGENTESE_MIRROR"); /* it may lie on the silent one */
-    expect_text("coverage", READY_UNKNOWN, "has no mirror in rg2");
+    remove_stream("AGENTESE_MIRROR"); /* the scan may have missed it, but the model saw it go */
+    expect_text("coverage", READY_STOP, "its mirror was deleted");
     expect("promotion", READY_UNKNOWN);
     add_stream("AGENTESE_MIRROR", "rg2", NULL, "AGENTESE");
     add_stream("THIEF", "rg2", "agentese.x", NULL); /* a STOP that is known is said */

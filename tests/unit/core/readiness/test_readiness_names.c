@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "support/core/ready_world.h"
 
 #define ORIGIN stream("AGENTESE")
@@ -70,7 +71,7 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
     ORIGIN->retention = "workqueue";
     post_consumer("worker", 0, WORKER(""));
-    expect_text("retention", READY_GO, "keeps the retention workqueue");
+    expect_text("retention", READY_WARN, "keeps its retention workqueue");
     ORIGIN->sources = "OTHER";
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
 }
@@ -94,11 +95,10 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     ORIGIN->storage = "memory";
     expect("names", READY_GO);
     ORIGIN->retention = "workqueue";
-    expect_text("names", READY_WARN, "a work queue without a consumer");
+    expect_text("names", READY_WARN, "a work queue without a known consumer");
     ORIGIN->has_schedules = true;
-    post_version("rg1-n1", "rg1", "2.14.1");
-    expect_text("names", READY_WARN,
-                "message schedules, and a server is older than 2.15; it cannot");
+    post_version("rg2-n1", "rg2", "2.14.1");
+    expect_text("names", READY_WARN, "stalls before nats-server 2.15; it cannot");
     ORIGIN->has_schedules = false;
     ORIGIN->limits.msgs = 5;
     expect_text("names", READY_WARN, "cannot fail back while its mirror holds more");
@@ -107,20 +107,20 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     expect_text("names", READY_WARN, "restores its max_msg_size");
     ORIGIN->config_first_seq = 500;
     expect_text("names", READY_WARN, "restores its first_seq");
-    post_version("rg1-n1", "rg1", "2.11.9");
+    post_version("rg2-n1", "rg2", "2.11.9");
     expect_text("names", READY_WARN, "becomes AGENTESE_MIRROR, because it is stored in memory");
     expect_text("names", READY_WARN, "cannot fail back");
     MIRROR->storage = "memory";
-    expect_text("names", READY_WARN, "stays down after a failover");
+    expect_text("coverage", READY_STOP, "its mirror uses memory storage");
     MIRROR->storage = "file";
-    MIRROR->is_filtered = true;
-    expect_text("names", READY_WARN, "a filter");
     ORIGIN->has_counters = true;
     expect_text("names", READY_WARN, "counters");
     ORIGIN->sources = "OTHER";
     expect_text("names", READY_WARN, "sources");
-    post_version("rg1-n1", "rg1", "2.9.25");
-    expect_text("names", READY_WARN, "older than 2.10");
+    MIRROR->is_filtered = true;
+    expect_text("names", READY_WARN, "filtered");
+    post_version("rg2-n1", "rg2", "2.9.25");
+    expect_text("names", READY_WARN, "2.10 or later");
     remove_stream("FARSHORE_TAIL_AGENTESE");
     expect("tails", READY_GO);
 }
@@ -219,22 +219,22 @@ static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
 static void the_second_copy_must_fit_each_server_and_the_account(void **state)
 {
     (void)state;
-    expect_text("reclaim", READY_GO, "second copies need 90 B in rg2, which fits");
+    expect_text("reclaim", READY_GO, "second copies need 90 B");
     MIRROR->bytes = 31;
-    expect_text("reclaim", READY_WARN, "93 B of file storage needed, 90 B free");
+    expect_text("reclaim", READY_STOP, "need 93 B, and account APP has 90 B free");
     facts.accounts[0].info = "{\"tiers\":{\"R1\":{\"storage\":9,\"limits\":{\"max_storage\":9}},"
                              "\"R3\":{\"storage\":27,\"limits\":{\"max_storage\":40}}}}";
     expect("reclaim", READY_GO); /* the full tier is not this stream's */
     MIRROR->bytes = 32;
-    expect_text("reclaim", READY_WARN, "96 B of file storage needed, 93 B free");
+    expect_text("reclaim", READY_STOP, "need 96 B, and account APP has 93 B free");
     facts.accounts[0].info = "{\"tiers\":{\"R1\":{\"limits\":{\"max_storage\":-1}}}}";
-    expect_text("reclaim", READY_WARN, "does not exist");
+    expect_text("reclaim", READY_STOP, "does not exist");
     facts.accounts[0].info = "{\"limits\":{\"max_storage\":-1}}";
     ORIGIN->limits.bytes = 900;
     expect("reclaim", READY_GO);
     facts.servers[3].store_reserved_bytes = 101;
     facts.servers[4].store_limit_bytes = 9000;
-    expect_text("reclaim", READY_WARN, "900 B of file storage needed, 899 B free");
+    expect_text("reclaim", READY_STOP, "need 900 B, and the fullest server of rg2 has 899 B");
     ORIGIN->replicas = 1;
     expect("reclaim", READY_GO);
     facts.account_count = 0;
@@ -244,13 +244,15 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     for (size_t i = 0; i < facts.server_count; i++) {
         facts.servers[i].memory_limit_bytes = 200;
     }
-    expect_text("reclaim", READY_WARN, "900 B of memory needed, 600 B free");
+    expect_text("reclaim", READY_STOP, "need 900 B, and rg2 has 600 B free");
 }
 
 static void install_gates(unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         facts.servers[i].has_gate = true;
+        world.model->servers[model_find_server(world.model, facts.servers[i].name)].has_gate =
+            TRI_YES;
     }
 }
 

@@ -155,6 +155,18 @@ static void fill(struct ready_facts *facts)
     ready_facts_settle(facts);
 }
 
+static void put_config(struct world *world, const char *server, const char *stream,
+                       const char *origin, const char *raw)
+{
+    world_put(world, (struct event){.type = EVT_STREAM_CONFIG,
+                                    .u.stream_config = {.server = server,
+                                                        .cluster = origin != NULL ? "rg2" : "rg1",
+                                                        .account = "APP",
+                                                        .stream = stream,
+                                                        .origin = origin,
+                                                        .raw = raw}});
+}
+
 static void forecast(struct world *world, struct ready_facts *facts)
 {
     static const struct plan_facts night = {.journal = {.is_writable = TRI_YES, .free_bytes = -1}};
@@ -169,6 +181,8 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     struct ready_facts facts;
     world_begin(&world);
     world_run(&world, 10);
+    put_config(&world, "rg1-n1", "AGENTESE", NULL, "{\"subjects\":[\"agentese.>\"]}");
+    put_config(&world, "rg2-n1", "AGENTESE_MIRROR", "AGENTESE", "{}");
     for (char name[] = "A"; name[0] <= 'J'; name[0]++) {
         world_put(&world, (struct event){.type = EVT_STREAM,
                                          .u.stream = {.server = "rg1-n1",
