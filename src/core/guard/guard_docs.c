@@ -23,6 +23,7 @@ static const char intro[] =
     "Waive a WARN by its id, as in `--waive G4`. The id becomes part of the confirmation phrase.\n"
     "No option waives all guards at once. A guard that is evaluated for each stream is waived for\n"
     "each stream: `--waive G23:JOBS`.\n\n"
+    "`farshore check` evaluates a failover's guards [by day](SETUP.md#the-plan-by-day).\n"
     "A risk that [`failover.accept`](CONFIG.md#accepted-risks) covers is ACCEPTED, and needs no "
     "waiver.\n\n"
     "A waiver covers the reasons that the form showed, or that `farshore run` printed, at the\n"

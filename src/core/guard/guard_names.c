@@ -340,7 +340,8 @@ const struct guard guard_second_copy = {
     .go = "The standby's servers and each account's limits have space for a second copy of every "
           "stream that keeps its name.",
     .warn = "The free space is unknown.",
-    .stop = "There is less space than that, or fewer servers respond than a stream has replicas.",
+    .stop = "There is less space than that, the account lacks the tier, or fewer servers respond "
+            "than a stream has replicas.",
 };
 
 /* ---- other copies ---- */
