@@ -85,7 +85,7 @@ class Tier:
         self.name, self.labels, self.only, self.logs = name, set(labels), only, logs
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
-                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS"), "")
+                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS"), "")
         self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
         self.without_aslr = without_aslr()
 
@@ -109,6 +109,7 @@ class Tier:
             if self.name != DEFAULT:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
+                found.append(self.find_server("client libraries", "FARSHORE_CLIENTS", "scripts/clients"))
             if self.name == FULL:
                 found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
         return found

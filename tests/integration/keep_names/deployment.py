@@ -59,14 +59,14 @@ def build_apps(path):
 
 
 class Apps:
-    """One process with the given clients."""
+    """One process with the given clients. command replaces the nats.go program."""
 
-    def __init__(self, site, tag, clients):
+    def __init__(self, site, tag, clients, command=None, regions=("east", "west")):
         self.clients, self.log = clients, os.path.join(site.dir, f"apps-{tag}.jsonl")
         with open(self.log, "w", encoding="utf-8") as log:
             self.process = subprocess.Popen(
-                [site.apps_path, "-servers", ",".join(site.urls("east") + site.urls("west")), "-creds", site.accounts[ACCOUNT].creds,
-                 "-ca", site.ca, "-tag", tag, *clients], stdout=log, preexec_fn=die_with_parent)
+                [*(command or [site.apps_path]), "-servers", ",".join(url for region in regions for url in site.urls(region)),
+                 "-creds", site.accounts[ACCOUNT].creds, "-ca", site.ca, "-tag", tag, *clients], stdout=log, preexec_fn=die_with_parent)
 
     def results(self, client=None):
         with open(self.log, encoding="utf-8") as log:

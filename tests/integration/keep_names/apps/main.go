@@ -3,12 +3,15 @@
 //
 //	apps -servers URLS -creds FILE -ca FILE -tag TAG CLIENT...
 //
-// A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, kv:BUCKET or object:BUCKET. Each result is one line of JSON.
+// A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM, kv:BUCKET, watch:BUCKET or
+// object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire after 5 s. Each result is one
+// line of JSON; the id "ended" says that the library has given up.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -63,14 +66,57 @@ func (c client) publish(subject string) {
 }
 
 // consume declares its durable at start-up, which servers refuse if the deliver policy differs.
-func (c client) consume(ctx context.Context, stream, durable string) error {
+func (c client) consume(ctx context.Context, stream, durable string, options ...jetstream.PullConsumeOpt) error {
 	consumer, err := c.js.CreateOrUpdateConsumer(ctx, stream, jetstream.ConsumerConfig{Durable: durable})
 	if err != nil {
 		return err
 	}
-	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) },
-		jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { c.report("consume", err) }))
+	onError := jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { c.report("consume", err) })
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) }, append(options, onError)...)
 	return err
+}
+
+func (c client) push(ctx context.Context, stream, durable string) error {
+	config := jetstream.ConsumerConfig{Durable: durable, DeliverSubject: "deliver." + durable}
+	consumer, err := c.js.CreateOrUpdatePushConsumer(ctx, stream, config)
+	if err != nil {
+		return err
+	}
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) })
+	return err
+}
+
+func (c client) ordered(ctx context.Context, stream string) error {
+	consumer, err := c.js.OrderedConsumer(ctx, stream, jetstream.OrderedConsumerConfig{})
+	if err != nil {
+		return err
+	}
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), nil) })
+	return err
+}
+
+// watch follows the key that kv writes. It opens a new watcher when one ends, as docs/CLIENTS.md requires.
+func (c client) watch(ctx context.Context, bucket string) error {
+	kv, err := c.js.KeyValue(ctx, bucket)
+	if err != nil {
+		return err
+	}
+	go func() {
+		for ; ; time.Sleep(time.Second) {
+			watcher, err := kv.Watch(context.Background(), c.tag)
+			if err != nil {
+				c.report("watch", err)
+				continue
+			}
+			for entry := range watcher.Updates() {
+				if entry != nil {
+					c.report(string(entry.Value()), nil)
+				}
+			}
+			c.report("ended", errors.New("the channel was closed"))
+		}
+	}()
+	return nil
 }
 
 // kv writes a key and reads it back. A mirror may answer a moment late, so an old value gets a second try.
@@ -124,6 +170,14 @@ func (c client) start() error {
 		return nil
 	case len(words) == 3 && words[0] == "consume":
 		return c.consume(ctx, words[1], words[2])
+	case len(words) == 3 && words[0] == "consume-5s":
+		return c.consume(ctx, words[1], words[2], jetstream.PullExpiry(5*time.Second))
+	case len(words) == 3 && words[0] == "push":
+		return c.push(ctx, words[1], words[2])
+	case len(words) == 2 && words[0] == "ordered":
+		return c.ordered(ctx, words[1])
+	case len(words) == 2 && words[0] == "watch":
+		return c.watch(ctx, words[1])
 	case len(words) == 2 && words[0] == "kv":
 		return c.kv(ctx, words[1])
 	case len(words) == 2 && words[0] == "object":
@@ -137,8 +191,13 @@ func main() {
 	creds := flag.String("creds", "", "the creds file")
 	ca := flag.String("ca", "", "the CA certificate")
 	tag := flag.String("tag", "app", "the start of this process's message ids, and its key")
+	inOrder := flag.Bool("in-order", false, "try the servers in the given order")
 	flag.Parse()
-	conn, err := nats.Connect(*servers, nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1))
+	options := []nats.Option{nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1)}
+	if *inOrder {
+		options = append(options, nats.DontRandomize())
+	}
+	conn, err := nats.Connect(*servers, options...)
 	if err != nil {
 		log.Fatal(err)
 	}
