@@ -34,6 +34,7 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
             SET_REMEDY(ctx, "Accept it with --waive G4. The messages stay in ", ctx->plan->from,
                        ".");
         } else if (reason == FATE_NO_LOGIN) {
+            guard_day(ctx)->check = "logins";
             SET_REMEDY(ctx, "Add credentials for that account to operator.app, or accept it with ",
                        "--waive G4.");
         }

@@ -79,6 +79,8 @@ class Checker:
         """Results by check's id, GO for all others. Several words for one id only where the row says
         why. Besides, in every report: evidence, and a remedy for whatever is not GO."""
         assert all(len(words) < len(ORDER) for words in wanted.values()), "that would prove nothing"
+        if wanted:  # `plan` repeats the findings of other checks
+            wanted = {"plan": tuple(ORDER), **wanted}
         for times in (1, 2, 4):
             report = self.json("--for", "%ds" % (times * int(for_time[:-1])), config=config)
             bad = [(name, check["result"], check["evidence"],
@@ -149,8 +151,8 @@ def all_well(checker, lab, say):
         by = report["by"]
         return report["exit_code"] == 0 or None
     say.wait("all well is exit 0", is_well, 40)
-    say.check(len(by) == 23 and all(check["evidence"] for check in by.values()),
-              "23 checks, each with its evidence")
+    say.check(len(by) == 24 and all(check["evidence"] for check in by.values()),
+              "24 checks, each with its evidence")
     in_place = version_of(lab) >= (2, 12)
     recipe = items(by["promotion"])["APP/AGENTESE_MIRROR"][1]
     say.check(("in place" if in_place else "restore") in recipe, "the recipe: " + recipe)
@@ -159,7 +161,7 @@ def all_well(checker, lab, say):
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
     text = checker.settled(code=0).stdout
-    say.check(len(re.findall(r"(?m)^GO +\w+ +\d+s ", text)) == 21, "text: 21 lines of GO")
+    say.check(len(re.findall(r"(?m)^GO +\w+ +\d+s ", text)) == 22, "text: 22 lines of GO")
     say.check(re.search(r"(?m)^NOT CHECKED +rehearsal .*never rehearsed", text) is not None, "text: never rehearsed")
     say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
 

@@ -52,10 +52,17 @@ class Deployment:
             done = self.run(config, "check", "--json")
             checks = {row["id"]: row for row in json.loads(done.stdout or sys.exit(done.stderr))["checks"]}
             bad = {name: row["result"] for name, row in checks.items() if row["result"] != "GO"}
+            if results and not any(item["result"] != "GO" and not is_repeated(checks, item) for item in checks["plan"]["items"]):
+                bad.pop("plan", None)
             if bad == results:
                 break
         check(title, bad == results, [(name, checks[name]["result"], checks[name]["evidence"]) for name in {*bad, *results}])
         return checks
+
+
+def is_repeated(checks, finding):
+    """Does a check other than `plan` have this guard's finding?"""
+    return any(item.get("guard") == finding["guard"] for name, row in checks.items() if name != "plan" for item in row["items"])
 
 
 def items(row):

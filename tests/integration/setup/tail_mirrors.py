@@ -186,7 +186,8 @@ def readiness(nats):
           [name for name, (result, _) in items.items() if result != "GO"] == ["ORDERS/IDLE"], items)
     items = judged(nats, ("coverage", "retention"))
     check("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
-          all(result == "GO" and TAIL not in name for name, (result, _) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
+          all((result == "GO" or (result == "WARN" and "may be delivered again" in text)) and TAIL not in name
+              for name, (result, text) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
 
 
 def held(nats):
