@@ -286,6 +286,10 @@ static const struct option_spec plan_table[] = {
     {"--mirror", "NAME",
      "promote this mirror instead of the most complete one of its origin; may be repeated",
      SHARED(mirrors)},
+    {"--create-empty", "STREAM",
+     "failover: create this stream, which has no usable mirror, without its messages; may be "
+     "repeated",
+     SHARED(empties)},
     {"--recipe", "NAME",
      "how mirrors are promoted: in-place, restore or sources (default: by server version)",
      SHARED(recipe)},

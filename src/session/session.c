@@ -143,6 +143,17 @@ static int64_t interval_of(const struct session *session)
                                             : session->options.config->interval_ns;
 }
 
+static void put_accepted_empties(const struct config *config, struct strbuf *out)
+{
+    const struct config_accept *rows = config->failover.accept.rows;
+    for (size_t i = 0; i < config->failover.accept.count; i++) {
+        if (rows[i].entry.risk == RISK_EMPTY) {
+            strbuf_printf(out, "%s%lld:%s", out->length > 0 ? " " : "",
+                          (long long)rows[i].entry.limit, rows[i].entry.stream);
+        }
+    }
+}
+
 static void put_first_events(struct session *session)
 {
     const struct config *config = session->options.config;
@@ -161,18 +172,24 @@ static void put_first_events(struct session *session)
         strbuf_put(&accepted, i > 0 ? " " : "");
         strbuf_put(&accepted, accept_loss[i]);
     }
-    struct event settings = {.type = EVT_SETTINGS,
-                             .u.settings = {.interval_ns = interval_of(session),
-                                            .hold_ns = config->verdict.hold_ns,
-                                            .clear_ns = config->verdict.clear_ns,
-                                            .lag_warn_ns = config->objectives.lag_warn_ns,
-                                            .rpo_ns = config->objectives.rpo_ns,
-                                            .api_rto_ns = config->objectives.api_rto_ns,
-                                            .stream_rto_ns = config->objectives.stream_rto_ns,
-                                            .accept_loss = accepted.text,
-                                            .keeps_names = config->failover.keeps_names}};
+    struct strbuf empties;
+    strbuf_init(&empties, alloc_heap());
+    put_accepted_empties(config, &empties);
+    struct event settings = {
+        .type = EVT_SETTINGS,
+        .u.settings = {.interval_ns = interval_of(session),
+                       .hold_ns = config->verdict.hold_ns,
+                       .clear_ns = config->verdict.clear_ns,
+                       .lag_warn_ns = config->objectives.lag_warn_ns,
+                       .rpo_ns = config->objectives.rpo_ns,
+                       .api_rto_ns = config->objectives.api_rto_ns,
+                       .stream_rto_ns = config->objectives.stream_rto_ns,
+                       .accept_loss = accepted.text,
+                       .accept_empty = empties.length > 0 ? empties.text : NULL,
+                       .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
     strbuf_destroy(&accepted);
+    strbuf_destroy(&empties);
     bus_put(&session->bus, &(struct event){.type = EVT_COST,
                                            .u.cost = {config_price_micros(config->cost.per_gb),
                                                       config->cost.currency}});

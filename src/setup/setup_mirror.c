@@ -22,6 +22,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
@@ -34,6 +35,9 @@ const char *setup_mirror_obstacle(const struct ready_stream *origin)
     }
     if (json_is_text(config, "retention", "interest")) {
         return "an interest stream: a mirror counts as a consumer and changes what is retained";
+    }
+    if (mqtt_is_handshake(origin->name)) {
+        return "MQTT's unfinished exchanges: a mirror would keep the finished ones";
     }
     if (config_is_fenced(config.text, config.length)) {
         return "fenced by a failover: \"farshore plan demote\" makes it a mirror";

@@ -32,6 +32,8 @@ struct evt_settings {
     int64_t stream_rto_ns;   /* until its streams accept writes again */
     const char *accept_loss; /* "account/stream", joined by blanks; NULL none */
     bool keeps_names;
+    const char
+        *accept_empty; /* failover.accept: "LIMIT:account/stream", joined by blanks; NULL none */
 };
 
 struct evt_region {

@@ -21,6 +21,7 @@ enum fate_action {
     FATE_LEAVE_OUT, /* `mirror` keeps its messages, and stays a mirror */
     FATE_SOURCED,   /* the target region sources its messages; nothing is promoted */
     FATE_LOSE,      /* the target region has no copy */
+    FATE_EMPTY,     /* the stream is created again in the target region, without its messages */
 };
 extern const struct name_table names_fate_action;
 
@@ -49,6 +50,8 @@ enum fate_reason {
     FATE_DERIVED,        /* a read stream of virtual streams, with no messages of its own */
     FATE_SOURCE_PARTIAL, /* `sourcer` has a filter or a start position that leaves messages out */
     FATE_SOURCE_SKIPS,   /* it was reset, and `sourcer` skips the reused sequence numbers */
+    FATE_EMPTIED,
+    FATE_EMPTIED_OVER, /* it has more messages than its limit in failover.accept */
     FATE_REASONS,
 };
 extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */
@@ -69,6 +72,15 @@ enum fate_choice {
     CHOICE_NAME,     /* equally good, so the name decided */
 };
 
+/* Why a stream is created empty. */
+enum empty_choice {
+    EMPTY_NOT_CHOSEN,
+    EMPTY_BY_OPTION, /* --create-empty */
+    EMPTY_BY_ACCEPT, /* failover.accept, up to a limit */
+    EMPTY_FOR_MQTT,  /* objectives.accept_loss of an MQTT stream, or the choice for $MQTT_msgs */
+    EMPTY_BY_RECORD, /* an unfinished run has begun it */
+};
+
 struct stream_fate {
     const char *account, *stream;
     const char *region; /* NULL if the stream is known only from a mirror's config */
@@ -84,16 +96,21 @@ struct stream_fate {
     const char *sourcer;      /* a stream in another region that sources it; NULL if none */
     int64_t msgs;             /* in the stream; -1 if unknown */
     struct loss_view loss;    /* the messages that `to` would lack */
-    bool is_loss_accepted;    /* by objectives.accept_loss */
-    bool has_successor;       /* one of its mirrors was promoted in `to` at some time */
-    bool is_recent;           /* FATE_LOSE: too new for an alarm; a mirror may yet appear */
+    enum empty_choice emptied;
+    int64_t empty_limit;   /* of EMPTY_BY_ACCEPT, in messages */
+    bool is_loss_accepted; /* by objectives.accept_loss */
+    bool has_successor;    /* one of its mirrors was promoted in `to` at some time */
+    bool is_recent;        /* FATE_LOSE: too new for an alarm; a mirror may yet appear */
 };
 
 struct fate_options {
     const char *from, *to; /* regions; if either is NULL, no stream has a fate */
     bool keeps_names;
+    bool creates_empty;         /* where that was chosen; only a failover that keeps names does */
     const char *const *mirrors; /* --mirror overrides: "NAME" or "ACCOUNT/NAME" */
     size_t mirror_count;
+    const char *const *empties; /* --create-empty, likewise */
+    size_t empty_count;
 };
 
 /* Options for failing over the primary. May scan all mirrors, so reuse the result. */

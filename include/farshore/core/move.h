@@ -25,6 +25,7 @@ enum move_kind {
     MOVE_RECLAIM,  /* a failover that keeps the name */
     MOVE_RELOCATE, /* the servers move the stream and its mirror */
     MOVE_SWAP,     /* the stream and its mirror change roles, under their own names */
+    MOVE_EMPTY,    /* a failover creates the stream empty; its `mirror` is the home marker */
 };
 extern const struct name_table names_move_kind;
 

@@ -63,6 +63,8 @@ struct plan_request {
     size_t stream_count;
     const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
     size_t mirror_count;
+    const char *const *empties; /* --create-empty */
+    size_t empty_count;
     bool is_without_dns; /* do not change DNS records after moving the streams */
     bool keeps_names;    /* set only if the verb has VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
@@ -93,7 +95,7 @@ struct plan_earlier {
 struct plan_stream {
     const char *account, *account_key, *origin;
     const char *name;      /* used in step ids: "ORDERS", or "APP/ORDERS" with several accounts */
-    const char *mirror;    /* in the region `to`; NULL if none */
+    const char *mirror;    /* in `to`, or the home marker (home_marker.h); NULL if none */
     const char *successor; /* the stream that finally accepts the writes; usually the mirror */
     const char *subjects;  /* JSON array of the subjects that clients publish to; NULL if unknown */
     enum plan_recipe recipe;
@@ -165,7 +167,7 @@ void plan_destroy(struct plan *plan);
 /* Does it change DNS records and no stream? */
 bool plan_is_only_dns(const struct plan *plan);
 
-/* True if the plan restores the stream's original name. */
+/* True if the plan gives the stream's promoted mirror the original name. */
 bool plan_reclaims(const struct plan_stream *stream);
 
 /* Is the stream planned from the record of an earlier run? */

@@ -88,7 +88,10 @@
     STEP_KIND(DO_ALIGN, align, "ALIGN")                                                            \
     STEP_KIND(DO_RETAIN, retain, "RETAIN")                                                         \
     STEP_KIND(DO_DISCARD, discard, "DISCARD")                                                      \
-    STEP_KIND(DO_REMOVE_PEER, remove_peer, "REMOVE_PEER")
+    STEP_KIND(DO_REMOVE_PEER, remove_peer, "REMOVE_PEER")                                          \
+    STEP_KIND(DO_CREATE, create, "CREATE")                                                         \
+    STEP_KIND(DO_ACTIVATE, activate, "ACTIVATE")                                                   \
+    STEP_KIND(DO_SESSIONS, sessions, "SESSIONS")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/fate.h"
 #include "farshore/core/names.h"
 
 /* What saves a dead origin's unreplicated messages: gates, else its tail mirror (tail_mirror.h). */
@@ -28,9 +29,10 @@ enum plan_tail_state {
 extern const struct name_table names_plan_tail_state;
 
 struct plan_naming {
-    bool is_reclaimed;    /* the plan deletes the origin, and gives its name to a new stream */
-    bool is_left;         /* a bucket that is neither fenced nor promoted */
-    const char *obstacle; /* why the name cannot be kept as requested, or NULL */
+    bool is_reclaimed;         /* the plan deletes the origin, and gives its name to a new stream */
+    enum empty_choice emptied; /* that new stream gets no messages, and no mirror is promoted */
+    bool is_left;              /* a bucket that is neither fenced nor promoted */
+    const char *obstacle;      /* why the name cannot be kept as requested, or NULL */
 
     /* Set only if the name is not reclaimed; each may be NULL. */
     const char *stays_down; /* the clients that do not work after the run */

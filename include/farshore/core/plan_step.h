@@ -33,13 +33,15 @@
  *   HOLD       STREAM.NAMES: the tail mirror `stream` owns the subject in `body`
  *   TRIAL      the servers accepted, on a trial stream, each config that the new `stream` will have
  *   ERASE      STREAM.NAMES: `stream` is gone. Sent only while `stream` is fenced, and either its
- *              region is dead or `expect` has all its messages
+ *              region is dead or `expect`, if any, has all its messages
  *   CLONE      STREAM.INFO: `stream` mirrors `expect` on all replicas, caught up if PLAN_CATCH_UP
  *   PRUNE      the chunks of replaced and deleted objects were purged from `stream`
  *   ALIGN      `expect` has the last sequence of `stream`, although that message has expired
  *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
  *              this applies to every consumer of the interim stream
  *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
+ *   CREATE     STREAM.INFO: `stream` exists, and is not fenced. ACTIVATE has the goal of PROMOTE
+ *   SESSIONS   each consumer exists that a recently stored MQTT session names
  *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
  *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
@@ -102,8 +104,9 @@ struct plan_value {
 #define PLAN_FIRST_SEQ "first_seq"     /* CLONE: messages before this one were consumed */
 /* CLONE: skip what this consumer acked */
 #define PLAN_SOLE_CONSUMER "sole_consumer"
-#define PLAN_COMPARES "compares"   /* REMOVE without a DRAIN: compare the streams itself */
-#define PLAN_CAN_RESET "can_reset" /* ADOPT: the servers support CONSUMER.RESET */
+#define PLAN_COMPARES "compares"     /* REMOVE without a DRAIN: compare the streams itself */
+#define PLAN_CAN_RESET "can_reset"   /* ADOPT: the servers support CONSUMER.RESET */
+#define PLAN_SAMPLED_NS "sampled_ns" /* SESSIONS: read the sessions stored since this UTC time */
 
 struct plan_step {
     enum plan_kind kind;

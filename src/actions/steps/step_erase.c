@@ -164,7 +164,12 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
     const struct run_hooks *hooks = &ctx->options->hooks;
     enum fs_status status = check_fence(ctx, err);
     if (status == ST_OK && is_answering(ctx)) {
-        status = reconcile(ctx, reply, err);
+        status = ctx->step->expect != NULL
+                     ? reconcile(ctx, reply, err)
+                     : err_set(err, ST_REFUSED,
+                               "the region of %.200s responds again, so the stream keeps its "
+                               "messages: give up this run, and run `farshore plan unfence`",
+                               ctx->step->stream);
     } else if (status == ST_OK) {
         step_end_copying(ctx);
         status =

@@ -14,6 +14,7 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_coverage.h"
 #include "step.h"
 
 #define LINGER_S 12 /* an origin keeps a deleted mirror's consumer for 10 s */
@@ -59,7 +60,7 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
                        "reconciled them: plan a new failback or demote",
                        step->stream);
     }
-    if (tail_mirror_origin(step->stream) == NULL &&
+    if (!coverage_is_own(step->stream) &&
         !json_is_text(json_span_buf(&reply->body), "config.mirror.name", step->expect)) {
         return err_set(err, ST_REFUSED, "%.100s is not a mirror of %.100s any more", step->stream,
                        step->expect);
@@ -133,7 +134,7 @@ static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *rep
 {
     enum fs_status status = delete_old(ctx, reply, err);
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
-        tail_mirror_origin(ctx->step->stream) == NULL) {
+        !coverage_is_own(ctx->step->stream)) {
         struct timespec left = {LINGER_S, 0};
         while (nanosleep(&left, &left) != 0) {
         }

@@ -214,6 +214,11 @@ static enum fs_status fall_back(struct step_ctx *ctx, const struct err *cause, s
 {
     const struct plan_step *step = ctx->step;
     struct err why = {0};
+    if (step->expect == NULL) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s cannot be created empty, and its origin is kept: %.300s",
+                       step->stream, cause->text);
+    }
     bool has_consumers =
         step_adopt_all(ctx, step->expect, json_span_text(plan_step_value(step, "consumers")),
                        &why) == ST_OK;

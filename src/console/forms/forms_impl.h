@@ -46,6 +46,7 @@ struct ask {
     const char *death;                /* the reason after "dead"; NULL if death is not asserted */
     const char *waived[OPTIONS_LIST]; /* guard ids after "waive", accepted even on STOP */
     size_t waived_count;
+    const char *empties[OPTIONS_LIST]; /* the streams after "create-empty" */
 };
 
 /* The run that this console executes. It holds the run's parameters until the run ends. */

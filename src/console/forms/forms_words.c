@@ -1,8 +1,9 @@
 /*
  * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
- * How:   [waive IDS] [REGION] [without-kubernetes] [without-steps] [dead REASON | STREAMS | OBJECTS
- *        | BACKUP]. REGION is the one that the confirmation phrase names.
+ * How:   [waive IDS] [create-empty STREAMS] [REGION] [without-kubernetes] [without-steps]
+ *        [dead REASON | STREAMS | OBJECTS | BACKUP].
+ *        REGION is the one that the confirmation phrase names.
  * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
@@ -12,24 +13,38 @@
 #include "farshore/core/view.h"
 #include "forms_impl.h"
 
-/* Parse a leading "waive IDS " in place, if there is one. Returns the remaining text. */
-static char *take_waived(struct ask *out, char *words)
+/* Parse a leading "WORD A,B " in place, if there is one. Returns the remaining text. */
+static char *take_list(const char *word, const char **rows, size_t *count, char *words)
 {
     char *rest = words;
-    char *ids;
+    size_t length = strlen(word);
 
-    out->waived_count = 0;
-    if (strncmp(words, "waive ", 6) != 0) {
+    if (strncmp(words, word, length) != 0 || words[length] != ' ') {
         return words;
     }
     (void)strsep(&rest, " ");
-    ids = strsep(&rest, " ");
-    for (char *id = stream_ref_next(&ids, ","); id != NULL; id = stream_ref_next(&ids, ",")) {
-        if (id[0] != '\0' && out->waived_count < OPTIONS_LIST) {
-            out->waived[out->waived_count++] = id;
+    char *list = strsep(&rest, " ");
+    for (char *item = stream_ref_next(&list, ","); item != NULL;
+         item = stream_ref_next(&list, ",")) {
+        if (item[0] != '\0' && *count < OPTIONS_LIST) {
+            rows[(*count)++] = item;
         }
     }
     return rest != NULL ? rest : words + strlen(words);
+}
+
+/* Two passes, so that the lists may come in either order. */
+static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
+{
+    out->waived_count = 0;
+    out->asked.request.empties = out->empties;
+    for (int i = 0; i < 2; i++) {
+        words = take_list("waive", out->waived, &out->waived_count, words);
+        if (verb == VERB_FAILOVER) {
+            words = take_list("create-empty", out->empties, &out->asked.request.empty_count, words);
+        }
+    }
+    return words;
 }
 
 /* Parse a leading region name, if there is one. Returns the remaining text. */
@@ -80,7 +95,7 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
     memmove(out->given, words, strlen(words) + 1);
     memset(&out->asked, 0, sizeof(out->asked));
     text_copy(out->words, sizeof(out->words), out->given);
-    char *rest = take_waived(out, out->words);
+    char *rest = take_lists(out, verb, out->words);
     out->death = NULL;
     request->verb = verb;
     request->streams = out->asked.streams;

@@ -23,6 +23,7 @@ static void put_for_console(const struct plan *plan, const char *text, struct st
         bool has_verb;
     } words[] = {{"--assert-death REASON", " dead REASON", true},
                  {"--waive ", " waive ", true},
+                 {"--create-empty STREAM", " create-empty STREAM", true},
                  {"--no-keep-names", "^N", false},
                  {"--keep-names", "^N", false},
                  {"farshore run --resume", ":run", false}};

@@ -141,6 +141,8 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
         (void)snprintf(text, bytes, "%s for good; continues as %.60s", loss, stream->successor);
     } else if (stream->naming.is_left) {
         (void)snprintf(text, bytes, "%.60s is not promoted", mirror);
+    } else if (stream->naming.emptied != EMPTY_NOT_CHOSEN) {
+        (void)snprintf(text, bytes, "%s; created EMPTY in %.60s", loss, plan->to);
     } else if (stream->is_promoted) {
         describe_promoted(plan, stream, text, bytes);
     } else if (stream->is_relocated) {

@@ -146,6 +146,13 @@ DECLARE(adopt,
              COUNTS("{interim}"), STREAM(SOMETIMES, "MSG.GET.{interim}")),
         .reclaim = ORIGIN);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
+DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
+DECLARE(activate, LIST(UPDATES));
+DECLARE(sessions,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), FETCHES("{stream}"),
+             CONSUMER(SOMETIMES, "INFO.$MQTT_msgs.*"), CONSUMER(SOMETIMES, "INFO.$MQTT_out.*"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.$MQTT_msgs.*"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.$MQTT_out.*")));
 DECLARE(home, LIST(UPDATES));
 DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,

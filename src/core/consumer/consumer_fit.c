@@ -317,8 +317,10 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
         /* An account limit would override the default, but is not known here. */
         note(row, CONSUMER_OVER_DEFAULT, exceeds(taken, default_most));
         fit_limits(&ctx, row);
-        fit_messages(&ctx, row);
-        fit_policy(&ctx, row);
+        if (!target->is_empty) {
+            fit_messages(&ctx, row);
+            fit_policy(&ctx, row);
+        }
         has_failed = has_failed || ctx.text.has_failed;
     }
     strbuf_destroy(&ctx.text);

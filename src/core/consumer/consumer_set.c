@@ -12,6 +12,7 @@
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 
@@ -70,12 +71,19 @@ void consumer_set_begin(struct consumer_set *set, const struct model *model,
     const struct stream_row *origin = find_row(model, pair->account, pair->origin);
     const struct stream_row *mirror = find_row(model, pair->account, pair->mirror);
     struct consumer_target *target = &set->target;
-    *set = (struct consumer_set){
-        .model = model,
-        .alloc = alloc,
-        .pair = *pair,
-        .target = {.mirror_config = pair->mirror_config, .keeps_name = pair->keeps_name},
-        .age_ns = -1};
+    *set = (struct consumer_set){.model = model,
+                                 .alloc = alloc,
+                                 .pair = *pair,
+                                 .target = {.mirror_config = pair->mirror_config,
+                                            .keeps_name = pair->keeps_name,
+                                            .is_empty = home_marker_origin(pair->mirror) != NULL},
+                                 .age_ns = -1};
+    if (origin != NULL && target->is_empty) {
+        target->origin_config =
+            origin->raw_before != NULL ? origin->raw_before : origin->raw_config;
+        target->replicas = take_servers(set, origin->region, model_roles(model).standby);
+        return;
+    }
     if (origin == NULL || mirror == NULL) {
         return;
     }

@@ -199,7 +199,8 @@ struct fate_options fate_as_configured(const struct model *model)
     return (struct fate_options){
         .from = roles.primary != ROW_NONE ? model->regions[roles.primary].name : NULL,
         .to = roles.standby != ROW_NONE ? model->regions[roles.standby].name : NULL,
-        .keeps_names = model->keeps_names};
+        .keeps_names = model->keeps_names,
+        .creates_empty = model->keeps_names};
 }
 
 static void set_level(struct stream_fate *fate)
@@ -240,6 +241,7 @@ bool stream_fate(const struct model *model, size_t index, const struct fate_opti
         return false;
     }
     set_level(out);
+    fate_apply_emptying(model, row, row->raw_config, options, out);
     return true;
 }
 

@@ -28,6 +28,14 @@ void fate_of_unseen(const struct model *model, const char *account, const char *
 /* Leave a stream out for a reason that the model does not know. */
 void fate_leave_out(struct stream_fate *fate, enum fate_reason reason);
 
+/* Make it FATE_EMPTY if that was chosen and nothing prevents it. row and config may be NULL. */
+void fate_apply_emptying(const struct model *model, const struct stream_row *row,
+                         const char *config, const struct fate_options *options,
+                         struct stream_fate *fate);
+void fate_set_empty(struct stream_fate *fate, enum empty_choice choice);
+/* Why a stream with this fate is not created empty even if that is chosen; NULL if it is. */
+const char *fate_obstacle_of_emptying(const struct stream_fate *fate, const char *config);
+
 /* Add a stream to a total that loss_begin() has started. */
 void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate);
 

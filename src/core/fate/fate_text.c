@@ -12,6 +12,7 @@
 static const char *const action_names[] = {
     [FATE_UNKNOWN] = "unknown",     [FATE_PROMOTE] = "promote", [FATE_PROMOTED] = "promoted",
     [FATE_LEAVE_OUT] = "leave-out", [FATE_SOURCED] = "sourced", [FATE_LOSE] = "lose",
+    [FATE_EMPTY] = "empty",
 };
 const struct name_table names_fate_action = {action_names, ARRAY_COUNT(action_names)};
 
@@ -23,7 +24,7 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
 #define REASONS(X)                                                                                 \
     X(NO_MIRROR, "no-mirror", LOSS, "no mirror", "{s} has no mirror in {t}{d}",                    \
       "create the missing mirrors with `farshore setup --mirrors`, or list the streams under "     \
-      "objectives.accept_loss")                                                                    \
+      "failover.accept with the risk empty, or under objectives.accept_loss")                      \
     X(ORIGIN_DELETED, "origin-deleted", CHANGE, "deleted",                                         \
       "{s} is left out: it was deleted, and only its mirror {m} remains",                          \
       "delete mirrors whose origins no longer exist")                                              \
@@ -83,7 +84,11 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "objectives.accept_loss")                                                                    \
     X(SOURCE_SKIPS, "source-skips", LOSS, "source skips",                                          \
       "{s} was recreated or rolled back: {d} skips the messages whose sequences it has seen",      \
-      "copy the skipped messages by hand while both regions are up")
+      "copy the skipped messages by hand while both regions are up")                               \
+    X(EMPTIED, "emptied", NOTE, "created empty", "{s} is created empty in {t}{d}", "")             \
+    X(EMPTIED_OVER, "emptied-over-limit", LOSS, "over its limit",                                  \
+      "{s} is created empty in {t}{d}, more than its limit in failover.accept",                    \
+      "let its consumers catch up, or raise the limit in failover.accept")
 
 #define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, explanation, remedy)                                           \
@@ -101,7 +106,8 @@ static const struct {
 enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason reason)
 {
     return fate->is_loss_accepted && reasons[reason].level == FATE_LOSS &&
-                   reason != FATE_RECREATED && reason != FATE_ROLLED_BACK
+                   reason != FATE_RECREATED && reason != FATE_ROLLED_BACK &&
+                   reason != FATE_EMPTIED_OVER
                ? FATE_NOTE
                : reasons[reason].level;
 }
@@ -137,7 +143,8 @@ const char *fate_action_text(enum fate_action action)
     static const char *const texts[] = {
         [FATE_UNKNOWN] = "unknown",      [FATE_PROMOTE] = "fails over",
         [FATE_PROMOTED] = "failed over", [FATE_LEAVE_OUT] = "left out",
-        [FATE_SOURCED] = "sourced",      [FATE_LOSE] = "lost"};
+        [FATE_SOURCED] = "sourced",      [FATE_LOSE] = "lost",
+        [FATE_EMPTY] = "created empty"};
     return texts[action];
 }
 
@@ -151,6 +158,17 @@ static void add_messages(char *out, int64_t low, int64_t high)
     LINE_ADD(out, FATE_TEXT_BYTES, low == 1 && high <= 1 ? " message" : " messages");
 }
 
+static void add_lost(int64_t low, int64_t high, char *out)
+{
+    if (low < 0) {
+        LINE_ADD(out, FATE_TEXT_BYTES, ": all its messages would be lost");
+        return;
+    }
+    LINE_ADD(out, FATE_TEXT_BYTES, ": ");
+    add_messages(out, low, high);
+    LINE_ADD(out, FATE_TEXT_BYTES, " would be lost");
+}
+
 static void add_unmirrored(const struct stream_fate *fate, char *out)
 {
     if (fate->other_region != NULL) {
@@ -160,13 +178,7 @@ static void add_unmirrored(const struct stream_fate *fate, char *out)
         LINE_ADD(out, FATE_TEXT_BYTES, " (", fate->other_mirror,
                  " is in another account or domain)");
     }
-    if (fate->msgs < 0) {
-        LINE_ADD(out, FATE_TEXT_BYTES, ": all its messages would be lost");
-        return;
-    }
-    LINE_ADD(out, FATE_TEXT_BYTES, ": ");
-    add_messages(out, fate->msgs, fate->msgs);
-    LINE_ADD(out, FATE_TEXT_BYTES, " would be lost");
+    add_lost(fate->msgs, fate->msgs, out);
 }
 
 static void add_detail(const struct stream_fate *fate, enum fate_reason reason, char *out)
@@ -180,6 +192,8 @@ static void add_detail(const struct stream_fate *fate, enum fate_reason reason, 
     const struct shortfall *missing = &fate->loss.missing;
     if (reason == FATE_NO_MIRROR) {
         add_unmirrored(fate, out);
+    } else if (reason == FATE_EMPTIED || reason == FATE_EMPTIED_OVER) {
+        add_lost(fate->msgs, fate->loss.is_known ? fate->loss.high : fate->msgs, out);
     } else if (reason == FATE_AGGREGATE || reason == FATE_HAS_SOURCES || reason == FATE_DERIVED) {
         LINE_ADD(out, FATE_TEXT_BYTES, fate->sources != NULL ? fate->sources : "other streams");
     } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE || reason == FATE_VIRTUAL ||

@@ -78,7 +78,7 @@ static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_strea
         find_unsampled(ctx, stream, server, known);
     } else if (stream->unseen.consumers == NULL) {
         find_unlisted(ctx, stream);
-    } else if (stream->unseen.consumer_count > 0) {
+    } else if (stream->unseen.consumer_count > 0 && stream->naming.emptied == EMPTY_NOT_CHOSEN) {
         find_unknown_floors(ctx, stream);
     } else {
         return true;

@@ -100,7 +100,9 @@ struct guard {
     GUARD(failed_over)                                                                             \
     GUARD(dead_peers)                                                                              \
     GUARD(final_loss)                                                                              \
-    GUARD(joined)
+    GUARD(joined)                                                                                  \
+    GUARD(emptied)                                                                                 \
+    GUARD(mqtt)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -1,6 +1,7 @@
 /*
  * guard_loss.c - G4: the data loss and other side effects of a failover.
  */
+#include "farshore/core/mqtt.h"
 #include "guard_impl.h"
 
 /* Streams that are left out for these reasons are reported by G7 instead. */
@@ -14,7 +15,7 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
 {
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         char text[FATE_TEXT_BYTES];
-        if (!fate_has(fate, reason) || is_left_to_g7(reason) ||
+        if (!fate_has(fate, reason) || is_left_to_g7(reason) || fate->action == FATE_EMPTY ||
             fate_level_of(fate, reason) == FATE_NOTE) {
             continue;
         }
@@ -24,9 +25,12 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
         guard_day(ctx)->check = fate_is_about_content(reason) ? "complete" : "coverage";
         guard_day(ctx)->remedy = fate_remedy(reason);
         if (reason == FATE_NO_MIRROR || reason == FATE_ONLY_SOURCED) {
-            SET_REMEDY(ctx, "Accept it with --waive G4. Such a stream is not failed over: its ",
-                       "subjects accept no writes until the region returns. `farshore setup ",
-                       "--mirrors` creates the missing mirrors after that.");
+            SET_REMEDY(ctx,
+                       "Add --create-empty STREAM to create it without its messages, so that its ",
+                       "applications work. Or accept it with --waive G4: ",
+                       mqtt_is_stream(fate->stream) ? "no MQTT client of the account can connect"
+                                                    : "its subjects accept no writes",
+                       " until the region returns.");
         } else if (reason == FATE_HAS_SOURCES || reason == FATE_IS_SOURCE) {
             SET_REMEDY(ctx, "Accept it with --waive G4, and correct the sources afterwards with ",
                        "`nats stream edit`.");
@@ -98,7 +102,8 @@ static void find_notes(struct guard_ctx *ctx, const struct stream_fate *fate)
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         char text[FATE_TEXT_BYTES];
         if (fate_has(fate, reason) && reason != FATE_BUCKET && reason != FATE_VIRTUAL &&
-            reason != FATE_DERIVED && fate_level_of(fate, reason) == FATE_NOTE) {
+            reason != FATE_DERIVED && reason != FATE_EMPTIED &&
+            fate_level_of(fate, reason) == FATE_NOTE) {
             fate_explain(fate, reason, text);
             FIND_REASON(ctx, name_of(&names_fate_reason, reason), fate->account, fate->stream,
                         GUARD_GO, fate->loss.sample_age_ns, text);

@@ -16,8 +16,7 @@
 
 static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    return stream->naming.is_reclaimed && !plan_is_past_origin(stream) &&
-           guard_is_about(ctx, stream);
+    return plan_reclaims(stream) && !plan_is_past_origin(stream) && guard_is_about(ctx, stream);
 }
 
 static int64_t count_reclaimed(const struct plan *plan)
@@ -30,6 +29,16 @@ static int64_t count_reclaimed(const struct plan *plan)
 }
 
 /* ---- tail mirrors ---- */
+
+/* G54 reports the loss of the streams that are created empty. */
+static bool has_promoted_name(const struct plan *plan)
+{
+    uint32_t at = 0;
+    while (at < plan->stream_count && !plan_reclaims(&plan->streams[at])) {
+        at++;
+    }
+    return at < plan->stream_count;
+}
 
 static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -75,7 +84,7 @@ static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream
 static void check_tails(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    if (count_reclaimed(plan) == 0 || plan_is_past_origins(plan) ||
+    if (!has_promoted_name(plan) || plan_is_past_origins(plan) ||
         (ctx->step != GUARD_ALL && !ctx->needs_death)) {
         return;
     }

@@ -398,7 +398,8 @@ static void check_retention(struct guard_ctx *ctx)
     int64_t unknown = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || !guard_is_about(ctx, stream)) {
+        if (stream->is_promoted || stream->naming.emptied != EMPTY_NOT_CHOSEN ||
+            !guard_is_about(ctx, stream)) {
             continue;
         }
         if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {
@@ -514,7 +515,8 @@ static bool needs_no_probe(const struct plan *plan, const struct plan_step *step
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_is_about(step, stream) &&
-            (stream->is_relocated || (plan_reclaims(stream) && stream_is_bucket(stream->origin)))) {
+            (stream->is_relocated ||
+             (stream->naming.is_reclaimed && stream_is_bucket(stream->origin)))) {
             return true;
         }
     }

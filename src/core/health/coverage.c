@@ -7,7 +7,10 @@
 
 #include <string.h>
 
+#include "core/util/line.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
@@ -30,7 +33,7 @@ bool coverage_is_own(const char *stream)
     }
     return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
-           move_is_trial(stream);
+           home_marker_origin(stream) != NULL || move_is_trial(stream);
 }
 
 bool judge_has_reported(const struct model *model, uint32_t region)
@@ -77,19 +80,14 @@ bool coverage_lists(const char *list, const char *name)
 
 /* ---- accepted loss ---- */
 
-static bool is_in_accept_loss(const struct model *model, const char *account, const char *stream)
+static bool is_match(const struct model *model, const char *entry, size_t bytes,
+                     const char *account, const char *stream)
 {
-    char name[2 * NAME_MAX_BYTES + 2];
-    const char *at = model->accept_loss;
-    const char *part = NULL;
-    size_t bytes = 0;
-    text_copy(name, sizeof(name), account);
-    size_t length = strlen(name);
-    text_copy(name + length, sizeof(name) - length, "/");
-    length = strlen(name);
-    text_copy(name + length, sizeof(name) - length, stream);
-    while ((part = next_part(&at, &bytes)) != NULL) {
-        if (coverage_accepts(part, bytes, name)) {
+    const char *const accounts[] = {account, view_account_key(model, account)};
+    for (size_t i = 0; i < 2; i++) {
+        char name[2 * NAME_MAX_BYTES + 2] = "";
+        LINE_ADD(name, sizeof(name), accounts[i], "/", stream);
+        if (coverage_accepts(entry, bytes, name)) {
             return true;
         }
     }
@@ -98,7 +96,27 @@ static bool is_in_accept_loss(const struct model *model, const char *account, co
 
 bool judge_is_loss_accepted(const struct model *model, const char *account, const char *stream)
 {
-    return model->accept_loss != NULL && model->accept_loss[0] != '\0' &&
-           (is_in_accept_loss(model, account, stream) ||
-            is_in_accept_loss(model, view_account_key(model, account), stream));
+    const char *at = model->accept_loss;
+    size_t bytes = 0;
+    for (const char *part = next_part(&at, &bytes); part != NULL; part = next_part(&at, &bytes)) {
+        if (is_match(model, part, bytes, account, stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool judge_is_empty_accepted(const struct model *model, const char *account, const char *stream,
+                             int64_t *limit)
+{
+    const char *at = model->accept_empty;
+    size_t bytes = 0;
+    for (const char *part = next_part(&at, &bytes); part != NULL; part = next_part(&at, &bytes)) {
+        size_t digits = strspn(part, "0123456789");
+        if (part[digits] == ':' &&
+            is_match(model, part + digits + 1, bytes - digits - 1, account, stream)) {
+            return number_parse_i64(part, digits, limit);
+        }
+    }
+    return false;
 }

@@ -20,6 +20,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
@@ -46,6 +47,14 @@ uint32_t moved_former_region(const struct model *model, const struct stream_row 
                           ? model_find_region(model, row->former_region)
                           : ROW_NONE;
     return region != row->region ? region : ROW_NONE;
+}
+
+uint32_t moved_marker_of(const struct model *model, const struct stream_row *row)
+{
+    char name[STREAM_NAME_BYTES];
+    uint32_t at = home_marker_name(row->stream, name) ? model_find_stream(model, row->account, name)
+                                                      : ROW_NONE;
+    return at != ROW_NONE && model->streams[at].gone_mono_ns == NEVER ? at : ROW_NONE;
 }
 
 bool moved_stays(const struct stream_row *row)
@@ -301,7 +310,8 @@ static bool has_retired_home(const struct model *model, const struct stream_row 
             return true;
         }
     }
-    return false;
+    uint32_t marker = moved_marker_of(model, row);
+    return marker != ROW_NONE && model->streams[marker].is_home_retired;
 }
 
 static bool has_local_mirror(const struct model *model, const struct stream_row *row)
@@ -321,7 +331,8 @@ static void count_displaced(struct model *model, struct stream_row *row)
     bool is_back = former != ROW_NONE && model->regions[former].moved == MOVED_NOTHING &&
                    judge_answers(model, former);
     if (former == ROW_NONE ||
-        (is_back && row->mirror == ROW_NONE && !has_local_mirror(model, row))) {
+        (is_back && row->mirror == ROW_NONE && !has_local_mirror(model, row) &&
+         moved_marker_of(model, row) == ROW_NONE)) {
         model_free_text(model, &row->former_region);
     } else {
         model->regions[former].displaced++;

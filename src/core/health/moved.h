@@ -41,6 +41,9 @@ void moved_note_successor(const struct model *model, struct stream_row *origin,
 /* The region that a failover deleted this stream's predecessor from; ROW_NONE: none. */
 uint32_t moved_former_region(const struct model *model, const struct stream_row *row);
 
+/* The row of the stream's home marker (home_marker.h), or ROW_NONE. */
+uint32_t moved_marker_of(const struct model *model, const struct stream_row *row);
+
 /* Is it a bucket or a stream that cannot move, which a failover that does not keep names leaves alone? */
 bool moved_stays(const struct stream_row *row);
 

@@ -57,8 +57,9 @@ struct model {
     uint64_t subjects_revision;
     struct model_overflow overflow;
     char *version, *mode, *context, *operator_name, *host;
-    char *accept_loss; /* "account/stream", joined by blanks; NULL none */
-    bool keeps_names;  /* failover.keep_names */
+    char *accept_loss;  /* "account/stream", joined by blanks; NULL none */
+    char *accept_empty; /* as in evt_settings */
+    bool keeps_names;   /* failover.keep_names */
     int64_t interval_ns, hold_ns, clear_ns, lag_warn_ns;
     int64_t rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 none known */
     int64_t late_ns, late_mono_ns;

@@ -12,8 +12,10 @@
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
 
-static const char *const kind_names[] = {
-    [MOVE_RECLAIM] = "reclaim", [MOVE_RELOCATE] = "relocate", [MOVE_SWAP] = "swap"};
+static const char *const kind_names[] = {[MOVE_RECLAIM] = "reclaim",
+                                         [MOVE_RELOCATE] = "relocate",
+                                         [MOVE_SWAP] = "swap",
+                                         [MOVE_EMPTY] = "empty"};
 const struct name_table names_move_kind = {kind_names, ARRAY_COUNT(kind_names)};
 
 void move_trial_name(const char *stream, char out[STREAM_NAME_BYTES])

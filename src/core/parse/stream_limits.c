@@ -10,6 +10,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/mqtt.h"
 
 #define VALUE_BYTES 64
 #define EPHEMERAL_MOST_NS (5 * NS_PER_MINUTE)
@@ -37,7 +38,10 @@ static bool has_text(struct json_span config, const char *name)
 
 bool consumer_outlives_client(struct json_span config)
 {
-    if (has_text(config, "durable_name")) {
+    /* A server follows the retained MQTT messages through a consumer that it creates only once. */
+    char start[sizeof(MQTT_RETAINED "_")] = "";
+    (void)json_get_text(config, "name", start, sizeof(start));
+    if (has_text(config, "durable_name") || strcmp(start, MQTT_RETAINED "_") == 0) {
         return true;
     }
     int64_t threshold_ns = 0;

@@ -362,7 +362,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_any = is_any || needs_fence(plan, stream);
-        has_tails = has_tails || (plan_reclaims(stream) && !plan_is_past_origin(stream) &&
+        has_tails = has_tails || (plan_takes_over(stream) && !plan_is_past_origin(stream) &&
                                   stream->naming.has_tail_mirror);
     }
     /* Announcements and the fence watchdog's per-server checks need the system account. */

@@ -94,6 +94,9 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
 /* Binary search in the first `count` streams, sorted by account and name. NULL if not found. */
 const struct plan_stream *plan_find_sorted(const struct plan *plan, uint32_t count,
                                            const struct stream_row *row);
+/* The fate of a stream that only the meta leader has listed. False if it has none. */
+bool plan_fate_of_listed(const struct plan_ctx *ctx, const struct plan_origin *row,
+                         struct stream_fate *out);
 /* Set plan->lack unless each --mirror is the mirror of exactly one of the plan's streams. */
 void plan_check_mirrors(struct plan_ctx *ctx);
 /* Fill in the fates and the loss, once the streams are selected. */
@@ -232,6 +235,20 @@ struct plan_recovery_part {
     void (*note_other_imports)(struct plan_ctx *ctx);
 };
 extern const struct plan_recovery_part plan_part_recovery;
+
+/* Stop the origin's tail mirror, if it has one. The step's id starts with `id`. */
+void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
+
+/* ---- streams that are created empty ---- */
+
+struct plan_empty_part {
+    /* Select them. The first sorted_count streams of the plan are sorted, and are skipped. */
+    void (*take)(struct plan_ctx *ctx, uint32_t sorted_count);
+    void (*check_options)(struct plan_ctx *ctx);
+    void (*add)(struct plan_ctx *ctx);      /* the steps that their applications wait for */
+    void (*add_last)(struct plan_ctx *ctx); /* the others */
+};
+extern const struct plan_empty_part plan_part_empty;
 
 /* ---- Kubernetes ---- */
 

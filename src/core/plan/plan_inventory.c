@@ -23,7 +23,11 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
                                  .to = ctx->plan->to,
                                  .keeps_names = ctx->plan->keeps_names || is_named_bucket,
                                  .mirrors = ctx->request->mirrors,
-                                 .mirror_count = ctx->request->mirror_count};
+                                 .mirror_count = ctx->request->mirror_count,
+                                 .empties = ctx->request->empties,
+                                 .empty_count = ctx->request->empty_count,
+                                 .creates_empty =
+                                     ctx->plan->keeps_names && ctx->plan->verb == VERB_FAILOVER};
 }
 
 /*
@@ -35,6 +39,9 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
                               struct stream_fate *fate)
 {
     struct stream_traits traits = {0};
+    if (stream != NULL && stream->naming.emptied == EMPTY_BY_RECORD) {
+        fate_set_empty(fate, EMPTY_BY_RECORD);
+    }
     if (stream == NULL || fate->action != FATE_PROMOTE) {
         return;
     }
@@ -135,19 +142,31 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
     copy->to = plan->to;
 }
 
+bool plan_fate_of_listed(const struct plan_ctx *ctx, const struct plan_origin *row,
+                         struct stream_fate *out)
+{
+    size_t length = row->raw != NULL ? strlen(row->raw) : 0;
+    bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
+                                                  config_is_fenced(row->raw, length));
+    if (!row->is_assigned || is_copy_or_fenced || coverage_is_own(row->stream) ||
+        model_find_stream(ctx->model, row->account, row->stream) != ROW_NONE) {
+        return false;
+    }
+    const struct fate_options options = plan_fate_options(ctx, row->stream);
+    fate_of_unseen(ctx->model, row->account, row->stream, out);
+    fate_apply_emptying(ctx->model, NULL, row->raw, &options, out);
+    return true;
+}
+
 /* Add fates for the unmirrored streams that only the meta leader has listed. */
 static void add_listed(struct plan_ctx *ctx)
 {
     for (size_t i = 0; i < ctx->facts->origin_count; i++) {
         const struct plan_origin *row = &ctx->facts->origins[i];
-        size_t length = row->raw != NULL ? strlen(row->raw) : 0;
-        bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
-                                                      config_is_fenced(row->raw, length));
-        if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
-            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE &&
-            plan_find_stream(ctx->plan, row->account, row->stream) == NULL) {
-            struct stream_fate fate;
-            fate_of_unseen(ctx->model, row->account, row->stream, &fate);
+        const struct plan_stream *stream = plan_find_stream(ctx->plan, row->account, row->stream);
+        struct stream_fate fate;
+        if (plan_fate_of_listed(ctx, row, &fate) &&
+            (stream == NULL || (fate.action == FATE_EMPTY && !plan_continues(stream)))) {
             add_fate(ctx->plan, &fate);
         }
     }
@@ -196,7 +215,8 @@ static void take_fates(struct plan_ctx *ctx)
             continue;
         }
         apply_plan_config(ctx, stream, &fate);
-        if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
+        if ((fate.mirror != NULL || fate.action == FATE_EMPTY) && is_all &&
+            plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }
         add_fate(plan, &fate);

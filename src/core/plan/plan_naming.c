@@ -46,7 +46,8 @@ bool plan_takes_over(const struct plan_stream *stream)
 
 bool plan_reclaims(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && stream->naming.is_reclaimed;
+    return stream->lack == NULL && stream->naming.is_reclaimed &&
+           stream->naming.emptied == EMPTY_NOT_CHOSEN;
 }
 
 /* ---- consumers ---- */

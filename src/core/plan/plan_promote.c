@@ -23,7 +23,8 @@
 
 static bool is_promotable(const struct plan_stream *stream)
 {
-    return plan_takes_over(stream) && !stream->is_promoted;
+    return plan_takes_over(stream) && !stream->is_promoted &&
+           stream->naming.emptied == EMPTY_NOT_CHOSEN;
 }
 
 struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -328,7 +329,7 @@ void plan_add_checks(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_takes_over(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i]) &&
-            !plan->streams[i].is_relocated) {
+            !plan->streams[i].is_relocated && plan->streams[i].naming.emptied == EMPTY_NOT_CHOSEN) {
             plan_add_check(ctx, &plan->streams[i]);
         }
     }
@@ -395,8 +396,10 @@ void plan_add_failover(struct plan_ctx *ctx)
     }
     plan_add_checks(ctx);
     plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */
+    plan_part_empty.add(ctx);
     plan_add_cutover(ctx); /* before the reclaims, so that publishers do not wait for the copying */
     plan_add_reclaims(ctx);
+    plan_part_empty.add_last(ctx);
 }
 
 const struct verb verb_failover = {

@@ -163,7 +163,7 @@ static const char *unlimited_tail_config(struct plan *plan, const struct plan_st
     return plan_edit(plan, plan_keep_end(plan, &text), &edit, 1);
 }
 
-static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id)
 {
     struct plan *plan = ctx->plan;
     const char *config = NULL;
@@ -175,7 +175,7 @@ static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
     config = plan_edit(plan, config != NULL ? config : unlimited_tail_config(plan, stream, name),
                        edits, ARRAY_COUNT(edits));
     struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_HOLD, "hold",
+        ctx, stream, DO_HOLD, id,
         JOIN(plan, "stop the tail mirror of ", stream->origin, ", so that it keeps its messages"));
     struct strbuf subjects;
     strbuf_init(&subjects, plan->alloc);
@@ -638,7 +638,7 @@ void plan_add_reclaims(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_reclaims(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
-            add_hold(ctx, &plan->streams[i]);
+            plan_add_hold(ctx, &plan->streams[i], "hold");
         }
     }
     add_renamings(ctx, false);

@@ -17,6 +17,7 @@
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/tail_mirror.h"
 #include "plan_accounts.h"
 #include "plan_unfinished.h"
@@ -118,6 +119,10 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
     const struct stream_row *row = &model->streams[origin];
     if (row->account == NULL || row->gone_mono_ns != NEVER) {
         return ROW_NONE;
+    }
+    uint32_t marker = moved_marker_of(model, row);
+    if (marker != ROW_NONE && is_unfinished(ctx, row, &model->streams[marker], from, to)) {
+        return marker;
     }
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         uint32_t mirror = model->mirrors[m].stream;
@@ -239,6 +244,12 @@ static const char *goal_of(struct plan *plan, const struct pair *pair, struct si
 
 /* ---- the streams of the plan ---- */
 
+/* True for a stream that a failover created empty: a home marker stands in for its mirror. */
+static bool has_marker(const struct plan_stream *stream)
+{
+    return home_marker_origin(stream->mirror) != NULL;
+}
+
 /* The regions that have the origins and the mirrors after the run. */
 static const char *primary_of(const struct plan *plan)
 {
@@ -354,7 +365,7 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     bool has_mirror = stream->earlier.mirror.presence != MOVE_ABSENT;
     if (has_mirror && must_detach(ctx, stream)) {
         stream->lack = lack_of_detaching(ctx, stream);
-        stream->is_detached = stream->lack == NULL;
+        stream->is_detached = stream->lack == NULL && !has_marker(stream);
     }
 }
 
@@ -383,7 +394,7 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->lack = lack_of_relocation(ctx, stream);
     if (stream->lack == NULL && must_detach(ctx, stream)) {
         stream->lack = lack_of_detaching(ctx, stream);
-        stream->is_detached = stream->lack == NULL;
+        stream->is_detached = stream->lack == NULL && !has_marker(stream);
     }
     if (stream->lack == NULL && plan->verb != VERB_RECONCILE) {
         record_relocation(ctx, stream);
@@ -485,7 +496,8 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror), "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
-    if (!is_mirror && has_home(pair->mirror.config, region) && depends_on_config(pair)) {
+    if (!is_mirror && !has_marker(stream) && has_home(pair->mirror.config, region) &&
+        depends_on_config(pair)) {
         add_configured_time(ctx, stream, step);
     }
     step->undo = JOIN(plan, "move the stream back to ", other,
@@ -548,9 +560,10 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
                        const char *name)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step =
-        plan_add_step_of(ctx, stream, DO_DETACH, id,
-                         JOIN(plan, "delete ", name, " until ", stream->origin, " has moved"));
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_DETACH, id,
+        has_marker(stream) ? JOIN(plan, "delete ", name, ", which is no longer needed")
+                           : JOIN(plan, "delete ", name, " until ", stream->origin, " has moved"));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
     step->expect = stream->origin;
@@ -606,6 +619,22 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     step->undo = "delete the mirror; it is only a copy";
 }
 
+/* The stream had no mirror before its failover, and gets none now. */
+static void add_marked_move(struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct pair *pair, const char *primary)
+{
+    const char *tail = tail_in_record(ctx->plan, stream);
+    if (!is_settled_in(pair->origin, primary)) {
+        add_retention(ctx, stream, true);
+    }
+    add_move(ctx, stream, pair, false, primary);
+    add_retention(ctx, stream, false);
+    if (tail != NULL) {
+        add_detach(ctx, stream, "delete-tail", tail);
+    }
+    add_detach(ctx, stream, "unmark", stream->mirror);
+}
+
 /* False for streams that cannot be probed for writes: sealed ones, and those without subjects. */
 static bool accepts_writes(const struct plan_stream *stream, const struct pair *pair)
 {
@@ -618,6 +647,10 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
     const struct pair pair = pair_of(ctx, stream);
     bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
     const char *primary = primary_of(plan), *standby = standby_of(plan);
+    if (has_marker(stream)) {
+        add_marked_move(ctx, stream, &pair, primary);
+        return;
+    }
     if (lacks_mirror(stream)) {
         add_detached_move(ctx, stream, &pair, primary, standby);
     } else {

@@ -15,6 +15,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
@@ -166,7 +167,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->account_key = plan_keep(plan, view_account_key(ctx->model, row->account));
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
-    stream->is_promoted = other->mirror == ROW_NONE;
+    stream->is_promoted = other->mirror == ROW_NONE && home_marker_origin(other->stream) == NULL;
     stream->recipe = plan_recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
@@ -368,12 +369,14 @@ void plan_take_streams(struct plan_ctx *ctx)
     const char *foreign = NULL; /* an account without a login */
     plan_take_unfinished(ctx);
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
-    uint32_t continued = plan->stream_count;
+    plan_part_empty.take(ctx, plan->stream_count);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    uint32_t taken = plan->stream_count;
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
         uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
         if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
-            plan_find_sorted(plan, continued, row) == NULL) {
+            plan_find_sorted(plan, taken, row) == NULL) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
             if (copy == ROW_NONE || (copy != displaced && !verb_applies(ctx, row, copy, filter))) {
                 continue;
@@ -387,6 +390,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     }
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
     plan_name_streams(plan);
+    plan_part_empty.check_options(ctx);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
         if (!plan_resolve(plan, request->streams[i])) {
             report_missing(ctx, request->streams[i]);

@@ -95,9 +95,27 @@ bool plan_is_past_origins(const struct plan *plan)
     return at == plan->stream_count && at > 0;
 }
 
+/* MOVE_COPYING: the empty stream exists, and has no subjects yet. MOVE_REMOVED: it has its marker. */
+static enum move_stage stage_of_emptying(const struct plan_move *move)
+{
+    const struct move_side *stream = &move->stream;
+    if (stream->presence != MOVE_PRESENT) {
+        return stream->presence == MOVE_FENCED   ? MOVE_NOT_BEGUN
+               : stream->presence == MOVE_ABSENT ? MOVE_ERASED
+                                                 : MOVE_UNKNOWN;
+    }
+    return !text_equal(stream->region, move->head.to)              ? MOVE_NEW
+           : move_is_half_restored(json_span_text(stream->config)) ? MOVE_COPYING
+           : move->mirror.presence == MOVE_PRESENT                 ? MOVE_REMOVED
+                                                                   : MOVE_SWAPPED;
+}
+
 static enum move_stage stage_of(const struct plan_move *move)
 {
     const struct move_head *head = &move->head;
+    if (head->kind == MOVE_EMPTY) {
+        return stage_of_emptying(move);
+    }
     if (head->kind == MOVE_RELOCATE) { /* no finer stages: each step checks what is left to do */
         bool is_silent =
             move->stream.presence == MOVE_SILENT || move->mirror.presence == MOVE_SILENT;
@@ -115,7 +133,7 @@ static enum move_stage stage_of(const struct plan_move *move)
 /* Both streams were deleted by hand. A plan then has no step for them, and its run drops the record. */
 static bool is_abandoned(const struct plan_move *move)
 {
-    return move->stream.presence == MOVE_ABSENT &&
+    return move->head.kind != MOVE_EMPTY && move->stream.presence == MOVE_ABSENT &&
            (move->mirror.presence == MOVE_ABSENT ||
             json_has(json_span_text(move->mirror.config), "mirror"));
 }
@@ -168,6 +186,21 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
     return false;
 }
 
+static bool continues_emptying(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    enum plan_verb verb = ctx->request->verb;
+    enum move_stage stage = stage_of(move);
+    if (stage ==
+        MOVE_UNKNOWN) { /* either the dead origin is not fenced, or the new stream is silent */
+        uint32_t row = model_find_stream(ctx->model, account_of(ctx, move), move->head.stream);
+        return verb == VERB_FAILOVER && row != ROW_NONE &&
+               ctx->model->streams[row].region == model_find_region(ctx->model, move->head.to);
+    }
+    return stage == MOVE_NOT_BEGUN
+               ? verb == VERB_FAILOVER && ctx->plan->keeps_names
+               : stage >= MOVE_ERASED && (verb == VERB_FAILOVER || verb == VERB_RECLAIM);
+}
+
 /* True if this plan continues the move, and so plans the stream from its record. */
 static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
 {
@@ -177,6 +210,9 @@ static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
     }
     if (move->head.kind == MOVE_RECLAIM) {
         return continues_reclaim(ctx, move);
+    }
+    if (move->head.kind == MOVE_EMPTY) {
+        return continues_emptying(ctx, move);
     }
     bool is_new_swap =
         move->head.kind == MOVE_SWAP && move->head.verb == VERB_SWITCHOVER && stage == MOVE_COPYING;
@@ -257,6 +293,12 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
     }
 }
 
+/* True if the move is part of a failover, and not of a planned move between live regions. */
+static bool is_of_failover(const struct plan_move *move)
+{
+    return move->head.kind == MOVE_RECLAIM || move->head.kind == MOVE_EMPTY;
+}
+
 static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
 {
     struct plan *plan = ctx->plan;
@@ -273,9 +315,10 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     stream->recipe = plan_recipe_of(ctx);
     stream->is_relocated = move->head.kind == MOVE_RELOCATE;
     stream->is_promoted = !stream->is_relocated && stream->earlier.stage != MOVE_NOT_BEGUN;
-    stream->successor = stream->is_relocated ? stream->origin : stream->mirror;
+    bool is_emptied = move->head.kind == MOVE_EMPTY;
+    stream->successor = stream->is_relocated || is_emptied ? stream->origin : stream->mirror;
     stream->holes = -1;
-    stream->loss = move->head.kind == MOVE_RECLAIM
+    stream->loss = is_of_failover(move)
                        ? (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1}
                        : (struct loss_view){.is_known = true, .sample_age_ns = -1};
     take_configs(plan, stream, move);
@@ -283,8 +326,9 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     if (stream->lack != NULL || stream->earlier.stage == MOVE_FOREIGN) {
         return;
     }
-    if (move->head.kind == MOVE_RECLAIM) {
+    if (is_of_failover(move)) {
         plan_recall_naming(stream);
+        stream->naming.emptied = is_emptied ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;
     } else {
         plan_continue_move(ctx, stream);
     }
@@ -295,7 +339,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
 static bool blocks(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     enum move_stage stage = stage_of(move);
-    return move->head.kind == MOVE_RECLAIM && is_asked(ctx, move) &&
+    return is_of_failover(move) && is_asked(ctx, move) &&
            verb_has(ctx->request->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER) &&
            stage >= MOVE_ERASED && (stage < MOVE_REMOVED || move->mirror.presence == MOVE_ABSENT);
 }

@@ -90,7 +90,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
     drop_other_streams(plan, steps, count);
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
-        is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM);
+        is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM) || step->kind == DO_CREATE;
         bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
         bool has_account = step->account != NULL && step->account[0] != '\0';
         const char *origin = is_taking_over && has_account ? step_stream_of(step->id).name : NULL;

@@ -26,7 +26,7 @@ static enum ready_result result_of(const struct ready_ctx *ctx, const struct str
     if (reason == FATE_NO_MIRROR) {
         return ready_has_region(ctx, ctx->standby) ? READY_STOP : READY_UNKNOWN;
     }
-    return reason == FATE_FILTER ? READY_STOP : READY_WARN;
+    return reason == FATE_FILTER || reason == FATE_EMPTIED_OVER ? READY_STOP : READY_WARN;
 }
 
 static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, struct coverage *all)

@@ -12,6 +12,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 
@@ -74,6 +75,9 @@ static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_s
     int64_t created_ns = tail->record.origin_created_ns;
     bool is_same_tail = folder->after_seq > 0 && folder->after_seq == tail->record.after_seq &&
                         folder->newest_ns > created_ns;
+    if (mqtt_is_handshake(stream->origin)) {
+        return "it holds MQTT handshakes that have ended";
+    }
     if (created_ns > 0 && folder->created_ns < created_ns - CREATED_SKEW_NS && !is_same_tail) {
         return "it is from an earlier stream of that name than the one that the failover deleted";
     }

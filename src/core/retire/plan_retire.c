@@ -23,6 +23,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/view_account.h"
@@ -100,7 +101,8 @@ static void add_stream(struct plan_ctx *ctx, const char *origin, const struct st
     *stream = (struct plan_stream){.account = plan_keep(plan, copy->account),
                                    .origin = plan_keep(plan, origin),
                                    .mirror = plan_keep(plan, copy->stream),
-                                   .is_promoted = copy->mirror == ROW_NONE,
+                                   .is_promoted = copy->mirror == ROW_NONE &&
+                                                  home_marker_origin(copy->stream) == NULL,
                                    .holes = -1};
     stream->account_key = plan_keep(plan, view_account_key(ctx->model, copy->account));
     stream->successor = stream->is_promoted ? stream->mirror : stream->origin;

@@ -79,7 +79,7 @@ static const char *key_of(const struct model *model, const struct stream_row *ro
     return key != row->account ? key : NULL;
 }
 
-/* Only origins keep a config and a history. A handed-over origin whose mirrors are not yet known
+/* Only origins keep a history. A handed-over origin whose mirrors are not yet known
  * counts as one until nothing has copied it for BARE_NS. */
 static bool is_origin(const struct model *model, const struct stream_row *row)
 {
@@ -176,7 +176,8 @@ static void emit_consumers(const struct model *model, const struct event_sink *o
     for (uint32_t i = 0; i < model->consumer_count; i++) {
         const struct consumer_row *row = &model->consumers[i];
         const struct stream_row *stream = &model->streams[row->stream];
-        if (!is_origin(model, stream)) {
+        if (!is_origin(model, stream) &&
+            (stream->raw_config == NULL || stream->mirror != ROW_NONE)) {
             continue;
         }
         struct event event = {.type = EVT_CONSUMER,

@@ -34,6 +34,7 @@ static void apply_settings(struct model *model, const struct event *any)
     model->api_rto_ns = wide_count(event->api_rto_ns);
     model->stream_rto_ns = wide_count(event->stream_rto_ns);
     model_set_raw(model, &model->accept_loss, event->accept_loss);
+    model_set_raw(model, &model->accept_empty, event->accept_empty);
     model->keeps_names = event->keeps_names;
 }
 
@@ -124,6 +125,7 @@ static const struct event_field settings_fields[] = {
     I64("stream_rto_ns", settings.stream_rto_ns, UNIT_NS),
     TEXT("accept_loss", settings.accept_loss),
     BOOL("keeps_names", settings.keeps_names),
+    TEXT("accept_empty", settings.accept_empty),
 };
 
 static const struct event_field tick_fields[] = {
@@ -279,6 +281,7 @@ static const struct state_field model_columns[] = {
     COLUMN_REF("observer_bucket", observer.bucket, stream_table),
     COLUMN_OF("survives", meta.survives, STATE_WORD, .count = 16, .names = &names_tri),
     COLUMN_ADDED("keeps_names", keeps_names, STATE_BOOL),
+    COLUMN_ADDED("accept_empty", accept_empty, STATE_RAW),
 };
 #undef ROW
 

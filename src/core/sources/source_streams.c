@@ -20,12 +20,16 @@
 #include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_coverage.h"
 #include "forget.h"
 #include "source.h"
 #include "stream_identity.h"
 
+#define UNMIRRORED_CONFIGS_MOST 2000 /* streams in the model */
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
 
@@ -431,6 +435,16 @@ static void apply_mirror(struct model *model, const struct event *any)
     judge_mirror(model, mirror);
 }
 
+/* Any stream may be named by --create-empty, but the configs of thousands are too much to hand over. */
+static bool may_be_emptied(const struct model *model, const struct stream_row *row)
+{
+    int64_t limit = 0;
+    return model->keeps_names && !coverage_is_own(row->stream) &&
+           (model->stream_count <= UNMIRRORED_CONFIGS_MOST || mqtt_is_stream(row->stream) ||
+            row->former_region != NULL ||
+            judge_is_empty_accepted(model, row->account, row->stream, &limit));
+}
+
 static void apply_stream_config(struct model *model, const struct event *any)
 {
     const struct evt_stream_config *event = &any->u.stream_config;
@@ -452,7 +466,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
         if (mirror != ROW_NONE) {
             config_keep(model, &model->streams[stream], event->raw, model->mono_ns);
             monitor_read_config(event->raw, &model->mirrors[mirror].limits);
-            identity_note_home(model, &model->mirrors[mirror], event->raw);
+            identity_note_home(model, stream, model->mirrors[mirror].origin, event->raw);
             judge_mirror(model, mirror); /* its origin may be another one now */
         }
         return;
@@ -468,8 +482,13 @@ static void apply_stream_config(struct model *model, const struct event *any)
     bool has_home = event->raw != NULL && strstr(event->raw, "\"" PLAN_HOME "\"") != NULL;
     if (row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
         has_home || sourcing_find(model, row, &(uint32_t){0}) > 0 ||
-        tail_mirror_origin(row->stream) != NULL) {
+        tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row)) {
         config_keep(model, row, event->raw, model->mono_ns);
+    }
+    const char *marked = home_marker_origin(row->stream);
+    uint32_t origin = marked != NULL ? model_find_stream(model, row->account, marked) : ROW_NONE;
+    if (origin != ROW_NONE) {
+        identity_note_home(model, stream, origin, event->raw);
     }
 }
 

@@ -140,7 +140,7 @@ void identity_evaluate(struct model *model)
     }
 }
 
-void identity_note_home(struct model *model, const struct mirror_row *mirror, const char *raw)
+void identity_note_home(struct model *model, uint32_t holder, uint32_t stream, const char *raw)
 {
     struct config {
         char home[HOME_BYTES];
@@ -150,11 +150,11 @@ void identity_note_home(struct model *model, const struct mirror_row *mirror, co
         {0},
     };
     char cluster[HOME_BYTES];
-    struct stream_row *origin = &model->streams[mirror->origin];
+    struct stream_row *origin = &model->streams[stream];
     bool has_home = json_decode(json_get(json_span_text(raw), "metadata"), fields, &config);
-    model->streams[mirror->stream].is_home_retired =
+    model->streams[holder].is_home_retired =
         has_home && json_has(json_span_text(config.home), PLAN_HOME_SURVIVOR);
-    if (!has_home || !identity_is_same_region(model, mirror->stream, mirror->origin) ||
+    if (!has_home || !identity_is_same_region(model, holder, stream) ||
         !json_get_text(json_span_text(config.home), "cluster", cluster, sizeof(cluster))) {
         return;
     }

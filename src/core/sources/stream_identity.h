@@ -25,7 +25,7 @@ bool identity_is_foreign(const struct model *model, const char *server, const ch
 void identity_note_list(struct model *model, uint32_t server, const struct evt_streams *event);
 
 /* A mirror's raw config, whose metadata may name the region that its origin was deleted from. */
-void identity_note_home(struct model *model, const struct mirror_row *mirror, const char *raw);
+void identity_note_home(struct model *model, uint32_t holder, uint32_t stream, const char *raw);
 
 /* A stream that was just created again in another region has shown that it continues the old one. */
 void identity_note_reclaimed(struct model *model, struct stream_row *row);

@@ -108,6 +108,9 @@ static void put_options(const struct options *options, struct strbuf *out)
     for (size_t i = 0; i < options->mirrors.count; i++) {
         put_text(out, "--mirror", options->mirrors.rows[i]);
     }
+    for (size_t i = 0; i < options->empties.count; i++) {
+        put_text(out, "--create-empty", options->empties.rows[i]);
+    }
     put_text(out, "--unknown-floors", options->unknown_floors);
     strbuf_put(out, options->no_keep_names ? " --no-keep-names" : "");
 }
@@ -123,6 +126,9 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
         (!verb_has(verb, VERB_PROMOTES) || verb_has(verb, VERB_AFTER_FAILOVER))) {
         return err_set(err, ST_INVALID,
                        "--mirror is for failover, promote, reclaim and switchover");
+    }
+    if (options->empties.count > 0 && verb != VERB_FAILOVER) {
+        return err_set(err, ST_INVALID, "--create-empty is for failover");
     }
     if (options->imports.count > 0 && verb != VERB_RECONCILE && !verb_has(verb, VERB_DEMOTES)) {
         return err_set(err, ST_INVALID, "--import is for reconcile, failback and demote");
@@ -170,6 +176,8 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     request->floors = (enum plan_floors)floors;
     request->mirrors = options->mirrors.rows;
     request->mirror_count = options->mirrors.count;
+    request->empties = options->empties.rows;
+    request->empty_count = options->empties.count;
     request->files = files->rows;
     request->file_count = files->count;
     request->options = files->options.text;

@@ -16,7 +16,9 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/mqtt.h"
 
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
 
@@ -214,7 +216,8 @@ static const char *join_names(struct json_list list, bool (*next)(struct json_li
 static bool is_origin_wanted(const struct jsz *jsz, const struct jsz_stream *stream)
 {
     const struct decode_context *context = jsz->decode->context;
-    return context->keeps_raw ||
+    return context->keeps_raw || mqtt_is_stream(stream->name) ||
+           home_marker_origin(stream->name) != NULL ||
            (context->is_origin != NULL &&
             context->is_origin(context->origin_context, jsz->account, stream->name));
 }

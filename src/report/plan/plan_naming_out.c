@@ -17,7 +17,8 @@ static void put_count(struct strbuf *out, int64_t count)
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    if (naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE) {
+    bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN;
+    if (naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE && !is_emptied) {
         strbuf_put(out, "keeps its name; the gates will set its unreplicated messages aside (");
         put_count(out, naming->recoverable);
         strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
@@ -32,7 +33,8 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
         return;
     }
     if (naming->is_reclaimed) {
-        strbuf_put(out, "keeps its name; unreplicated messages: ");
+        strbuf_put(out, is_emptied ? "starts EMPTY, with its name and consumers; its messages: "
+                                   : "keeps its name; unreplicated messages: ");
         put_count(out, naming->recoverable);
         strbuf_put(out, " recoverable after the return, ");
         put_count(out, naming->unrecoverable);
@@ -53,7 +55,7 @@ const char *plan_naming_advice(const struct plan *plan)
     bool has_gap = false, is_any_down = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        has_gap = has_gap || (stream->naming.is_reclaimed && stream->recipe == RECIPE_RESTORE);
+        has_gap = has_gap || (plan_reclaims(stream) && stream->recipe == RECIPE_RESTORE);
         is_any_down = is_any_down || stream->naming.stays_down != NULL;
     }
     if (has_gap) {

@@ -154,8 +154,9 @@ static const char *method_of(const struct plan *plan, const struct plan_stream *
     if (verb_has(plan->verb, VERB_RETIRES)) {
         return "failed over";
     }
-    return stream->naming.is_left         ? "not promoted"
-           : stream->is_promoted          ? "promoted"
+    return stream->naming.is_left                       ? "not promoted"
+           : stream->naming.emptied != EMPTY_NOT_CHOSEN ? "EMPTY"
+           : stream->is_promoted                        ? "promoted"
            : !stream->is_relocated        ? name_of(&names_plan_recipe, stream->recipe)
            : plan->verb == VERB_RECONCILE ? source_of(&stream->recovery)
                                           : "move";
@@ -178,6 +179,7 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         bool is_short =
             !is_live && (left->missing > 0 || left->awaits_import || left->is_uncounted);
         if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left || is_short ||
+                                         stream->naming.emptied != EMPTY_NOT_CHOSEN ||
                                          (has_loss && !stream->loss.is_known))) {
             continue;
         }

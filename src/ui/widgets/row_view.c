@@ -51,6 +51,7 @@ static void read_stream(const struct mirror_rows *rows, const struct model *mode
     clear_numbers(&out->numbers);
     out->numbers.loss = fate->loss;
     out->state = fate->action == FATE_LOSE      ? "NO MIRROR"
+                 : fate->action == FATE_EMPTY   ? "NO MIRROR"
                  : fate->action == FATE_SOURCED ? "SOURCED"
                                                 : "UNKNOWN";
     out->severity = fate->action == FATE_UNKNOWN ? SEV_UNKNOWN
@@ -204,7 +205,8 @@ static void print_loss(const struct row_view *view, const struct loss_form *form
     char cause[NUMBER_TEXT_BYTES + 64];
 
     print_cause(view, form, cause, sizeof(cause));
-    if (view->kind == ROW_OF_STREAM && view->fate.action == FATE_LOSE) {
+    if (view->kind == ROW_OF_STREAM &&
+        (view->fate.action == FATE_LOSE || view->fate.action == FATE_EMPTY)) {
         print_all(view->fate.msgs, form, amount, sizeof(amount));
     } else if (loss->low == 0 && (!loss->is_known || loss->high < 0)) {
         (void)snprintf(out, out_bytes, "%sunknown%s",

@@ -1,0 +1,32 @@
+/*
+ * mqtt.h - the streams in which nats-server stores the state of an account's MQTT clients.
+ *
+ * A server accepts no MQTT client of the account unless all five respond under their own names.
+ *
+ * Source  nats-server server/mqtt.go; docs/OPERATIONS.md "MQTT"
+ */
+#ifndef FARSHORE_CORE_MQTT_H
+#define FARSHORE_CORE_MQTT_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#define MQTT_PREFIX "$MQTT_"
+#define MQTT_SESSIONS "$MQTT_sess"
+#define MQTT_RETAINED "$MQTT_rmsgs"
+#define MQTT_MESSAGES "$MQTT_msgs"  /* QoS 1 and 2, with one consumer for each subscription */
+#define MQTT_RELEASES "$MQTT_out"   /* PUBREL packets that the server has yet to send */
+#define MQTT_INBOUND "$MQTT_qos2in" /* QoS 2 messages that await their sender's PUBREL */
+
+static inline bool mqtt_is_stream(const char *stream)
+{
+    return strncmp(stream, MQTT_PREFIX, sizeof(MQTT_PREFIX) - 1) == 0;
+}
+
+/* Packet identifiers are reused, so an old message of these streams would complete a new exchange. */
+static inline bool mqtt_is_handshake(const char *stream)
+{
+    return strcmp(stream, MQTT_RELEASES) == 0 || strcmp(stream, MQTT_INBOUND) == 0;
+}
+
+#endif
