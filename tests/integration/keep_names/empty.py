@@ -1,0 +1,226 @@
+"""A failover creates streams without a usable mirror empty, and a failback takes them home. MQTT depends on that.
+
+usage: empty.py FARSHORE STOP_AT
+"""
+import contextlib
+import json
+import sys
+import time
+
+import gate
+import parts
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, server_version
+from mqtt import Mqtt
+from nkeys import Key
+from operator_mode import NO_LIMITS, ApiError, retry, write_private
+from servers import KILL, free_ports
+
+UNMIRRORED = {
+    "JOBS": {**ORIGINS["JOBS"], "metadata": {"team": "mail"}, "placement": {"cluster": "east", "tags": ["region:east"]}},
+    "KV_PREFS": {**ORIGINS["KV_PREFS"], "deny_purge": True},
+    "NEWS": {"subjects": ["news"], "retention": "interest", "storage": "memory"},
+}
+
+
+class Site(Deployment):
+    """ORDERS has a mirror. The servers of east and west accept MQTT clients."""
+
+    def __init__(self, farshore, servers=2, has_gates=False):
+        self.mqtt_ports, self.has_gates = {}, has_gates
+        super().__init__(farshore, servers=servers, origins={"ORDERS": ORIGINS["ORDERS"]})
+
+    def server_config(self, region, name):
+        text = super().server_config(region, name)
+        if self.has_gates:
+            text = text.replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+        if region != "arbiter":
+            (self.mqtt_ports[name],) = free_ports(1)
+            text += f'mqtt {{listen: "127.0.0.1:{self.mqtt_ports[name]}", stream_replicas: {len(self.regions[region])}}}\n'
+        return text
+
+    def configure(self, **sections):
+        with open(self.config, encoding="utf-8") as file:
+            config = json.load(file)
+        write_private(self.config, json.dumps({**config, **sections}))
+
+    def accept_empty(self, **limits):
+        self.configure(failover={"keep_names": True, "accept": [
+            {"stream": f"{ACCOUNT}/{name}", "risk": "empty", "limit": limit, "reason": "a test"} for name, limit in limits.items()]})
+
+    def definition(self, name):
+        """The configs of the stream and its durable consumers, without the placement and what the servers add."""
+        def own(config):
+            return {**config, "placement": None, "metadata": {key: value for key, value in (config.get("metadata") or {}).items()
+                                                              if not key.startswith("_nats.")}}
+        consumers = self.ask("CONSUMER.LIST." + name)["consumers"]
+        return own(self.info(name)["config"]), {row["name"]: own(row["config"]) for row in consumers if "durable_name" in row["config"]}
+
+    def check_in(self, region, definitions):
+        for name, wanted in definitions.items():
+            found = self.definition(name)
+            check(f"{name} is in {region}, with its config and consumers", (self.region_of(name), found) == (region, wanted), (found, wanted))
+
+    def coverage(self):
+        return next(row for row in self.json("check")["checks"] if row["id"] == "coverage")
+
+    def device(self, server, name, is_clean=False):
+        account = self.accounts[ACCOUNT]
+        token = account.signer.claim(Key(account.folder, "user", "user"), name,
+                                     {**NO_LIMITS, "issuer_account": account.key, "bearer_token": True})
+        return contextlib.closing(retry(f"an MQTT connection to {server}", lambda: Mqtt(self.mqtt_ports[server], name, token, is_clean), 60))
+
+    def fail_back(self, *options):
+        retry("a healthy east", lambda: all(row["verdict"] == "OK" for row in self.json("status")["regions"]))
+        self.finish("failback", *options)
+        check("no home marker is left", not [name for name in self.names() if name.startswith("FARSHORE_HOME_")], self.names())
+
+
+def add_unmirrored(site, names):
+    for name in names:
+        site.add_stream(ACCOUNT, "east", name, **UNMIRRORED.get(name, {"subjects": ["hits"], "allow_msg_counter": True}))
+    site.add_consumer("JOBS", "runner")
+    if "NEWS" in names:
+        site.add_consumer("NEWS", "late", deliver_policy="new", deliver_subject="late")
+    site.wait_until_observed("runner", "team", *(["late"] if "NEWS" in names else []))
+    return {name: site.definition(name) for name in names}
+
+
+def applications(farshore, _stop_at):
+    """The choice is made by day for two streams, and at night for the others."""
+    with Site(farshore) as site:
+        at_night = ["NEWS", *(["HITS"] if server_version() >= (2, 12) else [])]
+        definitions = add_unmirrored(site, ["JOBS", "KV_PREFS", *at_night])
+        apps = site.start_apps("a", [*CLIENTS["JOBS"], *CLIENTS["KV_PREFS"]])
+        apps.wait_until_working()
+        site.accept_empty(JOBS=1000, KV_PREFS=1000)
+        actions = {row["stream"]: row["action"] for row in site.json("status")["inventory"]}
+        check("status shows the choice", (actions["JOBS"], actions["NEWS"]) == ("empty", "lose"), actions)
+        last_seq = site.info("KV_PREFS")["state"]["last_seq"]
+        site.lose("east")
+        options = [word for name in at_night for word in ("--create-empty", name)]
+        plan = site.plan("failover", *options)
+        check("no emptied stream needs a waiver", plan["confirm"] == f"failover west {len(definitions) + 1} delete-origins", plan["guards"])
+        refused = site.farshore("plan", "failover", "--create-empty", "ORDERS")
+        check("a stream with a mirror is refused", refused.returncode > 1 and "a copy in the standby" in refused.stdout, refused)
+        site.finish("failover", *options)
+        site.check_in("west", definitions)
+        check("the bucket's revisions continue", site.info("KV_PREFS")["state"]["first_seq"] > last_seq)
+        print("seconds until each client worked:", apps.wait_until_working())
+        site.publish("news", ["waits for its consumer"])
+        site.start("east")
+        site.fail_back()
+        site.check_in("east", definitions)
+        check("JOBS has its placement again", site.info("JOBS")["config"]["placement"] == UNMIRRORED["JOBS"]["placement"])
+        check("the interest stream kept its message through the move", site.payloads("NEWS") == ['"waits for its consumer"'])
+        apps.stop()  # the old consumers of a returning region can end Consume for good
+        site.start_apps("b", apps.clients).wait_until_working()
+
+
+def killed(farshore, stop_at):
+    """Each run is killed. The next one has no journal, no observer and no --create-empty."""
+    with Site(farshore, servers=1) as site:
+        definitions = add_unmirrored(site, ["JOBS"])
+        site.lose("east")
+        options = ("--streams", "JOBS", "--create-empty", "JOBS")
+        for step in ("fence", "empty-erase", "empty", "empty-open"):
+            stop = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}.JOBS"', "FS_STOP_WHERE": "before",
+                    "XDG_STATE_HOME": f"{site.dir}/state-{step}"}
+            result = site.act("failover", *options, env=stop)
+            check(f"the run is killed after {step}", result["returncode"] == -KILL, result)
+            site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
+            site.ask("STREAM.PURGE.FARSHORE_JOURNAL", {"filter": "farshore.journal." + result["run"]} if "run" in result else
+                     {"filter": "farshore.journal.none"})
+            options = options[:2]
+            if step == "empty-erase":
+                site.observer.kill()
+        site.finish("failover", *options)
+        site.check_in("west", definitions)
+        check("JOBS accepts writes, and has its marker", site.publish("jobs.a", [1]) and "FARSHORE_HOME_JOBS" in site.names())
+
+
+def gated(farshore, _stop_at):
+    """The gates set the old jobs aside, and the failback imports them."""
+    with Site(farshore, servers=1, has_gates=True) as site:
+        add_unmirrored(site, ["JOBS"])
+        site.publish("jobs.a", ["old-1", "old-2"])
+        site.accept_empty(JOBS=100)
+        check("coverage is GO within the limit", (found := site.coverage())["result"] == "GO", found)
+        site.accept_empty(JOBS=1)
+        check("coverage is STOP over the limit", (found := site.coverage())["result"] == "STOP", found)
+        site.lose("east")
+        plan = site.plan("failover")
+        check("the plan needs a waiver over the limit", "G54:JOBS" in plan["confirm"], plan["confirm"])
+        site.finish("failover")
+        site.publish("jobs.a", ["new"])
+        gate.pass_gates(site)
+        site.start("east")
+        site.fail_back(*gate.export(site))
+        jobs = [json.loads(text) for text in site.payloads("JOBS")]
+        check("each job is there once", jobs == ["new", "old-1", "old-2"], jobs)
+
+
+def retired(farshore, _stop_at):
+    """`retire` keeps an emptied stream, and notes on its marker that its home is gone."""
+    with Site(farshore, servers=1) as site:
+        definitions = add_unmirrored(site, ["JOBS"])
+        site.lose("east")
+        site.finish("failover", "--create-empty", "JOBS")
+        site.finish("retire", "--from", "east")
+        site.check_in("west", definitions)
+        home = site.info("FARSHORE_HOME_JOBS")["config"]["metadata"]["farshore.home"]
+        check("the marker names the surviving region", json.loads(home).get("survivor") == "west", home)
+
+
+def check_devices(site, server, stage):
+    with site.device(server, "sender", is_clean=True) as sender:
+        sender.publish("alerts/fire", stage)
+        sender.publish("late/news", stage, qos=2)
+        sender.publish("state/" + stage, stage, retain=True)
+    for name in ("sensor", "latecomer"):
+        with site.device(server, name) as device:
+            check(f"{stage}: {name} has its session on {server}", device.has_session)
+            check("and its subscription, with what was sent while it was away", device.receive(stage)["qos"] == 1)
+
+    def has_retained():
+        with site.device(server, f"reader-{time.time_ns()}", is_clean=True) as reader:
+            reader.socket.settimeout(3)
+            reader.subscribe("state/+")
+            if not (reader.receive("open")["retained"] and reader.receive(stage)["retained"]):
+                raise ApiError(reader.inbox)
+        return True
+    retry(f"{stage}: the old and the new retained message on {server}", has_retained, 30)
+
+
+def mqtt(farshore, _stop_at):
+    """west-n1 has served MQTT clients before the outage, so it does not look the streams up again. west-n2 has not."""
+    with Site(farshore) as site:
+        with site.device("east-n1", "sensor") as sensor:
+            sensor.subscribe("alerts/+")
+            sensor.publish("state/door", "open", retain=True)
+        with site.device("west-n1", "visitor", is_clean=True):
+            pass
+        retry("setup", lambda: site.farshore("setup", "--yes", "--mirrors", "--tail-mirrors", "--tail-mirror-size", "1MiB").returncode in (0, 1))
+        check("coverage is STOP until the loss is accepted", (found := site.coverage())["result"] == "STOP", found)
+        site.configure(objectives={"accept_loss": [ACCOUNT + "/$MQTT_msgs"]})
+        check("and then it is GO", (found := site.coverage())["result"] == "GO", found)
+        site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT_rmsgs_")
+        site.observer.terminate()
+        site.observer.wait()
+        with site.device("east-n1", "latecomer") as latecomer:  # no sample has its consumer
+            latecomer.subscribe("late/news")
+        last = site.info("$MQTT_sess")["state"]["last_seq"]
+        retry("the mirror of the sessions", lambda: site.info("$MQTT_sess_MIRROR")["state"]["last_seq"] >= last)
+        site.lose("east")
+        site.finish("failover")
+        for server in site.regions["west"]:
+            check_devices(site, server, "failover-" + server)
+        site.start("east")
+        site.fail_back()
+        check("MQTT's streams are home", {site.region_of("$MQTT_" + name) for name in ("sess", "rmsgs", "msgs", "out", "qos2in")} == {"east"})
+        for server in ("east-n1", "west-n1"):
+            check_devices(site, server, "failback-" + server)
+
+
+if __name__ == "__main__":
+    for part in parts.select([applications, killed, gated, retired, mqtt]):
+        part(*sys.argv[1:3])
