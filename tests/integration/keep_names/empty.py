@@ -17,7 +17,7 @@ from servers import KILL, free_ports
 
 UNMIRRORED = {
     "JOBS": {**ORIGINS["JOBS"], "metadata": {"team": "mail"}, "placement": {"cluster": "east", "tags": ["region:east"]}},
-    "KV_PREFS": {**ORIGINS["KV_PREFS"], "deny_purge": True},
+    "KV_PREFS": ORIGINS["KV_PREFS"],
     "NEWS": {"subjects": ["news"], "retention": "interest", "storage": "memory"},
 }
 

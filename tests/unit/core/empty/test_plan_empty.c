@@ -401,7 +401,7 @@ static void count_handed(void *context, const struct event *event)
 static void an_observer_hands_over_the_config_and_the_consumers(void **state)
 {
     int count = 0;
-    const struct event_sink sink = {count_handed, &count};
+    const struct event_sink sink = {&count, count_handed};
     (void)state;
     put_queue();
     kill_primary();
