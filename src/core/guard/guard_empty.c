@@ -15,11 +15,11 @@ static const char *recovery_of(const struct plan_naming *naming)
 
 static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    static const char *const choices[] = {
-        [EMPTY_BY_OPTION] = " (--create-empty)",
-        [EMPTY_BY_ACCEPT] = "",
-        [EMPTY_FOR_MQTT] = " (the loss of MQTT's messages in flight is accepted)",
-        [EMPTY_BY_RECORD] = " (confirmed in an earlier run)"};
+    static const char *const choices[] = {[EMPTY_BY_OPTION] = " (--create-empty)",
+                                          [EMPTY_BY_ACCEPT] = "",
+                                          [EMPTY_FOR_MQTT] =
+                                              " (accepted so that MQTT clients can connect)",
+                                          [EMPTY_BY_RECORD] = " (confirmed in an earlier run)"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number number;
     int64_t lost = -1;
@@ -33,6 +33,7 @@ static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream
                    choices[naming->emptied]);
     if (needs_limit) {
         guard_set_risk(ctx, RISK_EMPTY, lost);
+        guard_day(ctx)->outlook = lost < 0 ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
     }
 }
 
@@ -51,6 +52,8 @@ const struct guard guard_emptied = {
     .id = "G54",
     .title = "Streams created empty",
     .judge = check_emptied,
+    .day = {.check = "coverage",
+            .remedy = "let its consumers catch up, or raise the limit in failover.accept"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
     .remedy = "Accept the loss for each stream with --waive G54:STREAM, or raise its limit in "
@@ -85,6 +88,7 @@ const struct guard guard_mqtt = {
     .id = "G55",
     .title = "MQTT",
     .judge = check_mqtt,
+    .day = {.remedy = "set failover.keep_names, so that MQTT's streams keep their names"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
     .remedy = "Fail over with --keep-names, or accept it with --waive G55.",

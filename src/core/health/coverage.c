@@ -112,9 +112,9 @@ bool judge_is_empty_accepted(const struct model *model, const char *account, con
     const char *at = model->accept_empty;
     size_t bytes = 0;
     for (const char *part = next_part(&at, &bytes); part != NULL; part = next_part(&at, &bytes)) {
-        size_t digits = strspn(part, "0123456789");
-        if (part[digits] == ':' &&
-            is_match(model, part + digits + 1, bytes - digits - 1, account, stream)) {
+        const char *colon = memchr(part, ':', bytes);
+        size_t digits = colon != NULL ? (size_t)(colon - part) : 0;
+        if (colon != NULL && is_match(model, colon + 1, bytes - digits - 1, account, stream)) {
             return number_parse_i64(part, digits, limit);
         }
     }

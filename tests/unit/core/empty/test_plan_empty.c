@@ -17,7 +17,8 @@
 #define WORKER "{\"durable_name\":\"w\",\"deliver_policy\":\"new\"}"
 #define AFTER_ERASE "empty.X consumer.X.w empty-open.X verify.X empty-mark.X"
 #define MARKER                                                                                     \
-    "{\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\",\\\"tags\\\":[\\\"a\\\"]}\"}}"
+    "{\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\",\\\"tags\\\":[\\\"a\\\"]}\"}" \
+    "}"
 
 static struct plan *plan;
 static struct plan_request request;
@@ -143,6 +144,13 @@ static int begin(void **state)
     world.leader = 6;
     configure(NULL, NULL);
     world_seconds(&world, 5);
+    for (unsigned server = 3; server < 6; server++) {
+        struct event list = {.type = EVT_STREAMS,
+                             .u.streams = {.server = world_server_name(server),
+                                           .cluster = "rg2",
+                                           .is_complete = true}};
+        world_post(&world, &list);
+    }
     facts = (struct plan_facts){.is_dry = true};
     request = (struct plan_request){.verb = VERB_FAILOVER, .keeps_names = true};
     return 0;
@@ -177,7 +185,8 @@ static void the_stream_opens_after_its_consumers_and_above_its_old_sequences(voi
     kill_primary();
     choose("X");
     make();
-    expect_in(plan_world_ids(plan), "fence.X withdraw keep empty-trial.X empty-erase.X " AFTER_ERASE);
+    expect_in(plan_world_ids(plan),
+              "withdraw.rg1-n3 keep empty-trial.X empty-erase.X " AFTER_ERASE);
     const struct plan_step *create = plan_world_step(plan, "empty.X");
     expect_in(create->body, "\"subjects\":[\"_RESTORED.X.>\"]");
     expect_in(create->body, "\"first_seq\":{first_seq}");

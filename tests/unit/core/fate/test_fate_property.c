@@ -134,12 +134,14 @@ static void stated_loss_contains_the_truth_and_check_agrees_with_the_plan(void *
                                    1u << FATE_ROLLED_BACK | 1u << FATE_CHAINED;
     const uint32_t in_test_sourcing = 1u << FATE_VIRTUAL | 1u << FATE_DERIVED |
                                       1u << FATE_SOURCE_PARTIAL | 1u << FATE_SOURCE_SKIPS;
+    const uint32_t in_test_plan_empty = 1u << FATE_EMPTIED | 1u << FATE_EMPTIED_OVER;
     for (seed = 1; seed <= SEEDS; seed++) {
         store_begin(NULL);
         check_deployment();
         store_end(state);
     }
-    assert_int_equal(reasons_seen | not_generated | in_test_sourcing, (1u << FATE_REASONS) - 1);
+    assert_int_equal(reasons_seen | not_generated | in_test_sourcing | in_test_plan_empty,
+                     (1u << FATE_REASONS) - 1);
     assert_true(ranges_seen > SEEDS);
 }
 
