@@ -194,14 +194,14 @@ static void add_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
                          JOIN(plan, "create ", stream->mirror, ", which tells a failback where ",
                               stream->origin, " belongs"));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
-    step->body = JOIN(
-        plan, "{\"name\":", plan_quote(plan, stream->mirror), ",\"subjects\":[",
-        plan_quote(plan, JOIN(plan, "_HOME.", stream->origin)), "],\"storage\":\"",
-        stream->naming.is_in_memory ? "memory" : "file",
-        "\",\"max_bytes\":1024,\"num_replicas\":", replicas,
-        ",\"placement\":{\"cluster\":", plan_quote(plan, plan->to),
-        "},\"metadata\":{\"" PLAN_HOME "\":", plan_quote(plan, plan_home_placement(ctx, &raws)),
-        ",\"" TAIL_RECORD_KEY "\":{record}}}");
+    step->body =
+        JOIN(plan, "{\"name\":", plan_quote(plan, stream->mirror), ",\"subjects\":[",
+             plan_quote(plan, JOIN(plan, "_HOME.", stream->origin)), "],\"storage\":\"",
+             stream->naming.is_in_memory ? "memory" : "file",
+             "\",\"max_bytes\":1024,\"num_replicas\":", replicas,
+             ",\"placement\":{\"cluster\":", plan_quote(plan, plan->to), "},\"metadata\":{\"",
+             PLAN_HOME, "\":", plan_quote(plan, plan_home_placement(ctx, &raws)), ",\"",
+             TAIL_RECORD_KEY, "\":{record}}}");
     step->undo = "delete that stream; a failback then leaves the emptied stream where it is";
     add_value(step, "record", tail_of(plan, stream));
 }

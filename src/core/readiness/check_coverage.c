@@ -18,6 +18,9 @@ struct coverage {
 static enum ready_result result_of(const struct ready_ctx *ctx, const struct stream_fate *fate,
                                    const struct ready_stream *scanned, enum fate_reason reason)
 {
+    if (reason == FATE_EMPTIED_OVER) { /* it is G54 that reports this, not G4 */
+        return READY_WARN;
+    }
     if (fate_level_of(fate, reason) == FATE_NOTE ||
         (ready_is_cleared(ctx, scanned, "G4", name_of(&names_fate_reason, reason)) &&
          ready_is_cleared(ctx, scanned, "G7", "cannot-move"))) {
@@ -26,7 +29,7 @@ static enum ready_result result_of(const struct ready_ctx *ctx, const struct str
     if (reason == FATE_NO_MIRROR) {
         return ready_has_region(ctx, ctx->standby) ? READY_STOP : READY_UNKNOWN;
     }
-    return reason == FATE_FILTER || reason == FATE_EMPTIED_OVER ? READY_STOP : READY_WARN;
+    return reason == FATE_FILTER ? READY_STOP : READY_WARN;
 }
 
 static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, struct coverage *all)

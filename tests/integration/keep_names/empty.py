@@ -58,7 +58,7 @@ class Site(Deployment):
     def check_in(self, region, definitions):
         for name, wanted in definitions.items():
             found = self.definition(name)
-            check(f"{name} is in {region}, with its config and consumers", (self.region_of(name), found) == (region, wanted), (found, wanted))
+            check(f"{name} is in {region}, as it was defined", (self.region_of(name), found) == (region, wanted), (found, wanted))
 
     def coverage(self):
         return next(row for row in self.json("check")["checks"] if row["id"] == "coverage")
@@ -67,7 +67,8 @@ class Site(Deployment):
         account = self.accounts[ACCOUNT]
         token = account.signer.claim(Key(account.folder, "user", "user"), name,
                                      {**NO_LIMITS, "issuer_account": account.key, "bearer_token": True})
-        return contextlib.closing(retry(f"an MQTT connection to {server}", lambda: Mqtt(self.mqtt_ports[server], name, token, is_clean), 60))
+        port = self.mqtt_ports[server]
+        return contextlib.closing(retry(f"an MQTT connection to {server}", lambda: Mqtt(port, name, token, is_clean), 60))
 
     def fail_back(self, *options):
         retry("a healthy east", lambda: all(row["verdict"] == "OK" for row in self.json("status")["regions"]))
@@ -117,7 +118,7 @@ def applications(farshore, _stop_at):
 
 
 def killed(farshore, stop_at):
-    """Each run is killed. The next one has no journal, no observer and no --create-empty."""
+    """Each run is killed. The next one has a new state folder and no --create-empty, and soon no observer."""
     with Site(farshore, servers=1) as site:
         definitions = add_unmirrored(site, ["JOBS"])
         site.lose("east")
@@ -128,8 +129,6 @@ def killed(farshore, stop_at):
             result = site.act("failover", *options, env=stop)
             check(f"the run is killed after {step}", result["returncode"] == -KILL, result)
             site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
-            site.ask("STREAM.PURGE.FARSHORE_JOURNAL", {"filter": "farshore.journal." + result["run"]} if "run" in result else
-                     {"filter": "farshore.journal.none"})
             options = options[:2]
             if step == "empty-erase":
                 site.observer.kill()
@@ -146,7 +145,7 @@ def gated(farshore, _stop_at):
         site.accept_empty(JOBS=100)
         check("coverage is GO within the limit", (found := site.coverage())["result"] == "GO", found)
         site.accept_empty(JOBS=1)
-        check("coverage is STOP over the limit", (found := site.coverage())["result"] == "STOP", found)
+        check("coverage warns over the limit", (found := site.coverage())["result"] == "WARN", found)
         site.lose("east")
         plan = site.plan("failover")
         check("the plan needs a waiver over the limit", "G54:JOBS" in plan["confirm"], plan["confirm"])
@@ -199,7 +198,8 @@ def mqtt(farshore, _stop_at):
             sensor.publish("state/door", "open", retain=True)
         with site.device("west-n1", "visitor", is_clean=True):
             pass
-        retry("setup", lambda: site.farshore("setup", "--yes", "--mirrors", "--tail-mirrors", "--tail-mirror-size", "1MiB").returncode in (0, 1))
+        setup = ("setup", "--yes", "--mirrors", "--tail-mirrors", "--tail-mirror-size", "1MiB")
+        retry("setup", lambda: site.farshore(*setup).returncode in (0, 1))
         check("coverage is STOP until the loss is accepted", (found := site.coverage())["result"] == "STOP", found)
         site.configure(objectives={"accept_loss": [ACCOUNT + "/$MQTT_msgs"]})
         check("and then it is GO", (found := site.coverage())["result"] == "GO", found)
@@ -216,7 +216,8 @@ def mqtt(farshore, _stop_at):
             check_devices(site, server, "failover-" + server)
         site.start("east")
         site.fail_back()
-        check("MQTT's streams are home", {site.region_of("$MQTT_" + name) for name in ("sess", "rmsgs", "msgs", "out", "qos2in")} == {"east"})
+        regions = {site.region_of("$MQTT_" + name) for name in ("sess", "rmsgs", "msgs", "out", "qos2in")}
+        check("MQTT's streams are home", regions == {"east"}, regions)
         for server in ("east-n1", "west-n1"):
             check_devices(site, server, "failback-" + server)
 
