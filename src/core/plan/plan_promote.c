@@ -316,7 +316,8 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
     /* A no_ack stream would not reply to a probe, and the service on its subjects would get it. A
      * stream with counters refuses the probe for its missing increment. */
     struct json_span own = json_span_text(plan_raws_of(ctx, stream).own);
-    bool is_silent = json_is_true(own, "no_ack") || (target == stream->origin && json_is_true(own, "allow_msg_counter"));
+    bool is_silent = json_is_true(own, "no_ack") ||
+                     (target == stream->origin && json_is_true(own, "allow_msg_counter"));
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {
         step->values[step->value_count++] = (struct plan_value){PLAN_NO_ACK, "true"};
