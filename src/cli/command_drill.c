@@ -51,7 +51,8 @@ static const struct option_spec own_table[] = {
     {"--dir", "DIR", "run the lab in this directory, and keep its logs, journals and recordings",
      OWN(dir)},
     {"--account", "NAME",
-     "canary: the account to use (default: that of the first operator.app login)", OWN(account)},
+     "canary: the account to use (default: the first login's, unless another has more space)",
+     OWN(account)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,

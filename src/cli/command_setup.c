@@ -14,6 +14,7 @@
 
 #include "commands.h"
 #include "connect/operator.h"
+#include "failover/prepare/plan_request.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -22,6 +23,7 @@
 #include "session/session_state.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_create.h"
+#include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
@@ -46,7 +48,8 @@ static const struct option_spec own_table[] = {
     {"--tail-mirrors", NULL,
      "also create a tail mirror beside each origin that has a mirror (failover.keep_names)",
      OWN(tail_mirrors)},
-    {"--tail-mirror-size", "SIZE", "max_bytes of each new tail mirror (64MiB)",
+    {"--tail-mirror-size", "SIZE",
+     "max_bytes of each new tail mirror (default: by its origin's rate and the free space)",
      OWN(tail_mirror_size)},
     {"--region", "REGION", "gate: the region whose servers get the file", OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
@@ -239,9 +242,7 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
                        facts->primary, facts->standby);
     }
     if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors) ||
-        !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL,
-                          state->tail_bytes > 0 ? state->tail_bytes : TAIL_MIRROR_BYTES,
-                          &state->tails)) {
+        !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails)) {
         return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
     ctx->own = (struct own_streams_options){
@@ -254,7 +255,11 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
                        "in nats.operator.app and nats.observe",
                        other->name);
     }
-    return own_streams_read(&ctx->own, state->own, &ctx->err);
+    enum fs_status status = own_streams_read(&ctx->own, state->own, &ctx->err);
+    status = status == ST_OK ? setup_fit(state, &ctx->err) : status;
+    ctx->own.servers = state->own_servers;
+    ctx->own.most_bytes = state->own_bytes;
+    return status;
 }
 
 static int set_up(struct setup_ctx *ctx)
@@ -267,6 +272,10 @@ static int set_up(struct setup_ctx *ctx)
     bool is_missing = setup_missing_own(state) + setup_missing_mirrors(state) > 0;
     if (!is_missing || !ctx->args->yes) {
         setup_report(state, &ctx->out);
+    } else {
+        setup_report_misfits(state, &ctx->out);
+        strbuf_put(&ctx->out, ctx->out.length > 0 ? "\nCreating what fits:\n" : "");
+        (void)flush_text(&ctx->out);
     }
     struct permit *permit = is_missing ? confirm(ctx) : NULL;
     if (permit != NULL) {
@@ -319,6 +328,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     }
     facts->has_no_system_account = config->has_no_system_account;
     ctx->state.keeps_names = config->failover.keeps_names;
+    ctx->state.accept = plan_accept_of(config);
     facts->lock_region = lock != NULL ? lock->name : NULL;
     const char *lack =
         !has_login     ? "a login in nats.operator.app for each account"

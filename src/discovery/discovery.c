@@ -8,7 +8,16 @@
 #include <string.h>
 
 #include "config/config_schema.h"
+#include "core/util/wide.h"
+#include "farshore/actions/own_streams.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
+
+/* For farshore's buckets, its journal and the canary. */
+#define AMPLE_BYTES (INT64_C(128) << 20)
+#define AMPLE_STREAMS (OWN_STREAM_COUNT + 2)
+#define CODE_NO_JETSTREAM 10039
 
 void discovery_free(struct discovery *found)
 {
@@ -139,6 +148,7 @@ static size_t choose_system(const struct discovery *found)
 /*
  * farshore's buckets are in the account of the first application login. That must be the account
  * which has them already, and else the same one for every operator who gives the same accounts.
+ * So space decides only between accounts that are short of it.
  */
 static int rank(const struct discovery *found, const struct discovery_login *login)
 {
@@ -152,10 +162,43 @@ static int rank(const struct discovery *found, const struct discovery_login *log
     return account->has_lock ? 1 : account->streams > 0 ? 2 : 3;
 }
 
+void discovery_take_limits(struct discovery_login *login, struct json_span info)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(login->lacking_bytes); i++) {
+        int64_t replicas = (int64_t)i + 1, left = AMPLE_BYTES;
+        const struct account_tier tier = account_tier_of(info, replicas);
+        if (!account_tier_has_place(&tier, AMPLE_STREAMS) ||
+            json_u64(info, "error.err_code") == CODE_NO_JETSTREAM) {
+            left = 0;
+        } else if (tier.limit_bytes[0] >= 0) {
+            int64_t unreserved =
+                tier.limit_bytes[0] / (tier.is_tiered ? 1 : replicas) - tier.reserved_bytes;
+            int64_t unused = tier.free_bytes[0] / replicas;
+            left = wide_clamp(unused < unreserved ? unused : unreserved, 0, AMPLE_BYTES);
+        }
+        login->lacking_bytes[i] = AMPLE_BYTES - left;
+    }
+}
+
+static int64_t lack_of(const struct discovery *found, const struct discovery_login *login)
+{
+    size_t servers = 1;
+    for (size_t i = 0; i < found->region_count; i++) {
+        if (strcmp(found->regions[i].name, found->lock_region) == 0) {
+            servers = found->regions[i].servers;
+        }
+    }
+    return login->lacking_bytes[own_streams_replicas((unsigned)servers) - 1];
+}
+
 static bool is_before(const struct discovery *found, const struct discovery_login *a,
                       const struct discovery_login *b)
 {
-    int order = rank(found, a) - rank(found, b);
+    int rank_a = rank(found, a), rank_b = rank(found, b), order = rank_a - rank_b;
+    bool is_choice = rank_a >= 2 && rank_a <= 4 && rank_b >= 2 && rank_b <= 4;
+    if (is_choice && lack_of(found, a) != lack_of(found, b)) {
+        return lack_of(found, a) < lack_of(found, b);
+    }
     order = order != 0 ? order : strcmp(a->account.name, b->account.name);
     return (order != 0 ? order : strcmp(a->account.key, b->account.key)) < 0;
 }

@@ -16,6 +16,7 @@
 #include "discovery_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 
 /* NULL is fine. */
 void discovery_free(struct discovery *found);
@@ -71,6 +72,9 @@ void discovery_assign_roles(struct discovery *found);
 
 /* Decide the use and the order of the logins; after the roles. */
 void discovery_assign_logins(struct discovery *found);
+
+/* Take the login's reply to $JS.API.INFO. An account without one counts as having space. */
+void discovery_take_limits(struct discovery_login *login, struct json_span info);
 
 /* Append the configuration (discovery_yaml.c). Without any region it is a template. */
 void discovery_put_yaml(const struct discovery *found, struct strbuf *out);

@@ -44,6 +44,7 @@ enum discovery_request {
     REQUEST_CONNZ,
     REQUEST_VARZ,
     REQUEST_JSZ,
+    REQUEST_LIMITS,
 };
 
 /* A client with one link, so that it can be closed by itself. */
@@ -341,6 +342,36 @@ static void look_up_account(struct discovery_ctx *ctx, size_t index)
     }
 }
 
+/* The limits matter only while the account of farshore's buckets is still to be chosen. */
+static void query_limits(struct discovery_ctx *ctx)
+{
+    struct discovery *found = ctx->found;
+    size_t pending = 0;
+    for (size_t i = 0; i < found->account_count; i++) {
+        if (found->accounts[i].has_lock) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (ctx->links[i] != NULL && (found->has_no_system_account || i != ctx->system)) {
+            send_request(ctx->links[i], REQUEST_LIMITS, "$JS.API.INFO", NULL);
+            pending++;
+        }
+    }
+    for (int64_t until_ns = clock_mono_ns() + REPLY_NS; pending > 0 && wait_before(until_ns);) {
+        for (size_t i = 0; i < found->login_count; i++) {
+            enum discovery_request request;
+            struct nats_event *reply =
+                ctx->links[i] != NULL ? take_reply(ctx->links[i], &request) : NULL;
+            if (reply != NULL && request == REQUEST_LIMITS) {
+                discovery_take_limits(&found->logins[i], json_span(reply->bytes, reply->length));
+                pending -= pending > 0 ? 1 : 0;
+            }
+            free(reply);
+        }
+    }
+}
+
 /* ---- 3. servers ---- */
 
 /* A server that has answered VARZ but not JSZ; NULL when there is none. */
@@ -559,6 +590,7 @@ static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *e
         found->regions[i].servers = 1; /* their sizes are unknown, and must not decide a role */
         found->regions[i].has_storage = true;
     }
+    query_limits(ctx);
     discovery_assign_roles(found);
     discovery_assign_logins(found);
     return ST_OK;
@@ -586,6 +618,7 @@ static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
             look_up_account(ctx, i);
         }
     }
+    query_limits(ctx);
     discovery_assign_roles(found);
     discovery_assign_logins(found);
     ctx->system = found->order[0];

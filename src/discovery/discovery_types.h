@@ -73,6 +73,8 @@ struct discovery_login {
     bool is_rerouted; /* its own URLs do not answer: it has connected at those of another */
     bool can_monitor; /* the servers answer its system requests */
     struct account_id account; /* the key is "" when no server reports it */
+    /* What its account lacks of ample space for farshore's streams, by their replicas less one. */
+    int64_t lacking_bytes[3];
     enum discovery_use use;
 };
 

@@ -35,6 +35,7 @@
 #define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
 #define CODE_NO_PEERS 10005
 #define CODE_SERVER_FULL 10023
+#define CODE_TOO_MANY_STREAMS 10027
 #define CODE_ACCOUNT_FULL 10047
 #define CODE_STREAM_TOO_LARGE 10122
 #define CODE_NEEDS_MAX_BYTES 10113 /* the account allows no stream without that limit */
@@ -80,12 +81,14 @@ static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
 /* Is the origin still what was confirmed? */
 static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped)
 {
-    const struct ready_stream origin = read_stream(ctx, ctx->mirror->origin->name);
+    struct ready_stream origin = read_stream(ctx, ctx->mirror->origin->name);
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
+    setup_query_consumers(ctx->api, &ctx->reads, &origin);
     bool is_same = origin.config != NULL && text_equal(origin.region, ctx->facts->primary) &&
-                   setup_mirror_obstacle(&origin) == NULL &&
+                   setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
+                   setup_put_limit(&config, ctx->mirror->max_bytes) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
     *has_dropped = origin.first_seq > 1 && origin.msgs > 0;
     strbuf_destroy(&config);
@@ -138,7 +141,15 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *verb, const cha
     return status;
 }
 
-/* Create it with one replica, and add the others once it has its first message. */
+static bool is_out_of_storage(const struct api_reply *reply)
+{
+    return reply->code == CODE_SERVER_FULL || reply->code == CODE_ACCOUNT_FULL ||
+           reply->code == CODE_STREAM_TOO_LARGE ||
+           (reply->code == CODE_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
+}
+
+/* Create it with one replica, and add the others once it has its first message. The tier for
+ * one replica may be missing or full. */
 static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *err)
 {
     const struct strbuf *config = &ctx->mirror->config;
@@ -148,7 +159,9 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
     enum fs_status status = edit_object(config->text, config->length, &edit, 1, &single, err);
     status = status == ST_OK ? change(ctx, "CREATE", single.text, err) : status;
     strbuf_destroy(&single);
-    if (status == ST_OK && ctx->reply.code == CODE_NO_TIER) {
+    if (status == ST_OK &&
+        (ctx->reply.code == CODE_NO_TIER || ctx->reply.code == CODE_TOO_MANY_STREAMS ||
+         is_out_of_storage(&ctx->reply))) {
         return change(ctx, "CREATE", config->text, err);
     }
     if (status != ST_OK || ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
@@ -220,19 +233,12 @@ static bool renew_tail_config(struct mirror_ctx *ctx)
                                     ctx->facts->lowest_version) != NULL) {
         (void)err_set(&err, ST_REFUSED, ORIGIN_CHANGED);
     } else {
-        (void)setup_tail_config(&origin, mirror.last_seq, tail->tail_bytes, &tail->config, &err);
+        (void)setup_tail_config(&origin, mirror.last_seq, tail->max_bytes, &tail->config, &err);
     }
     if (err.status != ST_OK) {
         set_state(tail, SETUP_MIRROR_FAILED, err.text);
     }
     return err.status == ST_OK;
-}
-
-static bool is_out_of_storage(const struct api_reply *reply)
-{
-    return reply->code == CODE_SERVER_FULL || reply->code == CODE_ACCOUNT_FULL ||
-           reply->code == CODE_STREAM_TOO_LARGE ||
-           (reply->code == CODE_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
 }
 
 static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)

@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56
@@ -39,6 +41,18 @@ struct setup_account *setup_account_of(struct setup_facts *facts, const char *ke
 bool setup_is_work_queue(const struct ready_stream *stream)
 {
     return text_equal(stream->retention, "workqueue");
+}
+
+bool setup_is_queue(const struct ready_stream *stream)
+{
+    return setup_is_work_queue(stream) || text_equal(stream->retention, "interest");
+}
+
+bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *origin)
+{
+    return !text_equal(origin->storage, "memory") &&
+           ((facts->primary_has_gates && text_equal(origin->region, facts->primary)) ||
+            (facts->standby_has_gates && text_equal(origin->region, facts->standby)));
 }
 
 bool setup_is_mirror_of(const struct ready_stream *stream, const char *name)
@@ -70,6 +84,9 @@ static void count_server(struct setup_facts *facts, const struct ready_server *s
     if (facts->lowest_version[0] == '\0' ||
         strverscmp(server->version, facts->lowest_version) < 0) {
         text_copy(facts->lowest_version, sizeof(facts->lowest_version), server->version);
+    }
+    if (strverscmp(server->version, facts->highest_version) > 0) {
+        text_copy(facts->highest_version, sizeof(facts->highest_version), server->version);
     }
     /* A server in no cluster is the whole deployment. */
     facts->lock_servers += region[0] == '\0' || text_equal(region, facts->lock_region) ? 1 : 0;
@@ -105,20 +122,66 @@ static void summarise(struct setup_facts *facts, struct ready_facts *found)
     }
 }
 
+static const char *keep_json(struct setup_facts *facts, struct json_span json)
+{
+    char *copy = json.length > 0 ? strndup(json.text, json.length) : NULL;
+    const char *text = ready_text(&facts->inventory, copy);
+    facts->is_out_of_memory = facts->is_out_of_memory || (json.length > 0 && copy == NULL);
+    free(copy);
+    return text;
+}
+
+static int64_t free_bytes_of(int64_t limit, int64_t used, int64_t reserved)
+{
+    return limit > 0 ? wide_count(limit - wide_count(wide_later(used, reserved))) : -1;
+}
+
+static void add_store(struct setup_facts *facts, const struct ready_server *server,
+                      struct json_span reply)
+{
+    struct setup_store *more = realloc(facts->stores, (facts->store_count + 1) * sizeof(*more));
+    if (more == NULL) {
+        facts->is_out_of_memory = true;
+        return;
+    }
+    facts->stores = more;
+    more[facts->store_count] = (struct setup_store){
+        .name = ready_text(&facts->inventory, server->name),
+        .region = ready_text(&facts->inventory, server->region),
+        .tags = keep_json(facts, json_get(reply, "server.tags")),
+        .free_bytes = {free_bytes_of(server->store_limit_bytes, server->store_used_bytes,
+                                     server->store_reserved_bytes),
+                       free_bytes_of(server->memory_limit_bytes, server->memory_used_bytes,
+                                     server->memory_reserved_bytes)}};
+    facts->store_count += facts->inventory.has_failed ? 0 : 1;
+}
+
 /* Its streams stay out of facts->inventory: they have no configs, and may be a follower's. */
 void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
 {
     struct ready_facts found;
     ready_facts_begin(&found, alloc_heap());
+    facts->store_count = 0;
     for (size_t at = 0, line; at < length; at += line + 1) {
         const char *end = memchr(text + at, '\n', length - at);
         line = end != NULL ? (size_t)(end - text) - at : length - at;
-        (void)survey_decode_jsz(text + at, line, NULL, &found);
+        if (survey_decode_jsz(text + at, line, NULL, &found) &&
+            found.server_count > facts->store_count) {
+            add_store(facts, &found.servers[found.server_count - 1], json_span(text + at, line));
+        }
     }
     facts->servers = facts->primary_servers = facts->standby_servers = facts->lock_servers = 0;
     summarise(facts, &found);
     facts->primary_has_gates = ready_all_have_gates(&found, facts->primary);
+    facts->standby_has_gates = ready_all_have_gates(&found, facts->standby);
     ready_facts_end(&found);
+}
+
+void setup_take_info(struct setup_facts *facts, struct setup_account *account,
+                     struct json_span reply)
+{
+    account->info = keep_json(facts, reply);
+    account->is_tiered = account_tier_of(reply, 1).is_tiered;
 }
 
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length)
@@ -161,6 +224,9 @@ bool setup_is_operator_mode(const struct setup_facts *facts)
 void setup_facts_end(struct setup_facts *facts)
 {
     ready_facts_end(&facts->inventory);
+    free(facts->stores);
+    facts->stores = NULL;
+    facts->store_count = 0;
     free(facts->accounts);
     facts->accounts = NULL;
     facts->account_count = 0;

@@ -26,7 +26,16 @@ struct setup_account {
     bool has_lock;                /* according to JSZ, it has farshore's lock bucket */
     struct ready_stream *streams; /* its part of the inventory */
     size_t stream_count;
+    const char *info; /* its reply to $JS.API.INFO; NULL none */
+    bool is_tiered;
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
+};
+
+/* A JetStream server. The inventory owns the texts. */
+struct setup_store {
+    const char *name, *region;
+    const char *tags;      /* a JSON array; may be NULL */
+    int64_t free_bytes[2]; /* on disk and in memory; -1 unknown */
 };
 
 struct setup_facts {
@@ -35,14 +44,16 @@ struct setup_facts {
     struct ready_facts inventory; /* the streams of the accounts that have a login */
     struct setup_account *accounts;
     size_t account_count;
+    struct setup_store *stores;
+    size_t store_count;
     struct account_id system;           /* "" if unknown */
     unsigned servers, expected_servers; /* with JetStream: responded; in the meta group */
     unsigned primary_servers, standby_servers, lock_servers; /* that responded */
     char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
-    char lowest_version[64];          /* "" if unknown */
+    char lowest_version[64], highest_version[64]; /* "" if unknown */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
-    bool primary_has_gates;
+    bool primary_has_gates, standby_has_gates;
 };
 
 /* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */
@@ -54,10 +65,20 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length);
 /* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);
 
+/* Take an account's reply to $JS.API.INFO. */
+void setup_take_info(struct setup_facts *facts, struct setup_account *account,
+                     struct json_span reply);
+
 /* Settle the inventory, and give each account its streams. Call it again after adding one. */
 void setup_facts_settle(struct setup_facts *facts);
 
 bool setup_is_work_queue(const struct ready_stream *stream);
+
+/* Is it a work queue or an interest stream? */
+bool setup_is_queue(const struct ready_stream *stream);
+
+/* Would gates save the origin's unreplicated messages, so that a tail mirror is optional? */
+bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *origin);
 
 /* Does the stream mirror the stream of its own account that has this name? */
 bool setup_is_mirror_of(const struct ready_stream *stream, const char *name);

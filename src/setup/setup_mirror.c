@@ -4,10 +4,8 @@
  * Why:   a promoted stream keeps its mirror's limits, so the mirror must have the origin's.
  * How:   the origin's raw config is edited as for a demotion (plan_renew_mirror()), and then gets
  *        its name and place. Members that this program does not know are copied.
- * Facts: a mirror's consumer acknowledges what it copies. Measured on 2.9.10, 2.10.27, 2.12.15 and
- *        2.15.3: a work queue without a matching consumer loses its messages to the mirror, and
- *        before 2.15 the application's consumer is then refused (10099). A mirror of a bucket
- *        stalls at the first roll-up unless it allows them; sealing turns them off in the origin.
+ * Facts: a mirror of a bucket stalls at the first roll-up unless it allows them; sealing turns them
+ *        off in the origin.
  * See:   setup_mirror.h; tests/unit/setup/test_setup.c
  */
 #include "setup_mirror.h"
@@ -27,15 +25,10 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 
-const char *setup_mirror_obstacle(const struct ready_stream *origin)
+const char *setup_mirror_obstacle(const struct setup_facts *facts,
+                                  const struct ready_stream *origin)
 {
     struct json_span config = json_span_text(origin->config);
-    if (setup_is_work_queue(origin)) {
-        return "a work queue: a mirror can take messages away from its workers";
-    }
-    if (json_is_text(config, "retention", "interest")) {
-        return "an interest stream: a mirror counts as a consumer and changes what is retained";
-    }
     if (mqtt_is_handshake(origin->name)) {
         return "MQTT's unfinished exchanges: a mirror would keep the finished ones";
     }
@@ -45,7 +38,9 @@ const char *setup_mirror_obstacle(const struct ready_stream *origin)
     if (json_type(config, "mirror") == JSON_OBJECT) {
         return "itself a mirror";
     }
-    return NULL;
+    return queue_mirror_hazard(config, json_span_text(origin->consumer_list), facts->lowest_version,
+                               facts->highest_version)
+        .why;
 }
 
 /* Drop what only an origin may have, and name the origin. */
@@ -64,6 +59,28 @@ static enum fs_status as_mirror(const struct ready_stream *origin, struct strbuf
                                 : plan_renew_mirror(origin->config, strlen(origin->config),
                                                     wanted.text, wanted.length, out, err);
     strbuf_destroy(&wanted);
+    return status;
+}
+
+/*
+ * The mirror of a queue has no consumers, so it keeps finished messages until setup_fit()'s max_bytes
+ * discards them. The origin's limits count only waiting ones, and would push those out.
+ */
+static enum fs_status as_queue_mirror(const struct ready_stream *origin, struct strbuf *out,
+                                      struct err *err)
+{
+    static const struct edit edits[] = {{"retention", "\"limits\""},
+                                        {"discard", "\"old\""},
+                                        {"discard_new_per_subject", NULL},
+                                        {"max_msgs", "-1"},
+                                        {"max_msgs_per_subject", "-1"}};
+    struct strbuf mirror;
+    strbuf_init(&mirror, out->alloc);
+    enum fs_status status = as_mirror(origin, &mirror, err);
+    if (status == ST_OK) {
+        status = edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
+    }
+    strbuf_destroy(&mirror);
     return status;
 }
 
@@ -100,7 +117,8 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     size_t edit_count = ARRAY_COUNT(edits) - unused;
     enum fs_status status = name.has_failed || placement.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : as_mirror(origin, &mirror, err);
+                            : setup_is_queue(origin) ? as_queue_mirror(origin, &mirror, err)
+                                                     : as_mirror(origin, &mirror, err);
     if (status == ST_OK) {
         status = edit_object(mirror.text, mirror.length, edits, edit_count, out, err);
     }
@@ -110,16 +128,38 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     return status;
 }
 
+bool setup_put_limit(struct strbuf *config, int64_t max_bytes)
+{
+    char limit[NUMBER_TEXT_BYTES];
+    struct strbuf before = *config;
+    if (max_bytes == 0) {
+        return true;
+    }
+    number_print_i64(limit, max_bytes);
+    strbuf_init(config, before.alloc);
+    enum fs_status status = edit_object(before.text, before.length,
+                                        &(struct edit){"max_bytes", limit}, 1, config, NULL);
+    strbuf_destroy(&before);
+    return status == ST_OK;
+}
+
 /* ---- which streams ---- */
 
-static bool is_loss_accepted(const struct config_list *accept_loss, const char *account,
-                             const char *stream)
+bool setup_is_named(const char *entry, const struct setup_account *account, const char *stream)
 {
-    char name[ACCOUNT_BYTES + SETUP_NAME_BYTES];
+    char by_name[ACCOUNT_BYTES + SETUP_NAME_BYTES], by_key[sizeof(by_name)];
+    (void)snprintf(by_name, sizeof(by_name), "%s/%s", account->name, stream);
+    (void)snprintf(by_key, sizeof(by_key), "%s/%s", account->key, stream);
+    return coverage_accepts(entry, strlen(entry), by_name) ||
+           coverage_accepts(entry, strlen(entry), by_key);
+}
+
+static bool is_loss_accepted(const struct config_list *accept_loss,
+                             const struct setup_account *account, const char *stream)
+{
     const char *const *entries = accept_loss->rows;
-    (void)snprintf(name, sizeof(name), "%s/%s", account, stream);
     for (size_t i = 0; i < accept_loss->count; i++) {
-        if (coverage_accepts(entries[i], strlen(entries[i]), name)) {
+        if (setup_is_named(entries[i], account, stream)) {
             return true;
         }
     }
@@ -143,10 +183,13 @@ static bool is_paired(const struct setup_facts *facts, const struct setup_accoun
 static void judge(const struct setup_facts *facts, struct setup_mirror *row)
 {
     const struct ready_stream *origin = row->origin;
-    const char *why = setup_mirror_obstacle(origin);
+    const char *why = setup_mirror_obstacle(facts, origin);
     struct err err = {0};
     row->state = why != NULL ? SETUP_MIRROR_SKIPPED : SETUP_MIRROR_FAILED;
-    if (why != NULL) {
+    if (setup_is_work_queue(origin) && origin->consumer_list == NULL) {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        text_copy(row->why, sizeof(row->why), "the work queue's consumers could not be listed");
+    } else if (why != NULL) {
         text_copy(row->why, sizeof(row->why), why);
         /* a backslash can only come from text_clean() */
     } else if (strchr(origin->name, '\\') != NULL) {
@@ -166,6 +209,10 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
         if (json_is_true(json_span_text(origin->config), "allow_msg_counter")) {
             text_copy(row->why, sizeof(row->why),
                       "it keeps the counters' values, but cannot count after a promotion");
+        } else if (setup_is_work_queue(origin)) {
+            text_copy(
+                row->why, sizeof(row->why),
+                "keep the queue's durable consumers; without them the mirror removes the jobs");
         }
     }
 }
@@ -180,8 +227,7 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
         }
         if (is_paired(facts, account, stream)) {
             out->existing++;
-        } else if (!is_loss_accepted(accept_loss, account->name, stream->name) &&
-                   !is_loss_accepted(accept_loss, account->key, stream->name)) {
+        } else if (!is_loss_accepted(accept_loss, account, stream->name)) {
             struct setup_mirror *row = &out->rows[out->count++];
             *row = (struct setup_mirror){
                 .account = account, .origin = stream, .region = facts->standby};

@@ -29,7 +29,8 @@ struct setup_mirror {
     char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
     const char *region;       /* where it belongs */
     const char *tail_of;      /* of a tail mirror: the name of the origin's mirror; else NULL */
-    int64_t tail_bytes;       /* of a tail mirror: its max_bytes */
+    int64_t max_bytes;        /* chosen by setup_fit(); 0: as in config */
+    bool is_too_large;        /* setup_fit() found no space for it */
     char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" if none */
     struct strbuf config;     /* the STREAM.CREATE body, where it was MISSING */
 };
@@ -50,8 +51,15 @@ bool setup_mirrors_find(const struct setup_facts *facts, const struct config_lis
                         struct setup_mirrors *out);
 void setup_mirrors_end(struct setup_mirrors *mirrors);
 
-/* Why a stream must not be mirrored; NULL when it can be. */
-const char *setup_mirror_obstacle(const struct ready_stream *origin);
+/* Why a stream must not be mirrored; NULL when it can be. A work queue needs its consumer_list. */
+const char *setup_mirror_obstacle(const struct setup_facts *facts,
+                                  const struct ready_stream *origin);
+
+/* Does an entry, as in objectives.accept_loss, name this stream of the account? */
+bool setup_is_named(const char *entry, const struct setup_account *account, const char *stream);
+
+/* Set max_bytes in a config; 0 changes nothing. False without memory. */
+bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
 
 /* Append the config of the origin's mirror in the standby. Returns as edit_object(). */
 enum fs_status setup_mirror_config(const struct setup_facts *facts,

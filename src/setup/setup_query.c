@@ -105,6 +105,17 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
     api_reply_end(&reply);
 }
 
+static void query_limits(struct api *api, struct setup_facts *facts, struct setup_account *account)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.subject = "$JS.API.INFO"};
+    if (api_read(api_in_account(api, account->key), &request, &reply, NULL) == ST_OK &&
+        reply.outcome == OUTCOME_OK) {
+        setup_take_info(facts, account, json_span_buf(&reply.body));
+    }
+    api_reply_end(&reply);
+}
+
 void setup_query_consumers(struct api *api, struct ready_facts *inventory,
                            struct ready_stream *stream)
 {
@@ -117,14 +128,11 @@ void setup_query_consumers(struct api *api, struct ready_facts *inventory,
     strbuf_destroy(&list);
 }
 
-/* Only an origin that has a mirror can need a tail mirror. */
 static void list_consumers(struct api *api, struct ready_facts *inventory)
 {
     for (uint32_t i = 0; i < inventory->stream_count; i++) {
         struct ready_stream *stream = &inventory->streams[i];
-        if (stream->first_copy != 0) {
-            setup_query_consumers(api_in_account(api, stream->account), inventory, stream);
-        }
+        setup_query_consumers(api_in_account(api, stream->account), inventory, stream);
     }
 }
 
@@ -151,6 +159,7 @@ static void query_user(struct api *api, struct setup_facts *facts, struct setup_
         jsz_decode_reply(json_span_buf(&reply.body), &envelope) &&
         account_read_user_info(reply.body.text, reply.body.length, &id)) {
         text_copy(facts->lowest_version, sizeof(facts->lowest_version), envelope.server.version);
+        text_copy(facts->highest_version, sizeof(facts->highest_version), envelope.server.version);
         if (id.name[0] != '\0') {
             text_copy(account->name, sizeof(account->name), id.name);
         }
@@ -212,6 +221,7 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].has_login) {
             list_streams(api, facts, &facts->accounts[i]);
+            query_limits(api, facts, &facts->accounts[i]);
         }
     }
     setup_facts_settle(facts);

@@ -9,10 +9,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "setup_tail.h"
 
 #define LINE "%-8s "
+#define SUGGESTED_LIMIT 1000
 #define MIB (INT64_C(1) << 20)
 
 static const char *const state_names[] = {[SETUP_MIRROR_MISSING] = "missing",
@@ -60,7 +63,7 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     const struct own_stream_report *own = &state->own[which];
     const struct setup_facts *facts = &state->facts;
     unsigned wanted = own_streams_replicas(facts->lock_servers);
-    unsigned replicas = own->state == OWN_MISSING ? wanted : own->replicas;
+    unsigned replicas = own->state == OWN_MISSING ? state->own_servers : own->replicas;
     const char *region = own->region[0] != '\0' ? own->region : facts->lock_region;
     strbuf_printf(out, LINE "%s", words[own->state], own_stream_table[which].title);
     for (size_t i = 0; i < facts->account_count; i++) {
@@ -82,6 +85,14 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     }
 }
 
+static void put_place(const struct setup_mirror *row, struct strbuf *out)
+{
+    char size[NUMBER_TEXT_BYTES];
+    number_print_bytes(size, row->max_bytes);
+    strbuf_printf(out, " (%s%s%s)%s%s\n", row->region, row->max_bytes > 0 ? ", " : "",
+                  row->max_bytes > 0 ? size : "", row->why[0] != '\0' ? ": " : "", row->why);
+}
+
 static void report_mirror(const struct setup_mirror *mirror, struct strbuf *out)
 {
     const char *word = state_names[mirror->state];
@@ -91,9 +102,9 @@ static void report_mirror(const struct setup_mirror *mirror, struct strbuf *out)
                       mirror->origin->name, mirror->why);
         return;
     }
-    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s%s\n", word, account, mirror->name,
-                  mirror->origin->name, mirror->region, mirror->why[0] != '\0' ? ": " : "",
-                  mirror->why);
+    strbuf_printf(out, LINE "mirror %s/%s of %s", word, account, mirror->name,
+                  mirror->origin->name);
+    put_place(mirror, out);
 }
 
 static void report_mirrors(const struct setup_state *state, struct strbuf *out)
@@ -116,26 +127,23 @@ static void report_mirrors(const struct setup_state *state, struct strbuf *out)
 static void report_tail(const struct setup_mirror *tail, struct strbuf *out)
 {
     const char *word = state_names[tail->state], *account = tail->account->name;
-    char size[NUMBER_TEXT_BYTES];
     if (tail->state == SETUP_MIRROR_SKIPPED) {
         strbuf_printf(out, LINE "%s/%s gets no tail mirror: %s\n", word, account,
                       tail->origin->name, tail->why);
         return;
     }
-    number_print_bytes(size, tail->tail_bytes);
-    strbuf_printf(out, LINE "tail mirror %s/%s (%s, %s)%s%s\n", word, account, tail->name,
-                  tail->region, size, tail->why[0] != '\0' ? ": " : "", tail->why);
+    strbuf_printf(out, LINE "tail mirror %s/%s", word, account, tail->name);
+    put_place(tail, out);
 }
 
 static void report_tails(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_mirrors *tails = &state->tails;
-    size_t missing = 0;
+    size_t missing = 0, optional = 0;
     for (size_t i = 0; i < tails->count; i++) {
         const struct setup_mirror *row = &tails->rows[i];
-        bool is_gated = state->facts.primary_has_gates &&
-                        text_equal(row->region, state->facts.primary) &&
-                        !text_equal(row->origin->storage, "memory");
+        bool is_gated = setup_is_gated(&state->facts, row->origin);
+        optional += is_gated ? 1 : 0;
         missing += row->state == SETUP_MIRROR_MISSING && !is_gated ? 1 : 0;
     }
     if (tails->existing > 0) {
@@ -147,12 +155,45 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
                       missing, missing == 1 ? "stream has" : "streams have",
                       missing == 1 ? "it" : "them");
     }
+    if ((state->wants_tails || state->keeps_names) && optional > 0) {
+        strbuf_printf(out,
+                      LINE "a tail mirror is optional for %zu %s on disk in a region with gates\n",
+                      "ok", optional, optional == 1 ? "stream" : "streams");
+    }
     if (state->wants_tails && tails->existing + tails->count == 0) {
         strbuf_printf(out, LINE "no tail mirror is needed: no origin has a mirror\n", "ok");
     }
     for (size_t i = 0; state->wants_tails && i < tails->count; i++) {
         report_tail(&tails->rows[i], out);
     }
+}
+
+static void report_shortages(const struct setup_state *state, struct strbuf *out)
+{
+    strbuf_put(out, state->shortages != NULL ? state->shortages : "");
+    for (size_t i = 0; i < state->facts.account_count; i++) {
+        const struct setup_account *account = &state->facts.accounts[i];
+        if (account->has_login && account->info == NULL) {
+            strbuf_printf(
+                out, LINE "the limits of account %s are unknown: no response to $JS.API.INFO\n",
+                "warning", account->name);
+        }
+    }
+}
+
+void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
+{
+    for (size_t i = 0; i < state->mirrors.count; i++) {
+        if (state->mirrors.rows[i].is_too_large) {
+            report_mirror(&state->mirrors.rows[i], out);
+        }
+    }
+    for (size_t i = 0; i < state->tails.count; i++) {
+        if (state->tails.rows[i].is_too_large) {
+            report_tail(&state->tails.rows[i], out);
+        }
+    }
+    report_shortages(state, out);
 }
 
 void setup_report(const struct setup_state *state, struct strbuf *out)
@@ -163,6 +204,7 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
     }
     report_mirrors(state, out);
     report_tails(state, out);
+    report_shortages(state, out);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         if (account->list_error[0] != '\0') {
@@ -216,8 +258,43 @@ static void put_command(struct strbuf *out, const char *config, const char *comm
     strbuf_printf(out, "%-38s # %s\n", command, comment);
 }
 
+static bool may_be_empty(const struct setup_state *state, const struct setup_mirror *row)
+{
+    for (size_t i = 0; i < state->accept.count; i++) {
+        const struct accept_entry *entry = accept_at(&state->accept, i);
+        if (entry->risk == RISK_EMPTY &&
+            setup_is_named(entry->stream, row->account, row->origin->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The entries of failover.accept for the queues that have no safe mirror. */
+static void put_way_out(const struct setup_state *state, struct strbuf *out)
+{
+    char name[ACCOUNT_BYTES + SETUP_NAME_BYTES];
+    const char *head = "\nA failover can create the skipped queues empty, with their consumers. To "
+                       "accept the loss of\nup to `limit` waiting messages, add this to the "
+                       "configuration:\n  failover:\n    accept:\n";
+    for (size_t i = 0; state->wants_mirrors && i < state->mirrors.count; i++) {
+        const struct setup_mirror *row = &state->mirrors.rows[i];
+        if (row->state != SETUP_MIRROR_SKIPPED || !setup_is_queue(row->origin) ||
+            !setup_is_origin(row->origin) || may_be_empty(state, row)) {
+            continue;
+        }
+        (void)snprintf(name, sizeof(name), "%s/%s", row->account->name, row->origin->name);
+        strbuf_printf(out, "%s      - {stream: ", head);
+        strbuf_put_json(out, name);
+        strbuf_printf(out, ", risk: empty, limit: %" PRId64 ", reason: it has no safe mirror}\n",
+                      wide_later(wide_scale(row->origin->msgs, 2, 1), SUGGESTED_LIMIT));
+        head = "";
+    }
+}
+
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
+    put_way_out(state, out);
     if (setup_missing_own(state) + setup_missing_mirrors(state) > 0) {
         char size[48] = "", command[96];
         if (state->tail_bytes > 0) {

@@ -5,6 +5,7 @@
 #define FARSHORE_SETUP_SETUP_REPORT_H
 
 #include "farshore/actions/own_streams.h"
+#include "farshore/core/accept.h"
 #include "setup_mirror.h"
 
 enum setup_exit {
@@ -18,10 +19,15 @@ struct setup_state {
     struct setup_facts facts;
     struct own_stream_report own[OWN_STREAM_COUNT];
     struct setup_mirrors mirrors, tails;
-    bool wants_mirrors; /* --mirrors */
-    bool wants_tails;   /* --tail-mirrors */
-    bool keeps_names;   /* failover.keep_names */
-    int64_t tail_bytes; /* --tail-mirror-size; 0 not given */
+    bool wants_mirrors;        /* --mirrors */
+    bool wants_tails;          /* --tail-mirrors */
+    bool keeps_names;          /* failover.keep_names */
+    int64_t tail_bytes;        /* --tail-mirror-size; 0 not given */
+    struct accept_list accept; /* failover.accept */
+    /* From setup_fit(). */
+    unsigned own_servers;  /* the replicas of farshore's own new streams */
+    int64_t own_bytes;     /* the most that each reserves; 0 not decided */
+    const char *shortages; /* warning lines about the space for a failover; may be NULL */
 };
 
 /* Missing things that a confirmation would create. Tail mirrors count as mirrors. */
@@ -30,6 +36,9 @@ size_t setup_missing_mirrors(const struct setup_state *state);
 
 /* Append one line for each of farshore's streams, each missing mirror and each caveat. */
 void setup_report(const struct setup_state *state, struct strbuf *out);
+
+/* Append only the lines of what does not fit. */
+void setup_report_misfits(const struct setup_state *state, struct strbuf *out);
 
 /* The worst of all lines. */
 enum setup_exit setup_exit_code(const struct setup_state *state);

@@ -52,9 +52,8 @@ enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mir
     return has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }
 
-/* The mirror that lags most, since any of them may be promoted; one in another region first. */
-static const struct ready_stream *find_mirror(const struct setup_account *account,
-                                              const struct ready_stream *origin)
+const struct ready_stream *setup_find_mirror(const struct setup_account *account,
+                                             const struct ready_stream *origin)
 {
     const struct ready_stream *remote = NULL, *local = NULL;
     for (size_t i = 0; i < account->stream_count; i++) {
@@ -127,7 +126,7 @@ static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq
     } else if (strchr(origin->name, '\\') != NULL) {
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
-    } else if (setup_tail_config(origin, mirrored_seq, row->tail_bytes, &row->config, &err) !=
+    } else if (setup_tail_config(origin, mirrored_seq, TAIL_MIRROR_BYTES, &row->config, &err) !=
                ST_OK) {
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), err.text);
@@ -144,22 +143,18 @@ bool setup_is_origin(const struct ready_stream *stream)
 }
 
 static void find_in(const struct setup_facts *facts, const struct setup_account *account,
-                    const struct setup_mirrors *planned, int64_t max_bytes,
-                    struct setup_mirrors *out)
+                    const struct setup_mirrors *planned, struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *origin = &account->streams[i];
-        const struct ready_stream *mirror = find_mirror(account, origin);
+        const struct ready_stream *mirror = setup_find_mirror(account, origin);
         const char *mirror_name = mirror != NULL ? mirror->name : find_planned(planned, origin);
         if (mirror_name == NULL || !setup_is_origin(origin)) {
             continue;
         }
         struct setup_mirror *row = &out->rows[out->count];
-        *row = (struct setup_mirror){.account = account,
-                                     .origin = origin,
-                                     .region = origin->region,
-                                     .tail_of = mirror_name,
-                                     .tail_bytes = max_bytes};
+        *row = (struct setup_mirror){
+            .account = account, .origin = origin, .region = origin->region, .tail_of = mirror_name};
         (void)snprintf(row->name, sizeof(row->name), TAIL_MIRROR_PREFIX "%s", origin->name);
         const struct ready_stream *tail =
             ready_find_stream(&facts->inventory, account->key, row->name);
@@ -176,14 +171,14 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
 }
 
 bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
-                      int64_t max_bytes, struct setup_mirrors *out)
+                      struct setup_mirrors *out)
 {
     *out = (struct setup_mirrors){
         .rows = calloc(facts->inventory.stream_count + 1, sizeof(*out->rows))};
     for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
         /* A stream that did not respond may be a held tail mirror. */
         if (facts->accounts[i].list_error[0] == '\0') {
-            find_in(facts, &facts->accounts[i], planned, max_bytes, out);
+            find_in(facts, &facts->accounts[i], planned, out);
         }
     }
     return out->rows != NULL;

@@ -12,11 +12,14 @@
  * List the origins, in any region, that have a mirror but no tail mirror that sources them.
  *
  * planned    the mirrors that the same run creates: their origins count too. May be NULL.
- * max_bytes  of each new tail mirror.
  * Returns    as setup_mirrors_find().
  */
 bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
-                      int64_t max_bytes, struct setup_mirrors *out);
+                      struct setup_mirrors *out);
+
+/* The mirror that lags most, since any of them may be promoted; one in another region first. */
+const struct ready_stream *setup_find_mirror(const struct setup_account *account,
+                                             const struct ready_stream *origin);
 
 /* Is it an application's stream that is neither a mirror nor fenced? */
 bool setup_is_origin(const struct ready_stream *stream);

@@ -1,7 +1,7 @@
 /*
  * fuzz_setup_replies.c - any bytes as the replies that `farshore setup` reads.
  *
- * How:   each line is taken as JSZ, ACCOUNTZ and STREAM.LIST. The report and the advice must have no
+ * How:   each line is taken as JSZ, ACCOUNTZ, $JS.API.INFO and STREAM.LIST. The report and the advice must have no
  *        control character but the line feed.
  */
 #include <stdint.h>
@@ -10,7 +10,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
-#include "setup/setup_report.h"
+#include "setup/setup_fit.h"
 #include "setup/setup_tail.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -32,6 +32,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const char *end = memchr(line, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - line) : size - at;
         setup_take_accountz(&state.facts, line, length);
+        if (json_has(json_span(line, length), "limits")) {
+            setup_take_info(&state.facts, &state.facts.accounts[0], json_span(line, length));
+        }
         (void)survey_decode_list(json_span(line, length), "APP", &state.facts.inventory,
                                  state.facts.accounts[0].list_error);
         at += length + 1;
@@ -39,8 +42,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     setup_facts_settle(&state.facts);
     strbuf_init(&out, alloc_heap());
     FS_ASSERT(setup_mirrors_find(&state.facts, &(struct config_list){0}, &state.mirrors));
-    FS_ASSERT(setup_tails_find(&state.facts, &state.mirrors, TAIL_MIRROR_BYTES, &state.tails));
+    FS_ASSERT(setup_tails_find(&state.facts, &state.mirrors, &state.tails));
+    state.own[OWN_STATE].state = OWN_MISSING;
+    (void)setup_fit(&state, NULL);
     setup_report(&state, &out);
+    setup_report_next(&state, NULL, &out);
     setup_advise_users(&state.facts, &out);
     for (size_t i = 0; i < out.length; i++) {
         FS_ASSERT((unsigned char)out.text[i] >= ' ' || out.text[i] == '\n');

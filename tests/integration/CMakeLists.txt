@@ -166,6 +166,7 @@ fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
 fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT release)
 fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users)
 fs_lab_test(setup_users_names setup/setup_command.py 85 RUNS farshore names)
+fs_lab_test(setup_tiers setup/tiers.py 60 RUNS farshore)
 fs_lab_test(setup_tail_mirrors setup/tail_mirrors.py 35 RUNS farshore)
 
 fs_lab_test(consumers deployments/consumers.py 90 RUNS farshore PARTS)

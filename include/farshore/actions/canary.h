@@ -14,7 +14,7 @@
 #include "farshore/core/canary.h"
 
 #define CANARY_RATE_PER_S 50
-#define CANARY_MAX_BYTES (INT64_C(16) << 20) /* of each stream */
+#define CANARY_MAX_BYTES (INT64_C(16) << 20) /* of each stream, where the account has the space */
 #define CANARY_MESSAGES_MOST 60000           /* this many fit into CANARY_MAX_BYTES */
 
 /* ---- canary_streams.c. Each api is a handle of the account concerned. ---- */
@@ -22,6 +22,7 @@
 struct canary_site {
     const char *primary, *standby;
     unsigned primary_replicas, standby_replicas;
+    int64_t max_bytes; /* of each stream; at most CANARY_MAX_BYTES */
 };
 
 /*
@@ -69,9 +70,10 @@ struct canary_counts {
     int64_t missed, redelivered; /* acknowledged but never consumed; further deliveries */
 };
 
-/* Start a publisher and a consumer, which connect to the region. All arguments outlive the load. */
+/* Start a publisher and a consumer, which connect to the primary. All arguments outlive the load. */
 enum fs_status canary_load_start(struct canary_load **out, struct api *api,
-                                 const struct permit *permit, const char *region, struct err *err);
+                                 const struct permit *permit, const struct canary_site *site,
+                                 struct err *err);
 
 void canary_load_progress(struct canary_load *load, struct canary_progress *out);
 void canary_load_reset_gaps(struct canary_load *load);

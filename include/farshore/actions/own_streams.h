@@ -50,6 +50,7 @@ struct own_streams_options {
     const char *region; /* the lock region */
     unsigned servers;   /* its JetStream servers that are up; replicas = min(3, servers) */
     int64_t wait_ns;    /* for a meta leader, and for each stream's leader; 0: 30 s */
+    int64_t most_bytes; /* of a max_bytes that the account requires; 0: as in own_stream_table */
 };
 
 /* The replica count (1 to 3) of these streams in a region with this many JetStream servers. */

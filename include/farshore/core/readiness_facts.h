@@ -17,6 +17,7 @@
 #include "farshore/core/canary.h"
 #include "farshore/core/names.h"
 #include "farshore/core/priority.h"
+#include "farshore/core/queue_mirror.h"
 #include "farshore/core/readiness_account.h"
 #include "farshore/core/readiness_control_plane.h"
 #include "farshore/core/readiness_plan.h"
@@ -59,7 +60,9 @@ struct ready_stream {
     uint64_t first_seq, last_seq;
     int64_t config_first_seq;    /* 0: it is not set */
     int64_t created_ns, last_ns; /* UTC; the latter of its last message, 0 none */
+    int64_t first_ns;            /* of its first message; 0 none */
     struct ready_limits limits;
+    struct queue_hazard hazard; /* of a mirror; meaningful only if the report had its consumers */
     struct ready_tail tail;
     const char *tail_obstacle; /* why it must not have a tail mirror; NULL: it can */
     bool has_counters, has_schedules;

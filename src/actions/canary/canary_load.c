@@ -33,6 +33,7 @@ struct canary_load {
     struct api *api;
     const struct permit *permit;
     const char *region;
+    uint64_t most; /* the messages that fit into the stream */
     pthread_t publisher, consumer;
     bool has_publisher, has_consumer;
     atomic_bool is_publishing, is_consuming;
@@ -107,8 +108,7 @@ static void *run_publisher(void *context)
 {
     struct canary_load *load = context;
     struct api_reply reply = {0};
-    for (uint64_t number = 1;
-         number <= CANARY_MESSAGES_MOST && atomic_load(&load->is_publishing);) {
+    for (uint64_t number = 1; number <= load->most && atomic_load(&load->is_publishing);) {
         int64_t next_ns = clock_mono_ns() + NS_PER_S / CANARY_RATE_PER_S;
         number += publish(load, number, &reply) ? 1 : 0;
         const struct timespec next = {(time_t)(next_ns / NS_PER_S), (long)(next_ns % NS_PER_S)};
@@ -175,7 +175,8 @@ static void *run_consumer(void *context)
 /* ---- both ---- */
 
 enum fs_status canary_load_start(struct canary_load **out, struct api *api,
-                                 const struct permit *permit, const char *region, struct err *err)
+                                 const struct permit *permit, const struct canary_site *site,
+                                 struct err *err)
 {
     struct canary_load *load = calloc(1, sizeof(*load));
     if (load == NULL) {
@@ -183,7 +184,8 @@ enum fs_status canary_load_start(struct canary_load **out, struct api *api,
     }
     load->api = api;
     load->permit = permit;
-    load->region = region;
+    load->region = site->primary;
+    load->most = (uint64_t)(site->max_bytes * CANARY_MESSAGES_MOST / CANARY_MAX_BYTES);
     text_copy(load->progress.stream, sizeof(load->progress.stream), CANARY_STREAM);
     pthread_mutex_init(&load->mutex, NULL);
     atomic_store(&load->is_publishing, true);

@@ -168,7 +168,7 @@ static enum fs_status create_stream(struct api *api, const struct api_right *rig
         json_raw(&json, "subjects", "[\"" CANARY_SUBJECT "\"]");
     }
     json_text(&json, "storage", "file");
-    json_int(&json, "max_bytes", CANARY_MAX_BYTES);
+    json_int(&json, "max_bytes", site->max_bytes);
     json_uint(&json, "num_replicas", is_mirror ? site->standby_replicas : site->primary_replicas);
     json_open(&json, "placement", '{');
     json_text(&json, "cluster", region);

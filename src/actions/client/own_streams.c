@@ -27,6 +27,7 @@
 
 #define CODE_NO_PEERS 10005
 #define CODE_NO_JETSTREAM 10039
+#define CODE_ACCOUNT_FULL 10047
 #define CODE_NAME_IN_USE 10058
 #define CODE_MAX_BYTES_REQUIRED 10113
 #define CODE_OFFLINE 10118
@@ -233,14 +234,15 @@ static enum fs_status send_create(const struct own_streams_options *options,
 }
 
 /* Is another attempt useful after this refusal? Adjusts max_bytes to what the account demands. */
-static bool should_retry(enum own_stream which, const struct api_reply *reply, int64_t *max_bytes,
+static bool should_retry(const struct api_reply *reply, int64_t wanted_bytes, int64_t *max_bytes,
                          int64_t until_ns)
 {
     if (reply->code == CODE_MAX_BYTES_REQUIRED && *max_bytes == 0) {
-        *max_bytes = own_stream_table[which].max_bytes;
+        *max_bytes = wanted_bytes;
         return true;
     }
-    if (reply->code == CODE_MAX_BYTES_TOO_LARGE && *max_bytes > MIB) {
+    if ((reply->code == CODE_MAX_BYTES_TOO_LARGE || reply->code == CODE_ACCOUNT_FULL) &&
+        *max_bytes > MIB) {
         *max_bytes /= 2;
         return true;
     }
@@ -275,13 +277,16 @@ static enum fs_status create_one(const struct own_streams_options *options,
                                  struct own_stream_report *report, struct err *err)
 {
     int64_t until_ns = deadline_of(options);
-    int64_t max_bytes = 0;
+    int64_t max_bytes = 0, wanted_bytes = own_stream_table[which].max_bytes;
+    if (options->most_bytes > 0 && options->most_bytes < wanted_bytes) {
+        wanted_bytes = options->most_bytes;
+    }
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
     do {
         status = send_create(options, permit, which, max_bytes, &reply, err);
     } while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
-             should_retry(which, &reply, &max_bytes, until_ns));
+             should_retry(&reply, wanted_bytes, &max_bytes, until_ns));
     if (status == ST_OK) {
         read_back(options, which, &reply, report);
     }

@@ -15,6 +15,12 @@ static int64_t free_bytes_of(struct json_span usage, bool is_in_memory, int64_t 
     return limit > 0 ? wide_count(wide_scale(limit, factor, 1) - used) : -1;
 }
 
+static int64_t read_number(struct json_span usage, const char *path, int64_t least)
+{
+    int64_t number = least;
+    return json_get_i64(usage, path, &number) ? wide_later(number, least) : least;
+}
+
 struct account_tier account_tier_of(struct json_span info, int64_t replicas)
 {
     char name[] = "R1";
@@ -28,5 +34,18 @@ struct account_tier account_tier_of(struct json_span info, int64_t replicas)
         .is_tiered = is_tiered,
         .is_missing = usage.length == 0 && is_tiered,
         .needs_max_bytes = json_is_true(usage, "limits.max_bytes_required"),
-        .free_bytes = {free_bytes_of(usage, false, factor), free_bytes_of(usage, true, factor)}};
+        .free_bytes = {free_bytes_of(usage, false, factor), free_bytes_of(usage, true, factor)},
+        .limit_bytes = {read_number(usage, "limits.max_storage", -1),
+                        read_number(usage, "limits.max_memory", -1)},
+        .max_stream_bytes = {read_number(usage, "limits.storage_max_stream_bytes", 0),
+                             read_number(usage, "limits.memory_max_stream_bytes", 0)},
+        .max_streams = read_number(usage, "limits.max_streams", 0),
+        .streams = read_number(usage, "streams", 0),
+        .reserved_bytes = read_number(usage, "reserved_storage", 0)};
+}
+
+bool account_tier_has_place(const struct account_tier *tier, int64_t streams)
+{
+    return !tier->is_missing &&
+           (tier->max_streams == 0 || tier->max_streams - tier->streams >= streams);
 }

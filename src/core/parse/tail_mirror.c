@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/queue_mirror.h"
 
 #define PREFIX_LENGTH (sizeof(TAIL_MIRROR_PREFIX) - 1)
 #define HELD "_HELD."
@@ -49,47 +50,11 @@ bool tail_mirror_is_too_old(const char *server_version)
     return is_from(server_version, 0, 0) && !is_from(server_version, 2, 10);
 }
 
-/* Does the consumer with this config receive every job on that subject, and outlive its client? */
-static bool is_worker_for(struct json_span config, const char *subject)
-{
-    struct json_list filters = json_list(config, "filter_subjects");
-    bool is_filtered = json_has(config, "filter_subject");
-    bool is_listed = json_is_text(config, "filter_subject", subject) ||
-                     json_is_text(config, "filter_subject", ">");
-    while (json_list_string(&filters)) {
-        is_filtered = true;
-        is_listed = is_listed || json_is_text(filters.item, "", subject);
-    }
-    return (is_listed || !is_filtered) && json_has(config, "durable_name") &&
-           json_is_text(config, "ack_policy", "explicit");
-}
-
-static bool has_workers(struct json_span config, struct json_span consumers)
-{
-    char subject[2 * STREAM_NAME_BYTES];
-    bool is_covered = false;
-    for (struct json_list subjects = json_list(config, "subjects"); json_list_string(&subjects);) {
-        /* Consumers filter by the transformed subject. */
-        if (json_has(config, "subject_transform") ||
-            !json_get_text(subjects.item, "", subject, sizeof(subject))) {
-            text_copy(subject, sizeof(subject), ">");
-        }
-        is_covered = false;
-        for (struct json_list list = json_list(consumers, ""); json_list_object(&list);) {
-            is_covered = is_covered || is_worker_for(json_get(list.item, "config"), subject);
-        }
-        if (!is_covered) {
-            break;
-        }
-    }
-    return is_covered;
-}
-
 const char *tail_mirror_obstacle(struct json_span config, struct json_span consumers,
                                  const char *server_version)
 {
     struct json_list sources = json_list(config, "sources");
-    if (json_is_text(config, "retention", "workqueue") && !has_workers(config, consumers)) {
+    if (json_is_text(config, "retention", "workqueue") && !queue_has_workers(config, consumers)) {
         return "it is a work queue whose durable consumers do not cover all its subjects, and a "
                "tail mirror would remove the other jobs";
     }

@@ -185,10 +185,12 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
 
 /* What the check has found besides its items. */
 struct retention_notes {
-    uint32_t deleting;     /* origins that delete what is acknowledged */
-    uint32_t keeping;      /* of those, the ones that keep that retention */
-    uint32_t other_limits; /* mirrors whose limits would replace different ones */
-    struct strbuf example; /* the first of those */
+    uint32_t deleting;                 /* origins that delete what is acknowledged */
+    uint32_t keeping;                  /* of those, the ones that keep that retention */
+    uint32_t other_limits;             /* mirrors whose limits would replace different ones */
+    struct strbuf example;             /* the first of those */
+    const struct ready_stream *harmed; /* the origin whose mirror can do the worst harm */
+    uint32_t hazards;
 };
 
 static void judge_limits(struct ready_ctx *ctx, const char *name, const struct ready_stream *origin,
@@ -207,6 +209,35 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     }
     ctx->report->has_failed = ctx->report->has_failed || other.has_failed;
     strbuf_destroy(&other);
+}
+
+/* A mirror that can only block is named without a warning: the failover is better for having it. */
+static void judge_hazard(struct ready_ctx *ctx, const struct ready_stream *mirror,
+                         struct retention_notes *notes)
+{
+    char name[READY_NAME_BYTES];
+    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+    if (origin == NULL || origin->hazard.why == NULL) {
+        return;
+    }
+    if (notes->hazards++ == 0 || origin->hazard.loses_messages) {
+        notes->harmed = origin;
+    }
+    ITEM(ctx, origin->hazard.loses_messages ? READY_WARN : READY_GO,
+         ready_name_item(ctx, name, mirror->account, mirror->name),
+         "it is not safe: ", origin->name, " is ", origin->hazard.why);
+}
+
+static void report_hazards(struct ready_ctx *ctx, const struct retention_notes *notes)
+{
+    struct ready_number count;
+    EVIDENCE(ctx, "; ", ready_print(&count, notes->hazards),
+             notes->hazards == 1 ? " mirror is" : " mirrors are",
+             " not safe: ", notes->harmed->name, " is ", notes->harmed->hazard.why);
+    if (notes->harmed->hazard.loses_messages) {
+        ADD_REMEDY(ctx, "remove that cause, or delete the mirror and add the stream to "
+                        "failover.accept with the risk `empty`");
+    }
 }
 
 static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mirror,
@@ -273,6 +304,14 @@ static void check_retention(struct ready_ctx *ctx)
     }
     if (ready_need_mirrors(ctx)) {
         report_retention(ctx, &notes);
+    }
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        if (ready_is_mirror(ctx, &ctx->facts->streams[i])) {
+            judge_hazard(ctx, &ctx->facts->streams[i], &notes);
+        }
+    }
+    if (notes.hazards > 0) {
+        report_hazards(ctx, &notes);
     }
     strbuf_destroy(&notes.example);
 }

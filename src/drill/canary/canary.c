@@ -90,8 +90,7 @@ static enum fs_status run_create(struct drill *drill, struct drill_phase *phase,
     }
     drill_note(phase, "created both streams in the account %s; leftover streams deleted: %u",
                canary->account->name, canary->leftovers);
-    status =
-        canary_load_start(&canary->load, canary->api, canary->permit, canary->site.primary, err);
+    status = canary_load_start(&canary->load, canary->api, canary->permit, &canary->site, err);
     return status == ST_OK ? await_flow(canary, &progress, err) : status;
 }
 

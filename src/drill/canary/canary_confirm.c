@@ -36,7 +36,7 @@ static void print_preview(const struct canary *canary, const char *phrase)
             "  - if it passes, store the result in the key `canary` of FARSHORE_STATE\n"
             "It changes nothing else. No other run can start until it ends.\n"
             "Confirmation phrase: %s\n",
-            site->primary_replicas, (int)(CANARY_MAX_BYTES >> 20), site->primary,
+            site->primary_replicas, (int)(site->max_bytes >> 20), site->primary,
             site->standby_replicas, site->standby, CANARY_RATE_PER_S, site->standby,
             canary->keeps_names ? "keeping its name" : "by promoting the mirror", phrase);
 }

@@ -17,7 +17,10 @@
 #include "farshore/core/permission.h"
 #include "session/session_state.h"
 #include "session/user_name.h"
+#include "setup/setup_fit.h"
 #include "setup/setup_query.h"
+
+#define SMALLEST_BYTES (INT64_C(1) << 20)
 
 static void name_run(struct canary *canary)
 {
@@ -46,10 +49,36 @@ static enum fs_status take_regions(struct setup_facts *facts, const struct confi
                : err_set(err, ST_INVALID, "the configuration needs a primary and a standby region");
 }
 
-/* wanted: a name or a key; NULL: the account of the first login. */
+/* The max_bytes that the stream and its mirror can each have in the account; 0 none. */
+static int64_t fit_streams(const struct setup_facts *facts, const struct setup_account *account)
+{
+    int64_t origin = setup_fit_streams(facts, account, own_streams_replicas(facts->primary_servers),
+                                       2, CANARY_MAX_BYTES);
+    return setup_fit_streams(facts, account, own_streams_replicas(facts->standby_servers), 2,
+                             origin);
+}
+
+/* The first login's account, unless another has more space. NULL while the first is unknown. */
+static const struct setup_account *find_roomiest(const struct setup_facts *facts)
+{
+    const struct setup_account *best = NULL;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        best = facts->accounts[i].is_first ? &facts->accounts[i] : best;
+    }
+    for (size_t i = 0; best != NULL && i < facts->account_count; i++) {
+        const struct setup_account *other = &facts->accounts[i];
+        if (other->info != NULL && fit_streams(facts, other) > fit_streams(facts, best)) {
+            best = other;
+        }
+    }
+    return best;
+}
+
+/* wanted: a name or a key; NULL: an account that has space. */
 static enum fs_status choose_account(struct canary *canary, const char *wanted, struct err *err)
 {
     const struct setup_facts *facts = &canary->facts;
+    const struct setup_account *roomiest = find_roomiest(facts);
     char names[ERR_TEXT_BYTES / 2] = "";
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
@@ -57,7 +86,7 @@ static enum fs_status choose_account(struct canary *canary, const char *wanted, 
             continue;
         }
         if (wanted == NULL
-                ? account->is_first
+                ? account == roomiest
                 : text_equal(wanted, account->name) || text_equal(wanted, account->key)) {
             canary->account = account;
             canary->api = api_in_account(canary->root, account->key);
@@ -89,7 +118,8 @@ static enum fs_status check_deployment(struct canary *canary, struct err *err)
         (struct canary_site){.primary = facts->primary,
                              .standby = facts->standby,
                              .primary_replicas = own_streams_replicas(facts->primary_servers),
-                             .standby_replicas = own_streams_replicas(facts->standby_servers)};
+                             .standby_replicas = own_streams_replicas(facts->standby_servers),
+                             .max_bytes = fit_streams(facts, canary->account)};
     const struct own_streams_options options = {.api = canary->root, .region = facts->lock_region};
     enum fs_status status = own_streams_read(&options, own, err);
     if (status == ST_OK &&
@@ -184,6 +214,22 @@ enum fs_status canary_scan(struct canary *canary, struct err *err)
     return ST_OK;
 }
 
+static enum fs_status check_space(struct canary *canary, struct err *err)
+{
+    struct canary_site *site = &canary->site;
+    if (site->max_bytes > 0) {
+        return ST_OK;
+    }
+    site->max_bytes = SMALLEST_BYTES; /* what an earlier rehearsal left is deleted first */
+    return canary->leftovers > 0
+               ? ST_OK
+               : err_set(
+                     err, ST_REFUSED,
+                     "account %.100s has no space for two more streams of 1 MiB, with %u and %u "
+                     "replicas; raise its limits, or name another one with --account",
+                     canary->account->name, site->primary_replicas, site->standby_replicas);
+}
+
 enum fs_status canary_preflight(struct canary *canary, const struct drill_settings *settings,
                                 struct err *err)
 {
@@ -206,5 +252,6 @@ enum fs_status canary_preflight(struct canary *canary, const struct drill_settin
     status = status == ST_OK ? choose_account(canary, settings->account, err) : status;
     status = status == ST_OK ? check_deployment(canary, err) : status;
     status = status == ST_OK ? canary_scan(canary, err) : status;
+    status = status == ST_OK ? check_space(canary, err) : status;
     return status == ST_OK ? check_permissions(canary, err) : status;
 }

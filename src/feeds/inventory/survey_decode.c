@@ -220,6 +220,7 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
                                  .first_seq = stream->state.first_seq,
                                  .last_seq = stream->state.last_seq,
                                  .created_ns = stream->created_ns,
+                                 .first_ns = stream->state.first_ns,
                                  .last_ns = stream->state.last_ns,
                                  .consumers = stream->state.consumers};
     for (struct json_list peers = json_list(stream->replicas, ""); json_list_next(&peers);) {
@@ -227,6 +228,10 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     }
     take_config(facts, stream->config, row);
     take_consumers(facts, stream->consumers, row);
+    if (row->origin == NULL && jsz->version[0] != '\0') {
+        row->hazard =
+            queue_mirror_hazard(stream->config, stream->consumers, jsz->version, jsz->version);
+    }
     if (tail_mirror_origin(name) != NULL) {
         take_tail(facts, json_read_span(&start), &row->tail);
     } else if (facts->keeps_names && row->origin == NULL) {

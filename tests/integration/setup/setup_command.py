@@ -129,6 +129,8 @@ def add_origins(nats):
         add(name, name.lower(), retention=retention)
     publish(nats, "ORDERS", "east", "jobs")
     origins = ["ORDERS", "R&D", "KV_CONFIG", "OBJ_FILES"]
+    if version[:2] == (2, 10) or version >= (2, 15):
+        origins.append("NEWS")
     if version >= (2, 12):
         add("TIMED", "timed.>", allow_msg_ttl=True, subject_delete_marker_ttl=60 * 10**9, allow_atomic=True, allow_msg_schedules=True)
         publish(nats, "ORDERS", "east", "timed.ttl", Nats_TTL="1h")
@@ -192,13 +194,13 @@ def mirrors(nats, origins):
     second_page = nats.api("BILLING", "west", "STREAM.NAMES")["streams"]
     check("the second account gets its mirror, from the second page of its streams; accept_loss is left out",
           [name for name in second_page if name.endswith("_MIRROR")] == ["INVOICES_MIRROR", "TAKEN_MIRROR"], out)
-    check("work queues and interest streams are skipped", out.count("skipped  ") >= 2 and
+    check("a work queue without a consumer is skipped", "skipped  ORDERS/JOBS" in out and
           info(nats, "ORDERS", "JOBS")["state"]["messages"] == 1, out)
 
     nats.api("BILLING", "west", "STREAM.DELETE.TAKEN_MIRROR")
     code, out = farshore(nats, "setup", "--yes", "--mirrors")
     check("a second run creates only the rest", code == 0 and out.count("created  ") == 2, code, out)
-    for name in origins:
+    for name in set(origins) - {"NEWS"}:  # the mirror of a queue has limits of its own
         follows(nats, "ORDERS", name)
         origin, mirror = (info(nats, "ORDERS", one) for one in (name, name + "_MIRROR"))
         kept = ("max_age", "max_bytes", "max_msgs", "max_msgs_per_subject", "storage", "compression", "discard", "allow_direct",

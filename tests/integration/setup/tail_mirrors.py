@@ -112,10 +112,14 @@ def creation(nats, version):
           code == 1 and out.count("missing  tail mirror") == len(mirrored) and not nats.tails(), code, out)
     code, out = nats.farshore("setup", "--yes", "--mirrors", "--tail-mirrors")
     check("with --mirrors, the newly mirrored origins get one too", nats.tails() == mirrored | {"KV_CONFIG", "OBJ_FILES"}, out)
-    check("an account without space for the default size is told what to do",
-          code == 2 and "failed   tail mirror SMALL/FARSHORE_TAIL_LOGS" in out and "lower --tail-mirror-size" in out, code, out)
+    check("in a small account it takes at most half of the space",
+          code == 0 and 1 << 20 <= nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] <= 4 << 20, code, out)
     check("a work queue without a consumer is skipped", "ORDERS/IDLE gets no tail mirror: it is a work queue" in out, out)
     check("each is in its origin's region", [nats.info(TAIL + name)["cluster"]["name"] for name in ("ORDERS", "MOVED")] == ["east", "west"])
+    nats.api("SMALL", "east", f"STREAM.DELETE.{TAIL}LOGS")
+    code, out = nats.farshore("setup", "--yes", "--tail-mirrors", "--tail-mirror-size", "64MiB")
+    check("a size that does not fit is refused with the remedy",
+          code == 2 and "failed   tail mirror SMALL/FARSHORE_TAIL_LOGS" in out and "lower --tail-mirror-size" in out, code, out)
     code, out = nats.farshore("setup", "--yes", "--tail-mirrors", "--tail-mirror-size", "2MiB")
     check("a second run creates only the rest, with the given size", code == 0 and out.count("created  ") == 1 and
           nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] == 2 << 20 and
@@ -188,6 +192,9 @@ def readiness(nats):
     check("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
           all((result == "GO" or (result == "WARN" and "may be delivered again" in text)) and TAIL not in name
               for name, (result, text) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
+    items = [item for one in json.loads(nats.farshore("check", "--json")[1])["checks"] if one["id"] == "retention" for item in one["items"]]
+    check("the mirror that drains its work queue is named",
+          [item["name"] for item in items if item["result"] == "WARN" and "not safe" in item["evidence"]] == ["ORDERS/IDLE_MIRROR"], items)
 
 
 def held(nats):

@@ -99,6 +99,32 @@ static void assert_roles(const char *expected)
     discovery_put_account_warnings(found, &text);
 }
 
+static void the_buckets_go_to_an_account_with_space_unless_they_exist(void **state)
+{
+    (void)state;
+    add_login("a", "KEY_A");
+    add_login("b", "KEY_B");
+    add_region("east", 3, ACCOUNT("A", ORIGIN("X")) "," ACCOUNT("B", ORIGIN("Y")));
+    add_region("west", 3, ACCOUNT("A", MIRROR("X")));
+    discovery_assign_roles(found);
+    static const struct {
+        const char *info;
+        size_t first;
+    } cases[] = {{"{\"limits\":{\"max_storage\":1000000000}}", 1},
+                 {"{\"limits\":{\"max_storage\":1000000000},\"reserved_storage\":300000000}", 2},
+                 {"{\"limits\":{\"max_storage\":1000000000},\"storage\":990000000}", 2},
+                 {"{\"limits\":{\"max_streams\":4},\"streams\":2}", 2},
+                 {"{\"tiers\":{\"R1\":{\"limits\":{\"max_storage\":-1}}}}", 2}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        discovery_take_limits(&found->logins[1], json_span_text(cases[i].info));
+        discovery_assign_logins(found);
+        assert_int_equal(found->order[1], cases[i].first);
+    }
+    found->accounts[0].has_lock = true;
+    discovery_assign_logins(found);
+    assert_int_equal(found->order[1], 1);
+}
+
 static void roles_follow_origins_and_mirrors(void **state)
 {
     (void)state;
@@ -266,6 +292,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(roles_follow_origins_and_mirrors),
+        TEST(the_buckets_go_to_an_account_with_space_unless_they_exist),
         TEST(tail_mirrors_are_no_application_streams),
         TEST(one_server_before_2_10_turns_keep_names_off),
         TEST(a_dead_region_has_the_origins_that_are_nowhere_else),

@@ -8,7 +8,7 @@
 
 #include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
-#include "setup/setup_report.h"
+#include "setup/setup_fit.h"
 #include "setup/setup_tail.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
@@ -63,7 +63,8 @@ static int begin(void **state)
     (void)state;
     setup =
         (struct setup_state){.facts = {.primary = "east", .standby = "west", .lock_region = "west"},
-                             .wants_mirrors = true};
+                             .wants_mirrors = true,
+                             .tail_bytes = 2 << 20};
     ready_facts_begin(&setup.facts.inventory, alloc_heap());
     take(setup_take_jsz, "{`server`:{`name`:`w1`,`cluster`:`west`},`data`:{`account_details`:["
                          "{`name`:`R\\u0026D's`,`id`:`KEY`},"
@@ -94,9 +95,20 @@ static void find_mirrors(void)
     const char *accepted[] = {"R&D's/CACHE*", "KEY/TEMP"};
     const struct config_list accept_loss = {accepted, 2};
     assert_true(setup_mirrors_find(&setup.facts, &accept_loss, &setup.mirrors));
-    assert_true(setup_tails_find(&setup.facts, setup.wants_mirrors ? &setup.mirrors : NULL, 2 << 20,
-                                 &setup.tails));
+    assert_true(
+        setup_tails_find(&setup.facts, setup.wants_mirrors ? &setup.mirrors : NULL, &setup.tails));
+    assert_int_equal(setup_fit(&setup, NULL), ST_OK);
     setup_report(&setup, &out);
+}
+
+static void give_consumers(const char *name, const char *list)
+{
+    struct setup_account *account = &setup.facts.accounts[0];
+    for (size_t i = 0; i < account->stream_count; i++) {
+        if (strcmp(account->streams[i].name, name) == 0) {
+            account->streams[i].consumer_list = ready_text(&setup.facts.inventory, json(list));
+        }
+    }
 }
 
 static void expect_text(const char *text)
@@ -145,6 +157,7 @@ static void some_streams_need_or_get_no_mirror(void **state)
     add_stream("east", "`name`:`KV_FARSHORE_LOCK`");
     add_stream("east", "`name`:`JOBS`,`retention`:`workqueue`");
     add_stream("east", "`name`:`OLD`,`subjects`:[`_FENCED.OLD.\\u003e`]");
+    give_consumers("JOBS", "[]");
     find_mirrors();
     assert_int_equal(setup.mirrors.count, 2);
     expect_text("ok       2 streams have a mirror\n");
@@ -234,8 +247,8 @@ static void existing_tail_mirrors_are_left_alone(void **state)
     assert_int_equal(setup_missing_mirrors(&setup), 0);
     expect_text("ok       1 stream has a tail mirror\n");
     expect_text("skipped  R&D's/B gets no tail mirror: the one in west is held");
-    expect_text("FARSHORE_TAIL_C (east, 2.0 MiB): it exists in west, away from its origin");
-    expect_text("FARSHORE_TAIL_D (east, 2.0 MiB): a stream with this name does not source");
+    expect_text("FARSHORE_TAIL_C (east): it exists in west, away from its origin");
+    expect_text("FARSHORE_TAIL_D (east): a stream with this name does not source");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_FAILED);
 }
 
@@ -288,6 +301,274 @@ static void keep_names_without_the_option_is_only_a_warning(void **state)
     strbuf_reset(&out);
     setup_report(&setup, &out);
     assert_null(strstr(out.text, "no tail mirror"));
+    expect_text("ok       a tail mirror is optional for 1 stream on disk in a region with gates\n");
+}
+
+/* ---- space ---- */
+
+#define MIB (INT64_C(1) << 20)
+#define WORKER "[{`config`:{`durable_name`:`w`,`ack_policy`:`explicit`}}]"
+
+/* Three servers in each region. Those in the east have `east_mib` free, and e1 is tagged. */
+static void take_servers(const char *version, int east_mib, int west_mib)
+{
+    char all[1800] = "";
+    for (int i = 0; i < 6; i++) {
+        size_t at = strlen(all);
+        (void)snprintf(all + at, sizeof(all) - at,
+                       "{`server`:{`name`:`%c%d`,`cluster`:`%s`,`ver`:`%s`,`tags`:[%s]},`data`:{"
+                       "`reserved_storage`:1048576,`config`:{`max_storage`:%lld}}}\n",
+                       i < 3 ? 'e' : 'w', i % 3 + 1, i < 3 ? "east" : "west", version,
+                       i == 0 ? "`ssd`" : "",
+                       (long long)(((i < 3 ? east_mib : west_mib) + 1) * MIB));
+    }
+    take(setup_take_jsz, all);
+    setup.wants_tails = setup.keeps_names = true;
+    setup.tail_bytes = 0;
+}
+
+static void take_limits(size_t account, const char *info)
+{
+    setup.facts.accounts[account].has_login = true;
+    setup_take_info(&setup.facts, &setup.facts.accounts[account], json_span_text(json(info)));
+}
+
+/* An origin that received these MiB in 15 minutes, in messages of 896 bytes: 1 KiB in a tail mirror. */
+static void add_busy(const char *name, long long tail_mib, const char *members)
+{
+    char page[1024];
+    (void)snprintf(page, sizeof(page),
+                   "{`streams`:[{`config`:{`name`:`%s`%s},`cluster`:{`name`:`east`},`state`:{"
+                   "`messages`:%lld,`bytes`:%lld,`first_seq`:1,`last_seq`:%lld,"
+                   "`first_ts`:`2026-01-01T00:00:00Z`,`last_ts`:`2026-01-01T00:15:00Z`}}]}",
+                   name, members, tail_mib * 1024, tail_mib * 1024 * 896, tail_mib * 1024);
+    take_page(page);
+}
+
+static void a_tail_mirror_holds_15_minutes_within_its_origins_limits(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 9000, 9000);
+    add_busy("A_BUSY", 200, "");
+    add_busy("B_IDLE", 1, "");
+    add_busy("C_FEW", 2, ",`max_msgs`:2048");
+    add_busy("D_BRIEF", 300, ",`max_age`:300000000000");
+    add_busy("KV_E", 2, ",`max_msgs`:2048,`max_msgs_per_subject`:1");
+    find_mirrors();
+    const int64_t expected[] = {200, 64, 2, 100, 64};
+    for (size_t i = 0; i < 5; i++) {
+        assert_int_equal(setup.tails.rows[i].max_bytes, expected[i] * MIB);
+    }
+    assert_non_null(strstr(setup.tails.rows[0].config.text, json("`max_bytes`:209715200,")));
+}
+
+static void tail_mirrors_share_half_of_what_a_failover_leaves(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 9000, 9000);
+    add_busy("A", 32, ""); /* 28 MiB, and as much for its mirror and for its second copy */
+    add_stream("east", "`name`:`B`");
+    take_limits(0, "{`storage`:29360128,`limits`:{`max_storage`:171966464}}");
+    find_mirrors();
+    int64_t a = setup.tails.rows[0].max_bytes, b = setup.tails.rows[1].max_bytes;
+    assert_in_range(a + b, 38 * MIB, 40 * MIB);
+    assert_true(a >= 32 * MIB && b >= MIB);
+    assert_null(strstr(out.text, "a failover needs"));
+}
+
+static void a_short_tail_mirror_says_what_it_would_need(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 9000, 9000);
+    add_busy("A", 100, ",`num_replicas`:3");
+    take_limits(0, "{`tiers`:{`R3`:{`limits`:{`max_storage`:-1}},`R1`:{`limits`:{"
+                   "`max_storage`:104857600,`storage_max_stream_bytes`:8388608}}}}");
+    find_mirrors();
+    expect_text("FARSHORE_TAIL_A (east, 8.0 MiB): 15m of its origin's messages take 100");
+}
+
+static void older_servers_multiply_the_reservations_of_tail_mirrors(void **state)
+{
+    (void)state;
+    take_servers("2.10.27", 9000, 9000);
+    add_stream("east", "`name`:`A`,`num_replicas`:3");
+    take_limits(0, "{`limits`:{`max_storage`:62914560}}");
+    find_mirrors();
+    assert_int_equal(setup.tails.rows[0].max_bytes, 10 * MIB);
+}
+
+static void the_servers_space_and_tags_bound_a_tail_mirror(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 20, 9000);
+    add_stream("east", "`name`:`A`,`placement`:{`tags`:[`SSD`]}");
+    add_stream("east", "`name`:`B`,`placement`:{`tags`:[`ssd`]}");
+    find_mirrors();
+    assert_int_equal(setup.tails.rows[0].max_bytes, 15 * MIB);
+    assert_int_equal(setup.tails.rows[1].max_bytes, 5 * MIB);
+}
+
+static void what_does_not_fit_is_named_with_its_numbers(void **state)
+{
+    (void)state;
+    static const struct {
+        int west_mib;
+        const char *members, *info, *text;
+    } cases[] = {
+        {9000, "", "{`tiers`:{`R3`:{}}}", "has no tier R1"},
+        {9000, ",`num_replicas`:3", "{`tiers`:{`R1`:{}}}",
+         "tier R3 of account R&D's does not exist"},
+        {9000, "", "{`streams`:4,`limits`:{`max_streams`:4}}", "allows 4 streams"},
+        {9000, "", "{`limits`:{`max_bytes_required`:true}}", "requires max_bytes"},
+        {9000, ",`max_bytes`:9437184", "{`limits`:{`storage_max_stream_bytes`:8388608}}",
+         "allows a stream 8.0 MiB"},
+        {9000, ",`max_bytes`:9437184,`num_replicas`:3", "{`limits`:{`max_storage`:37748736}}",
+         "reserves 27 MiB of file storage, and account R&D's has 9.0 MiB unreserved"},
+        {9000, ",`num_replicas`:3",
+         "{`tiers`:{`R1`:{},`R3`:{`storage`:22020096,`limits`:{`max_storage`:10485760}}}}",
+         "needs 7.0 MiB of file storage, and tier R3 of account R&D's has 3.0 MiB free"},
+        {9000, ",`storage`:`memory`", "{`limits`:{`max_memory`:0}}", "of memory"},
+        {5, "", "{}", "needs 7.0 MiB of file storage on each of its servers, and w1 has 5.0 MiB"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        take_servers("2.12.15", 9000, cases[i].west_mib);
+        add_busy("A", 8, cases[i].members);
+        take_limits(0, cases[i].info);
+        find_mirrors();
+        expect_text("skipped  R&D's/A gets no tail mirror: its mirror does not fit");
+        strbuf_reset(&out);
+        setup_report_misfits(&setup, &out);
+        expect_text("failed   mirror R&D's/A_MIRROR of A (west): it does not fit: ");
+        expect_text(cases[i].text);
+        assert_int_equal(setup_missing_mirrors(&setup), 0);
+        assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_FAILED);
+        end(NULL);
+        begin(NULL);
+    }
+}
+
+static void a_mirror_may_take_a_failovers_space_and_a_tail_mirror_may_not(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 9000, 9000);
+    add_busy("A", 8, "");
+    take_limits(0, "{`storage`:7340032,`limits`:{`max_storage`:18874368}}");
+    find_mirrors();
+    expect_text("missing  mirror R&D's/A_MIRROR");
+    expect_text("failed   tail mirror R&D's/FARSHORE_TAIL_A (east, 1.0 MiB): it does not fit");
+    expect_text("warning  a failover needs 7.0 MiB of file storage in account R&D's for its second "
+                "copies, and 4.0 MiB would be free; raise that limit by 3.0 MiB\n");
+}
+
+static void the_given_size_overrides_and_gates_make_a_misfit_harmless(void **state)
+{
+    (void)state;
+    take_servers("2.12.15", 9000, 9000);
+    add_mirrored("A", "");
+    add_mirrored("B", "");
+    take_limits(0, "{`limits`:{`max_storage`:10485760}}");
+    setup.tail_bytes = 9 * MIB;
+    setup.facts.primary_has_gates = true;
+    find_mirrors();
+    expect_text("missing  tail mirror R&D's/FARSHORE_TAIL_A (east, 9.0 MiB)\n");
+    expect_text("skipped  R&D's/B gets no tail mirror: it does not fit: it reserves 9.0 MiB");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_MISSING);
+}
+
+static void the_buckets_fit_their_account_or_another_is_named(void **state)
+{
+    (void)state;
+    struct err err = {0};
+    take_servers("2.12.15", 9000, 9000);
+    memset(setup.own, 0, sizeof(setup.own));
+    setup.own[OWN_LOCK].state = setup.own[OWN_STATE].state = setup.own[OWN_JOURNAL].state =
+        OWN_MISSING;
+    take_limits(0,
+                "{`tiers`:{`R1`:{`limits`:{`max_storage`:33554432,`max_bytes_required`:true}}}}");
+    assert_int_equal(setup_fit(&setup, &err), ST_OK);
+    assert_int_equal(setup.own_servers, 1);
+    assert_int_equal(setup.own_bytes, 4 * MIB);
+    assert_int_equal(setup_fit_streams(&setup.facts, &setup.facts.accounts[0], 1, 4, 16 * MIB),
+                     8 * MIB);
+    take_limits(1, "{`limits`:{`max_storage`:-1}}");
+    assert_int_equal(setup_fit(&setup, &err), ST_REFUSED);
+    assert_non_null(strstr(err.text, "list the login of account LOGS"));
+
+    /* A lock that exists decides the account. */
+    take_limits(0, "{`streams`:1,`limits`:{`max_streams`:2}}");
+    setup.own[OWN_LOCK].state = OWN_EXISTS;
+    err_reset(&err);
+    assert_int_equal(setup_fit(&setup, &err), ST_REFUSED);
+    assert_non_null(strstr(err.text, "FARSHORE_JOURNAL does not fit"));
+    assert_null(strstr(err.text, "LOGS"));
+}
+
+/* ---- queues ---- */
+
+static void a_queue_gets_a_mirror_only_where_that_is_safe(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *version, *members, *consumers;
+        bool is_safe;
+    } cases[] = {
+        {"2.10.27", "`workqueue`", WORKER, false},
+        {"2.12.15", "`workqueue`", WORKER, false},
+        {"2.15.3", "`workqueue`,`num_replicas`:3", WORKER, true},
+        {"2.15.3", "`workqueue`", "[]", false},
+        {"2.15.3", "`workqueue`",
+         "[{`config`:{`durable_name`:`w`,`ack_policy`:`explicit`,`inactive_threshold`:9}}]", false},
+        {"2.15.3", "`workqueue`,`discard`:`new`,`max_msgs`:9", WORKER, false},
+        {"2.15.3", "`workqueue`,`discard`:`new`,`max_msgs`:-1", WORKER, true},
+        {"2.9.10", "`interest`", "[]", false},
+        {"2.10.27", "`interest`,`num_replicas`:3", "[]", true},
+        {"2.12.15", "`interest`,`num_replicas`:1", "[]", true},
+        {"2.12.15", "`interest`,`num_replicas`:3", "[]", false},
+        {"2.15.3", "`interest`,`num_replicas`:3", "[]", true},
+        {"", "`interest`", "[]", false},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        char members[256];
+        (void)snprintf(members, sizeof(members), "`name`:`$MQTT_q`,`subjects`:[`q`],`retention`:%s",
+                       cases[i].members);
+        take_servers(cases[i].version, 9000, 9000);
+        add_stream("east", members);
+        give_consumers("$MQTT_q", cases[i].consumers);
+        find_mirrors();
+        setup_report_next(&setup, NULL, &out);
+        assert_int_equal(setup.mirrors.rows[0].state,
+                         cases[i].is_safe ? SETUP_MIRROR_MISSING : SETUP_MIRROR_SKIPPED);
+        assert_int_equal(
+            strstr(out.text, "{stream: \"R&D's/$MQTT_q\", risk: empty, limit: 1000,") == NULL,
+            cases[i].is_safe);
+        end(NULL);
+        begin(NULL);
+    }
+}
+
+static void the_mirror_of_a_queue_keeps_finished_messages_within_a_limit(void **state)
+{
+    (void)state;
+    take_servers("2.15.3", 9000, 9000);
+    add_stream("east", "`name`:`Q`,`retention`:`interest`,`max_msgs`:5,`max_age`:7");
+    find_mirrors();
+    assert_string_equal(
+        setup.mirrors.rows[0].config.text,
+        json("{`name`:`Q_MIRROR`,`retention`:`limits`,`max_msgs`:-1,`max_age`:7,"
+             "`mirror`:{`name`:`Q`},`discard`:`old`,`max_msgs_per_subject`:-1,"
+             "`placement`:{`cluster`:`west`},`num_replicas`:1,`max_bytes`:67108864}"));
+}
+
+static void an_accepted_queue_is_not_offered_again(void **state)
+{
+    (void)state;
+    const struct accept_entry entry = {.stream = "KEY/J*", .risk = RISK_EMPTY};
+    setup.accept = (struct accept_list){&entry, 1, sizeof(entry)};
+    add_stream("east", "`name`:`JOBS`,`retention`:`interest`");
+    find_mirrors();
+    setup_report_next(&setup, NULL, &out);
+    expect_text("skipped  R&D's/JOBS");
+    assert_null(strstr(out.text, "risk: empty"));
 }
 
 static void a_lock_in_the_wrong_region_is_a_warning(void **state)
@@ -367,6 +648,18 @@ int main(void)
         TEST(a_work_queue_with_unknown_consumers_is_unknown),
         TEST(one_server_before_2_10_rules_out_tail_mirrors),
         TEST(keep_names_without_the_option_is_only_a_warning),
+        TEST(a_tail_mirror_holds_15_minutes_within_its_origins_limits),
+        TEST(tail_mirrors_share_half_of_what_a_failover_leaves),
+        TEST(a_short_tail_mirror_says_what_it_would_need),
+        TEST(older_servers_multiply_the_reservations_of_tail_mirrors),
+        TEST(the_servers_space_and_tags_bound_a_tail_mirror),
+        TEST(what_does_not_fit_is_named_with_its_numbers),
+        TEST(a_mirror_may_take_a_failovers_space_and_a_tail_mirror_may_not),
+        TEST(the_given_size_overrides_and_gates_make_a_misfit_harmless),
+        TEST(the_buckets_fit_their_account_or_another_is_named),
+        TEST(a_queue_gets_a_mirror_only_where_that_is_safe),
+        TEST(the_mirror_of_a_queue_keeps_finished_messages_within_a_limit),
+        TEST(an_accepted_queue_is_not_offered_again),
         TEST(a_lock_in_the_wrong_region_is_a_warning),
         TEST(a_lock_in_an_account_without_a_login_is_found),
         TEST(nsc_commands_quote_names_and_subjects),

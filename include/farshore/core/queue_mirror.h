@@ -1,0 +1,32 @@
+/*
+ * queue_mirror.h - whether a mirror harms the work queue or interest stream that it copies.
+ *
+ * A mirror reads through a consumer, and on these streams each consumer changes what is retained.
+ *
+ * Source  docs/SETUP.md "Work queues and interest streams"
+ */
+#ifndef FARSHORE_CORE_QUEUE_MIRROR_H
+#define FARSHORE_CORE_QUEUE_MIRROR_H
+
+#include <stdbool.h>
+
+#include "farshore/core/json_decode.h"
+
+struct queue_hazard {
+    const char *why;     /* "a work queue, and …"; NULL: a mirror is safe */
+    bool loses_messages; /* else it can only block a consumer or a publisher */
+};
+
+/*
+ * The worst that a mirror can do to the stream with this config.
+ *
+ * consumers        the stream's, as an array of CONSUMER.INFO; they matter only for a work queue.
+ * lowest, highest  the servers' versions. One that cannot be parsed is not taken to be safe.
+ */
+struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_span consumers,
+                                        const char *lowest, const char *highest);
+
+/* Does each subject of the work queue have a durable consumer that receives all its jobs? */
+bool queue_has_workers(struct json_span config, struct json_span consumers);
+
+#endif

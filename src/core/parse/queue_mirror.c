@@ -1,0 +1,103 @@
+/*
+ * queue_mirror.c - the harm that a mirror can do to a work queue or an interest stream.
+ *
+ * Facts: measured on 2.10.27, 2.12.15 and 2.15.3 with one and three replicas. 2.11 is judged as 2.12,
+ *        and so is 2.14, whose durable mirror consumers were not measured.
+ * See:   include/farshore/core/queue_mirror.h; tests/bench/queue_mirrors.py
+ */
+#include "farshore/core/queue_mirror.h"
+
+#include "core/util/versions.h"
+#include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
+
+/* Does the consumer with this config receive every job on that subject, and outlive its client? */
+static bool is_worker_for(struct json_span config, const char *subject)
+{
+    struct json_list filters = json_list(config, "filter_subjects");
+    bool is_filtered = json_has(config, "filter_subject");
+    bool is_listed = json_is_text(config, "filter_subject", subject) ||
+                     json_is_text(config, "filter_subject", ">");
+    while (json_list_string(&filters)) {
+        is_filtered = true;
+        is_listed = is_listed || json_is_text(filters.item, "", subject);
+    }
+    return (is_listed || !is_filtered) && json_has(config, "durable_name") &&
+           json_u64(config, "inactive_threshold") == 0 &&
+           json_is_text(config, "ack_policy", "explicit");
+}
+
+bool queue_has_workers(struct json_span config, struct json_span consumers)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    bool is_covered = false;
+    for (struct json_list subjects = json_list(config, "subjects"); json_list_string(&subjects);) {
+        /* Consumers filter by the transformed subject. */
+        if (json_has(config, "subject_transform") ||
+            !json_get_text(subjects.item, "", subject, sizeof(subject))) {
+            text_copy(subject, sizeof(subject), ">");
+        }
+        is_covered = false;
+        for (struct json_list list = json_list(consumers, ""); json_list_object(&list);) {
+            is_covered = is_covered || is_worker_for(json_get(list.item, "config"), subject);
+        }
+        if (!is_covered) {
+            break;
+        }
+    }
+    return is_covered;
+}
+
+/* As 210 for 2.10.x; 0 if it is unknown. */
+static int release_of(const char *text)
+{
+    struct version version;
+    return version_parse(text, &version) && version.major < 100 && version.minor < 100
+               ? (int)(version.major * 100 + version.minor)
+               : 0;
+}
+
+static bool refuses_when_full(struct json_span config)
+{
+    return json_is_text(config, "discard", "new") &&
+           (json_u64(config, "max_msgs") > 0 || json_u64(config, "max_bytes") > 0 ||
+            json_is_true(config, "discard_new_per_subject"));
+}
+
+struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_span consumers,
+                                        const char *lowest, const char *highest)
+{
+    bool is_queue = json_is_text(config, "retention", "workqueue");
+    int oldest = release_of(lowest);
+    if (!is_queue && !json_is_text(config, "retention", "interest")) {
+        return (struct queue_hazard){0};
+    }
+    if (is_queue && !queue_has_workers(config, consumers)) {
+        return (struct queue_hazard){"a work queue whose durable consumers do not cover all its "
+                                     "subjects, and a mirror removes the other jobs",
+                                     true};
+    }
+    if (!is_queue && json_u64(config, "num_replicas") > 1 && oldest < 215 &&
+        (oldest != 210 || release_of(highest) != 210)) {
+        return (struct queue_hazard){"an interest stream with replicas, and except on nats-server "
+                                     "2.10 and from 2.15 on, a mirror can remove messages that a "
+                                     "consumer has not received",
+                                     true};
+    }
+    if (is_queue && oldest < 215) {
+        return (struct queue_hazard){"a work queue, and before nats-server 2.15 no consumer can be "
+                                     "created on it while it has a mirror",
+                                     false};
+    }
+    if (oldest < 210) {
+        return (struct queue_hazard){
+            "an interest stream, and a mirror is not known to be safe before nats-server 2.10",
+            false};
+    }
+    if (refuses_when_full(config)) {
+        return (struct queue_hazard){"a queue with a limit and `discard: new`, which fills up and "
+                                     "refuses publishers while its mirror is down",
+                                     false};
+    }
+    return (struct queue_hazard){0};
+}

@@ -1,0 +1,422 @@
+/*
+ * setup_fit.c - size and book the streams that `farshore setup` would create.
+ *
+ * How:   in the order of their importance: farshore's own streams, mirrors with their origins' limits,
+ *        mirrors of queues, tail mirrors. The last two fill up, so setup chooses their size.
+ * Rules: those share at most half of the space that a failover does not need. The other half is for
+ *        the applications' streams to grow.
+ * See:   setup_fit.h; tests/unit/setup/test_setup.c
+ */
+#include "setup_fit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/util/wide.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/account_tier.h"
+#include "setup_room.h"
+#include "setup_tail.h"
+
+#define TAIL_WINDOW_NS (900 * NS_PER_S)     /* three times the default stream RPO */
+#define QUEUE_WINDOW_NS (86400 * NS_PER_S)  /* how long a job may wait while others are finished */
+#define SHORTEST_HISTORY_NS (60 * NS_PER_S) /* a burst is not a rate */
+#define ASSUMED_MESSAGE_BYTES 1024          /* in a stream that holds none */
+#define SOURCE_HEADER_BYTES 128 /* Nats-Stream-Source, in each message of a tail mirror */
+#define OWN_SHARE 8 /* one of farshore's own streams reserves at most this part of the free space */
+
+/* ---- farshore's own streams ---- */
+
+int64_t setup_fit_streams(const struct setup_facts *facts, const struct setup_account *account,
+                          unsigned replicas, unsigned count, int64_t most)
+{
+    const struct account_tier tier = account_tier_of(json_span_text(account->info), replicas);
+    const struct setup_claim claim = {.account = account, .region = "", .replicas = replicas};
+    struct setup_room *room = account_tier_has_place(&tier, count) ? setup_room_open(facts) : NULL;
+    int64_t each = room != NULL ? setup_smaller(setup_room_in_account(room, &claim) / count,
+                                                setup_room_largest(room, &claim))
+                                : 0;
+    free(room);
+    return setup_smaller(each, most) / SETUP_MIB * SETUP_MIB;
+}
+
+static const struct setup_account *find_first(const struct setup_facts *facts)
+{
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (facts->accounts[i].is_first) {
+            return &facts->accounts[i];
+        }
+    }
+    return NULL;
+}
+
+/* Once one of the streams exists, the others must join it: there is no choice of account. */
+static const struct setup_account *find_roomier(const struct setup_state *state)
+{
+    const struct setup_facts *facts = &state->facts;
+    const struct setup_account *best = NULL;
+    int64_t most = 0;
+    for (size_t i = 0; setup_missing_own(state) == OWN_STREAM_COUNT && i < facts->account_count;
+         i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        int64_t each =
+            account->info != NULL && !account->is_first
+                ? setup_fit_streams(facts, account, own_streams_replicas(facts->lock_servers),
+                                    OWN_STREAM_COUNT, INT64_MAX)
+                : 0;
+        best = each > most ? account : best;
+        most = wide_later(most, each);
+    }
+    return best;
+}
+
+static enum fs_status fit_own(struct setup_state *state, struct setup_room *room, struct err *err)
+{
+    const struct setup_account *first = find_first(&state->facts), *other = find_roomier(state);
+    char why[ERR_TEXT_BYTES];
+    state->own_servers = own_streams_replicas(state->facts.lock_servers);
+    if (first == NULL || setup_missing_own(state) == 0) {
+        return ST_OK;
+    }
+    struct json_span info = json_span_text(first->info);
+    while (other == NULL && state->own_servers > 1 &&
+           account_tier_of(info, state->own_servers).is_missing) {
+        state->own_servers--;
+    }
+    struct setup_claim claim = {
+        .account = first, .region = state->facts.lock_region, .replicas = state->own_servers};
+    int64_t share = setup_smaller(setup_room_in_account(room, &claim) / OWN_SHARE,
+                                  setup_room_largest(room, &claim));
+    state->own_bytes = wide_later(share / SETUP_MIB, 1) * SETUP_MIB;
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        if (state->own[which].state != OWN_MISSING) {
+            continue;
+        }
+        claim.bytes = SETUP_MIB;
+        claim.max_bytes = account_tier_of(info, claim.replicas).needs_max_bytes
+                              ? setup_smaller(own_stream_table[which].max_bytes, state->own_bytes)
+                              : 0;
+        if (!setup_room_fits(room, &claim, why)) {
+            return err_set(err, ST_REFUSED,
+                           "nothing was created: the %s does not fit: %.250s%s%.64s%s",
+                           own_stream_table[which].title, why,
+                           other != NULL ? ". Or list the login of account " : "",
+                           other != NULL ? other->name : "",
+                           other != NULL ? ", which has space, first in nats.operator.app and "
+                                           "nats.observe on every machine"
+                                         : "");
+        }
+        setup_room_take(room, &claim);
+    }
+    return ST_OK;
+}
+
+/* ---- sizes ---- */
+
+static int64_t message_bytes_of(const struct ready_stream *origin)
+{
+    return origin->msgs > 0 ? wide_later(origin->bytes / origin->msgs, 1) : ASSUMED_MESSAGE_BYTES;
+}
+
+/* Sequences count what was removed, too. A drained queue has only its lifetime to go by. */
+static int64_t count_arrivals(const struct ready_stream *origin, int64_t window_ns)
+{
+    bool has_history = origin->msgs > 1 && origin->first_ns > 0;
+    int64_t first =
+        has_history ? wide_signed(origin->first_seq) : wide_later(origin->config_first_seq, 1);
+    int64_t since_ns = wide_count(has_history ? origin->first_ns : origin->created_ns);
+    if (origin->last_ns <= 0 || since_ns == 0) {
+        return 0;
+    }
+    return wide_scale(wide_add(wide_signed(origin->last_seq) - first, 1), window_ns,
+                      wide_later(origin->last_ns - since_ns, SHORTEST_HISTORY_NS));
+}
+
+/* The most messages that the origin holds. Where new ones replace old ones, a copy sees more. */
+static int64_t count_capacity(const struct ready_stream *origin)
+{
+    const struct ready_limits *limits = &origin->limits;
+    if (setup_is_queue(origin) || limits->msgs_per_subject > 0 ||
+        json_is_true(json_span_text(origin->config), "allow_rollup_hdrs")) {
+        return INT64_MAX;
+    }
+    return setup_smaller(limits->msgs > 0 ? limits->msgs : INT64_MAX,
+                         limits->bytes > 0 && origin->msgs > 0
+                             ? limits->bytes / message_bytes_of(origin)
+                             : INT64_MAX);
+}
+
+static int64_t round_up(int64_t bytes)
+{
+    return wide_later(wide_add(bytes, SETUP_MIB - 1) / SETUP_MIB, 1) * SETUP_MIB;
+}
+
+/* A planned stream. Its claim.max_bytes starts at what it gets where space is plentiful. */
+struct entry {
+    struct setup_mirror *row;
+    struct setup_claim claim;
+    int64_t least, needed; /* to work at all; for its window */
+    int64_t window_ns;
+    bool is_shared;
+};
+
+static void size_entry(struct entry *entry)
+{
+    const struct ready_stream *origin = entry->row->origin;
+    bool is_tail = entry->row->tail_of != NULL;
+    int64_t each = wide_add(message_bytes_of(origin), is_tail ? SOURCE_HEADER_BYTES : 0);
+    int64_t capacity = wide_scale(count_capacity(origin), each, 1);
+    entry->window_ns = setup_smaller(is_tail ? TAIL_WINDOW_NS : QUEUE_WINDOW_NS,
+                                     origin->limits.age_ns > 0 ? origin->limits.age_ns : INT64_MAX);
+    int64_t traffic = wide_scale(count_arrivals(origin, entry->window_ns), each, 1);
+    /* The mirror of a queue must hold every waiting message, with the finished ones between them. */
+    entry->least = round_up(wide_scale(is_tail ? each : origin->bytes, 2, 1));
+    entry->needed = wide_later(entry->least, round_up(setup_smaller(traffic, capacity)));
+    int64_t ample = is_tail ? setup_smaller(TAIL_MIRROR_BYTES, capacity)
+                            : wide_later(TAIL_MIRROR_BYTES, origin->limits.bytes);
+    entry->claim.max_bytes = wide_later(entry->needed, round_up(ample));
+    entry->claim.fills_up = true;
+}
+
+/* Do the two draw on the same space, in the account or on the servers? */
+static bool is_rival(const struct entry *a, const struct entry *b, bool is_in_account)
+{
+    if (a->claim.is_in_memory != b->claim.is_in_memory) {
+        return false;
+    }
+    if (!is_in_account) {
+        return text_equal(a->claim.region, b->claim.region);
+    }
+    return a->claim.account == b->claim.account &&
+           (a->claim.replicas == b->claim.replicas || !a->claim.account->is_tiered);
+}
+
+static int64_t floor_of(const struct entry *entry, bool keeps_window)
+{
+    return setup_smaller(entry->claim.max_bytes, keeps_window ? entry->needed : entry->least);
+}
+
+/* Shrink the first entry and its rivals in proportion: first what exceeds their windows. */
+static void share(struct entry *entries, size_t count, bool is_in_account, int64_t budget)
+{
+    budget = wide_scale(budget, entries->claim.replicas, 1);
+    for (int keeps_window = 1; keeps_window >= 0; keeps_window--) {
+        int64_t all = 0, floors = 0;
+        for (size_t i = 0; i < count; i++) {
+            const struct entry *entry = &entries[i];
+            int64_t replicas = is_rival(entries, entry, is_in_account) ? entry->claim.replicas : 0;
+            all = wide_add(all, wide_scale(entry->claim.max_bytes, replicas, 1));
+            floors = wide_add(floors, wide_scale(floor_of(entry, keeps_window), replicas, 1));
+        }
+        for (size_t i = 0; i < count; i++) {
+            struct entry *entry = &entries[i];
+            if (!is_rival(entries, entry, is_in_account)) {
+                continue;
+            }
+            int64_t floor = floor_of(entry, keeps_window);
+            int64_t extra =
+                wide_scale(entry->claim.max_bytes - floor, budget - floors, all - floors);
+            entry->is_shared = true;
+            if (all > budget) {
+                entry->claim.max_bytes = floor + extra / SETUP_MIB * SETUP_MIB;
+            }
+        }
+    }
+}
+
+static void share_all(const struct setup_room *room, struct entry *entries, size_t count)
+{
+    for (int is_in_account = 0; is_in_account < 2; is_in_account++) {
+        for (size_t i = 0; i < count; i++) {
+            entries[i].is_shared = false;
+        }
+        for (size_t i = 0; i < count; i++) {
+            struct setup_claim any = entries[i].claim;
+            any.tags = (struct json_span){0};
+            if (!entries[i].is_shared) {
+                share(&entries[i], count - i, is_in_account,
+                      (is_in_account ? setup_room_in_account : setup_room_in_region)(room, &any) /
+                          2);
+            }
+        }
+    }
+}
+
+/* ---- mirrors and tail mirrors ---- */
+
+static struct setup_claim claim_of(const struct setup_mirror *row)
+{
+    struct json_span config = json_span_buf(&row->config);
+    struct setup_claim claim = {
+        .account = row->account,
+        .region = row->region,
+        .tags = json_get(json_span_text(row->tail_of != NULL ? row->origin->config : NULL),
+                         "placement.tags"),
+        .replicas = wide_clamp(wide_signed(json_u64(config, "num_replicas")), 1, 5),
+        .is_in_memory = json_is_text(config, "storage", "memory"),
+        .bytes = row->tail_of != NULL ? 0 : wide_count(row->origin->bytes),
+        .max_bytes = wide_signed(json_u64(config, "max_bytes"))};
+    if (claim.max_bytes == 0 &&
+        account_tier_of(json_span_text(row->account->info), claim.replicas).needs_max_bytes) {
+        claim.max_bytes = row->origin->limits.bytes; /* as setup_create.c does */
+    }
+    return claim;
+}
+
+static void keep_second_copy(const struct setup_state *state, struct setup_room *room,
+                             const struct setup_account *account, const struct ready_stream *origin,
+                             const char *region, int64_t bytes)
+{
+    const struct setup_facts *facts = &state->facts;
+    unsigned servers =
+        text_equal(region, facts->primary) ? facts->primary_servers : facts->standby_servers;
+    const struct setup_claim copy = {.account = account,
+                                     .region = region,
+                                     .replicas =
+                                         wide_clamp(origin->replicas, 1, wide_later(servers, 1)),
+                                     .is_in_memory = text_equal(origin->storage, "memory"),
+                                     .bytes = wide_count(bytes),
+                                     .max_bytes = origin->limits.bytes};
+    if (state->keeps_names) {
+        setup_room_keep(room, &copy);
+    }
+}
+
+static void keep_for_existing(const struct setup_state *state, struct setup_room *room)
+{
+    for (size_t i = 0; i < state->facts.account_count; i++) {
+        const struct setup_account *account = &state->facts.accounts[i];
+        for (size_t k = 0; k < account->stream_count; k++) {
+            const struct ready_stream *origin = &account->streams[k];
+            const struct ready_stream *mirror = origin->first_copy != 0 && setup_is_origin(origin)
+                                                    ? setup_find_mirror(account, origin)
+                                                    : NULL;
+            if (mirror != NULL && !text_equal(mirror->region, origin->region)) {
+                keep_second_copy(state, room, account, origin, mirror->region,
+                                 wide_later(mirror->bytes, origin->bytes));
+            }
+        }
+    }
+}
+
+static void book(const struct setup_state *state, struct setup_room *room, struct setup_mirror *row,
+                 const struct setup_claim *claim)
+{
+    char why[ERR_TEXT_BYTES];
+    bool is_tail = row->tail_of != NULL;
+    /* The consumer that feeds a copy of a stream with the retention `limits` has one replica. */
+    bool can_follow = setup_is_queue(row->origin) ||
+                      !account_tier_of(json_span_text(row->account->info), 1).is_missing;
+    if (!can_follow) {
+        (void)snprintf(why, sizeof(why),
+                       "account %.100s has no tier R1, which the consumer of every mirror needs; "
+                       "add that tier",
+                       row->account->name);
+    } else if (!setup_put_limit(&row->config, row->max_bytes)) {
+        row->state = SETUP_MIRROR_FAILED;
+        text_copy(row->why, sizeof(row->why), "out of memory");
+        return;
+    } else if (setup_room_fits(room, claim, why)) {
+        setup_room_take(room, claim);
+        if (!is_tail) {
+            keep_second_copy(state, room, row->account, row->origin, row->region, claim->bytes);
+        }
+        return;
+    }
+    row->is_too_large = true;
+    row->state = is_tail && setup_is_gated(&state->facts, row->origin) ? SETUP_MIRROR_SKIPPED
+                                                                       : SETUP_MIRROR_FAILED;
+    (void)snprintf(row->why, sizeof(row->why), "it does not fit: %.400s%s", why,
+                   is_tail && state->tail_bytes > SETUP_MIB ? ", or lower --tail-mirror-size" : "");
+}
+
+static void note_window(const struct entry *entry)
+{
+    char window[DURATION_TEXT_BYTES], size[NUMBER_TEXT_BYTES];
+    struct setup_mirror *row = entry->row;
+    if (row->state == SETUP_MIRROR_MISSING && row->max_bytes < entry->needed) {
+        duration_print_age(window, entry->window_ns);
+        number_print_bytes(size, entry->needed);
+        (void)snprintf(
+            row->why, sizeof(row->why),
+            "%s of its origin's messages take %s; raise its max_bytes when there is space", window,
+            size);
+    }
+}
+
+static bool has_failed_mirror(const struct setup_state *state, const struct setup_mirror *tail)
+{
+    for (size_t i = 0; i < state->mirrors.count; i++) {
+        if (state->mirrors.rows[i].name == tail->tail_of) {
+            return state->mirrors.rows[i].state != SETUP_MIRROR_MISSING;
+        }
+    }
+    return false;
+}
+
+/* entries: space for one of each row. */
+static void fit_rows(const struct setup_state *state, struct setup_room *room,
+                     struct setup_mirrors *rows, struct entry *entries)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < rows->count; i++) {
+        struct setup_mirror *row = &rows->rows[i];
+        if (row->state != SETUP_MIRROR_MISSING) {
+            continue;
+        }
+        struct entry entry = {.row = row, .claim = claim_of(row)};
+        if (row->tail_of != NULL && has_failed_mirror(state, row)) {
+            row->state = SETUP_MIRROR_SKIPPED;
+            text_copy(row->why, sizeof(row->why), "its mirror does not fit");
+        } else if (row->tail_of != NULL && state->tail_bytes > 0) {
+            entry.claim.max_bytes = row->max_bytes = state->tail_bytes;
+            entry.claim.fills_up = true;
+            book(state, room, row, &entry.claim);
+        } else if (row->tail_of != NULL || setup_is_queue(row->origin)) {
+            size_entry(&entry);
+            entries[count++] = entry;
+        } else {
+            book(state, room, row, &entry.claim);
+        }
+    }
+    share_all(room, entries, count);
+    for (struct entry *entry = entries; entry < entries + count; entry++) {
+        int64_t largest = setup_room_largest(room, &entry->claim) / SETUP_MIB * SETUP_MIB;
+        entry->row->max_bytes = entry->claim.max_bytes =
+            wide_later(entry->least, setup_smaller(entry->claim.max_bytes, largest));
+        /* A mirror is worth more than the space for a second copy; a tail mirror is not. */
+        entry->claim.spares_failover = entry->row->tail_of != NULL;
+        book(state, room, entry->row, &entry->claim);
+        note_window(entry);
+    }
+}
+
+enum fs_status setup_fit(struct setup_state *state, struct err *err)
+{
+    struct setup_room *room = setup_room_open(&state->facts);
+    struct entry *entries = calloc(state->mirrors.count + state->tails.count + 1, sizeof(*entries));
+    if (room == NULL || entries == NULL) {
+        free(entries);
+        free(room);
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    enum fs_status status = fit_own(state, room, err);
+    keep_for_existing(state, room);
+    if (state->wants_mirrors) {
+        fit_rows(state, room, &state->mirrors, entries);
+    }
+    if (state->wants_tails) {
+        fit_rows(state, room, &state->tails, entries);
+    }
+    struct strbuf lines;
+    strbuf_init(&lines, alloc_heap());
+    setup_room_report(room, &lines);
+    state->shortages = ready_text(&state->facts.inventory, lines.text);
+    strbuf_destroy(&lines);
+    free(entries);
+    free(room);
+    return status;
+}
