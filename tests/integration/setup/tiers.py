@@ -63,7 +63,7 @@ def space(nats):
     code, out = nats.farshore("setup", "--mirrors", "--tail-mirrors", "--yes")
     before = out.partition("created  ")[0]
     check("what does not fit is named before anything is created", code == 2 and
-          "reserves 10 MiB of file storage, and tier R2 of account APP has 2.0 MiB unreserved" in before and
+          "reserves 10.0 MiB of file storage, and tier R2 of account APP has 2.0 MiB unreserved" in before and
           "NO_R1 has no tier R1" in before, code, out)
     check("the rest is created", OWN <= nats.names("BIG") and nats.names("NO_R1") == {"LOGS"} and
           nats.names("APP") == {"ORDERS", "ORDERS_MIRROR", TAIL + "ORDERS", "WIDE"}, out)

@@ -423,7 +423,7 @@ static void what_does_not_fit_is_named_with_its_numbers(void **state)
         {9000, ",`max_bytes`:9437184", "{`limits`:{`storage_max_stream_bytes`:8388608}}",
          "allows a stream 8.0 MiB"},
         {9000, ",`max_bytes`:9437184,`num_replicas`:3", "{`limits`:{`max_storage`:37748736}}",
-         "reserves 27 MiB of file storage, and account R&D's has 9.0 MiB unreserved"},
+         "reserves 27.0 MiB of file storage, and account R&D's has 9.0 MiB unreserved"},
         {9000, ",`num_replicas`:3",
          "{`tiers`:{`R1`:{},`R3`:{`storage`:22020096,`limits`:{`max_storage`:10485760}}}}",
          "needs 7.0 MiB of file storage, and tier R3 of account R&D's has 3.0 MiB free"},

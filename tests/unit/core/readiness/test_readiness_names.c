@@ -69,6 +69,11 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
                 "old instead of new");
     facts.keeps_names = true;
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
+    ORIGIN->hazard = (struct queue_hazard){"an odd queue", false};
+    expect_text("retention", READY_GO, "1 mirror is not safe: ");
+    ORIGIN->hazard.loses_messages = true;
+    expect_text("retention", READY_WARN, " is an odd queue");
+    ORIGIN->hazard.why = NULL;
     ORIGIN->retention = "workqueue";
     post_consumer("worker", 0, WORKER(""));
     expect_text("retention", READY_WARN, "keeps its retention workqueue");
