@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "config/config_schema.h"
-#include "core/util/wide.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/wide.h"
 
 /* For farshore's buckets, its journal and the canary. */
 #define AMPLE_BYTES (INT64_C(128) << 20)

@@ -186,10 +186,10 @@ static void put_failover(const struct discovery *found, struct strbuf *out)
                "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
                "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
     if (found->old_version[0] == '\0') {
-        strbuf_put(out, "failover: {keep_names: true}\n");
+        strbuf_put(out, "failover:\n  keep_names: true\n");
         return;
     }
-    strbuf_put(out, "failover: {keep_names: false}  # needs nats-server 2.10; a server runs ");
+    strbuf_put(out, "failover:\n  keep_names: false  # needs nats-server 2.10; a server runs ");
     discovery_put_quoted(out, found->old_version);
     strbuf_put(out, "\n");
 }

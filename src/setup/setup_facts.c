@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/wide.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "setup_tail.h"
 
 #define LINE "%-8s "
@@ -276,7 +276,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
     char name[ACCOUNT_BYTES + SETUP_NAME_BYTES];
     const char *head = "\nA failover can create the skipped queues empty, with their consumers. To "
                        "accept the loss of\nup to `limit` waiting messages, add this to the "
-                       "configuration:\n  failover:\n    accept:\n";
+                       "configuration, in its one `failover` section:\nfailover:\n  accept:\n";
     for (size_t i = 0; state->wants_mirrors && i < state->mirrors.count; i++) {
         const struct setup_mirror *row = &state->mirrors.rows[i];
         if (row->state != SETUP_MIRROR_SKIPPED || !setup_is_queue(row->origin) ||
@@ -284,7 +284,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
             continue;
         }
         (void)snprintf(name, sizeof(name), "%s/%s", row->account->name, row->origin->name);
-        strbuf_printf(out, "%s      - {stream: ", head);
+        strbuf_printf(out, "%s    - {stream: ", head);
         strbuf_put_json(out, name);
         strbuf_printf(out, ", risk: empty, limit: %" PRId64 ", reason: it has no safe mirror}\n",
                       wide_later(wide_scale(row->origin->msgs, 2, 1), SUGGESTED_LIMIT));

@@ -16,11 +16,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/wide.h"
 
 #define TIERS 5
 #define UNLIMITED INT64_MAX

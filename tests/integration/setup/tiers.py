@@ -88,9 +88,9 @@ def queues(nats, out, version):
         retry(f"the message in the mirror of {name}", lambda name=name: nats.info("BIG", name + "_MIRROR")["state"]["messages"] == 1, 60)
         check(f"{name} keeps the message that its mirror has copied", nats.info("BIG", name)["state"]["messages"] == 1)
     if "JOBS" not in safe:
-        entry = next(line.strip().removeprefix("- ") for line in out.splitlines() if "risk: empty" in line)
+        entry = out[out.index("\nfailover:\n"):].partition("\n\n")[0]
         with open(os.path.join(nats.dir, "farshore.yaml"), "r+", encoding="utf-8") as file:
-            text = file.read().replace("\nfailover:\n", f"\nfailover:\n  accept: [{entry}]\n")
+            text = file.read().replace("\nfailover:\n", entry + "\n")
             file.seek(0)
             file.write(text)
         out = nats.farshore("setup", "--mirrors")[1]
@@ -102,7 +102,7 @@ def canary(nats):
     check("the canary is refused in a full account", "APP has no space" in out, out)
     out = nats.farshore("drill", "canary")[1]
     phrase = out.partition("Confirmation phrase: ")[2].partition("\n")[0]
-    code, out = nats.farshore("drill", "canary", "--confirm", phrase)
+    code, out = nats.farshore("drill", "canary", "--confirm", phrase, "--reason", "a test")
     check("by default it runs where it fits, with a smaller limit", code == 0 and "10 MiB" in out, code, out)
 
 
