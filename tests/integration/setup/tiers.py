@@ -81,7 +81,8 @@ def space(nats):
 
 def queues(nats, out, version):
     safe = ["NEWS"] + (["JOBS"] if version >= (2, 15) else [])
-    check("exactly the safe queues get a mirror", {name for name in nats.names("BIG") if "MIRROR" in name} == {name + "_MIRROR" for name in safe}, out)
+    check("exactly the safe queues get a mirror",
+          {name for name in nats.names("BIG") if "MIRROR" in name} == {name + "_MIRROR" for name in safe}, out)
     client = nats.client("BIG", "east")
     for name in safe:
         client.request(name, "waiting")
