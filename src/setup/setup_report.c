@@ -11,6 +11,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/wide.h"
 #include "setup_tail.h"
 
@@ -279,7 +280,8 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
                        "configuration, in its one `failover` section:\nfailover:\n  accept:\n";
     for (size_t i = 0; state->wants_mirrors && i < state->mirrors.count; i++) {
         const struct setup_mirror *row = &state->mirrors.rows[i];
-        if (row->state != SETUP_MIRROR_SKIPPED || !setup_is_queue(row->origin) ||
+        if (row->state != SETUP_MIRROR_SKIPPED ||
+            !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
             !setup_is_origin(row->origin) || may_be_empty(state, row)) {
             continue;
         }
