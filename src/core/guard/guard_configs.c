@@ -1,6 +1,7 @@
 /*
  * guard_configs.c - G7: whether steps could be planned for each stream.
  */
+#include "core/plan/plan_accounts.h"
 #include "core/plan/plan_unseen.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
@@ -50,6 +51,8 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                 stream->lack);
     if (stream->is_left_out) {
         guard_day(ctx)->remedy = NULL; /* `coverage` has the remedy of its fate */
+    } else if (plan_lacks_login(ctx->model, &ctx->facts->logins, stream->account)) {
+        *guard_day(ctx) = (struct guard_day){OUTLOOK_UNOBSERVED, "logins", NULL};
     } else if (stream->is_unread || text_equal(stream->lack, PLAN_NEVER_SEEN)) {
         guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
     }

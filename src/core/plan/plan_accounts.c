@@ -28,10 +28,10 @@ const char *plan_step_value(const struct plan_step *step, const char *name)
     return NULL;
 }
 
-static bool lacks_login(const struct plan_ctx *ctx, const char *account)
+bool plan_lacks_login(const struct model *model, const struct plan_logins *logins,
+                      const char *account)
 {
-    const struct plan_logins *logins = &ctx->facts->logins;
-    const char *key = view_account_key(ctx->model, account);
+    const char *key = view_account_key(model, account);
     for (size_t i = 0; i < logins->count; i++) {
         if (text_equal(logins->keys[i], key)) {
             return false;
@@ -42,13 +42,14 @@ static bool lacks_login(const struct plan_ctx *ctx, const char *account)
 
 bool plan_is_foreign(const struct plan_ctx *ctx, const char *account)
 {
-    return ctx->facts->logins.unknown == NULL && lacks_login(ctx, account);
+    return ctx->facts->logins.unknown == NULL &&
+           plan_lacks_login(ctx->model, &ctx->facts->logins, account);
 }
 
 const char *plan_obstacle_of_login(const struct plan_ctx *ctx, const char *account)
 {
     const char *unknown = ctx->facts->logins.unknown;
-    if (!lacks_login(ctx, account)) {
+    if (!plan_lacks_login(ctx->model, &ctx->facts->logins, account)) {
         return NULL;
     }
     return unknown != NULL ? JOIN(ctx->plan, "no operator.app credentials are known for account ",

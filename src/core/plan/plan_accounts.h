@@ -18,4 +18,8 @@ const char *plan_home_account(const struct plan_ctx *ctx);
 /* Fill in the account key of every stream and step. */
 void plan_add_account_keys(struct plan_ctx *ctx);
 
+/* True if the logins were queried, and none is known to be in this account. */
+bool plan_lacks_login(const struct model *model, const struct plan_logins *logins,
+                      const char *account);
+
 #endif

@@ -157,6 +157,14 @@ static void who_holds_the_lock_now_does_not_matter(void **state)
     assert_int_equal(find_item("plan", "G6")->result, READY_STOP);
 }
 
+static void a_login_whose_account_is_unknown_does_not_stop_coverage(void **state)
+{
+    (void)state;
+    night_facts.logins = (struct plan_logins){.is_asked = true, .unknown = "USER.INFO is denied"};
+    expect("coverage", READY_GO);
+    assert_int_equal(find_item("logins", "G7")->result, READY_UNKNOWN);
+}
+
 static void kill_primary(void)
 {
     for (unsigned i = 0; i < 3; i++) {
@@ -242,6 +250,7 @@ int main(void)
         TEST(what_dies_with_the_primary_refuses_the_plan),
         cmocka_unit_test(a_quorum_that_needs_the_primary_stops_unless_it_can_be_rescued),
         TEST(who_holds_the_lock_now_does_not_matter),
+        TEST(a_login_whose_account_is_unknown_does_not_stop_coverage),
         TEST(the_night_needs_the_phrase_that_the_day_has_shown),
         TEST(a_dead_primary_has_no_forecast),
         TEST(a_primary_without_mirrors_cannot_be_planned),

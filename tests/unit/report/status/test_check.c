@@ -181,8 +181,6 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     struct ready_facts facts;
     world_begin(&world);
     world_run(&world, 10);
-    put_config(&world, "rg1-n1", "AGENTESE", NULL, "{\"subjects\":[\"agentese.>\"]}");
-    put_config(&world, "rg2-n1", "AGENTESE_MIRROR", "AGENTESE", "{}");
     for (char name[] = "A"; name[0] <= 'J'; name[0]++) {
         world_put(&world, (struct event){.type = EVT_STREAM,
                                          .u.stream = {.server = "rg1-n1",
@@ -192,6 +190,16 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
                                                       .is_leader = true,
                                                       .msgs = 1000}});
     }
+    world_run(&world, 1);
+    world_put(&world, (struct event){.type = EVT_STREAM, /* a second sample bounds its loss */
+                                     .u.stream = {.server = "rg1-n1",
+                                                  .cluster = "rg1",
+                                                  .account = "APP",
+                                                  .stream = "A",
+                                                  .is_leader = true,
+                                                  .msgs = 1000}});
+    put_config(&world, "rg1-n1", "AGENTESE", NULL, "{\"subjects\":[\"agentese.>\"]}");
+    put_config(&world, "rg2-n1", "AGENTESE_MIRROR", "AGENTESE", "{}");
     ready_facts_begin(&facts, alloc_heap());
     facts.mono_ns = model_mono_ns(world.model) - 1500 * NS_PER_MS;
     fill(&facts);
