@@ -69,7 +69,7 @@ struct plan_value {
     const char *json; /* one JSON value: "12762" */
 };
 
-#define PLAN_VALUES_MOST 6
+#define PLAN_VALUES_MOST 8
 #define PLAN_READER "reader" /* marks a CONSUMER step that recreates a consumer lost in REMOVE */
 #define PLAN_READERS_OF "readers"     /* REMOVE: the names of those consumers */
 #define PLAN_SUCCESSOR_SEQ "heir_seq" /* COPY, REMOVE: the successor's last sequence */
@@ -107,6 +107,8 @@ struct plan_value {
 #define PLAN_COMPARES "compares"     /* REMOVE without a DRAIN: compare the streams itself */
 #define PLAN_CAN_RESET "can_reset"   /* ADOPT: the servers support CONSUMER.RESET */
 #define PLAN_SAMPLED_NS "sampled_ns" /* SESSIONS: read the sessions stored since this UTC time */
+#define PLAN_PRESETS "presets" /* CLONE: the recorded consumers that are created with the stream */
+#define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
 
 struct plan_step {
     enum plan_kind kind;

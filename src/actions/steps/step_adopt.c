@@ -6,8 +6,9 @@
  * How:   it is created with its own policy, and closed to its clients: a pull consumer refuses all
  *        but very short requests, and a push consumer delivers to a subject without subscribers. It
  *        is then reset to its floor (from 2.14 on), or its old messages are fetched and
- *        acknowledged. A last update opens it. Where neither is possible, it becomes
- *        by_start_sequence after all.
+ *        acknowledged. A last update opens it. Where neither would work, as for the policy `new`,
+ *        the consumer is preset: the stream is created by restoring a snapshot that has no messages,
+ *        and has the closed consumer at its floor. If all that fails, it becomes by_start_sequence.
  * Rules: an existing consumer of that name without our mark is left unchanged. No message after the
  *        floor is ever acknowledged here.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
@@ -17,6 +18,8 @@
 #include <string.h>
 
 #include "actions/stream/consumer_skip.h"
+#include "actions/stream/consumer_start.h"
+#include "actions/stream/empty_snapshot.h"
 #include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/array.h"
@@ -27,21 +30,32 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
-#include "step.h"
+#include "step_snapshot.h"
 
 #define NO_CONSUMER 10014
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
+#define PRESET_MARK "farshore: waiting for its stream's messages"
+#define NAME_TAKEN 10130
+#define CLOSING_EDITS 4
 #define SETTLE_NS (5 * NS_PER_S)
 #define POLL_NS (20 * NS_PER_MS)
+
+/* Whether a consumer exists and is still closed to its clients, and why. */
+enum closure {
+    NOT_CLOSED,
+    CLOSED_MOVING, /* by an interrupted run, which may have fetched and not acknowledged messages */
+    CLOSED_PRESET,
+};
 
 struct adoption {
     struct step_ctx *ctx;
     char interim[STREAM_NAME_BYTES];
     const char *name;
     struct json_span config;
+    struct json_span start;    /* PLAN_START, if the floor of 0 is not where it started */
     uint64_t floor;            /* the consumer's ack floor */
     struct stream_state state; /* of the new stream */
-    bool is_queue;
+    bool is_queue, is_in_memory;
     bool replaces;  /* the stream has max_msgs_per_subject */
     bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
     struct api_reply *reply;
@@ -125,20 +139,31 @@ static enum fs_status pause_again(const struct adoption *adoption)
     return status == ST_REFUSED && adoption->reply->is_denied ? ST_END : status;
 }
 
+/* List the edits that close the consumer to its clients. Returns their number. */
+static size_t list_closing(const struct adoption *adoption, const char *mark,
+                           char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS])
+{
+    out[0] = (struct edit){"description", mark};
+    if (is_push(adoption)) {
+        out[1] = (struct edit){"deliver_subject", "\"_HELD.consumer\""};
+        return 2;
+    }
+    number_print_i64(expires, CONSUMER_SKIP_EXPIRES_NS + NS_PER_MS);
+    out[1] = (struct edit){"max_expires", expires};
+    out[2] = (struct edit){"max_batch", NULL};
+    out[3] = (struct edit){"max_bytes", NULL};
+    return CLOSING_EDITS;
+}
+
 static enum fs_status put_closed(const struct adoption *adoption)
 {
     char expires[NUMBER_TEXT_BYTES];
-    number_print_i64(expires, CONSUMER_SKIP_EXPIRES_NS + NS_PER_MS);
-    const struct edit push[] = {{"description", "\"" MARK "\""},
-                                {"deliver_subject", "\"_HELD.consumer\""}};
-    const struct edit pull[] = {{"description", "\"" MARK "\""},
-                                {"max_expires", expires},
-                                {"max_batch", NULL},
-                                {"max_bytes", NULL},
-                                {"pause_until", NULL}};
-    return is_push(adoption)
-               ? put(adoption, push, ARRAY_COUNT(push))
-               : put(adoption, pull, ARRAY_COUNT(pull) - (must_unpause(adoption) ? 0 : 1));
+    struct edit edits[CLOSING_EDITS + 1];
+    size_t count = list_closing(adoption, "\"" MARK "\"", expires, edits);
+    if (must_unpause(adoption)) {
+        edits[count++] = (struct edit){"pause_until", NULL};
+    }
+    return put(adoption, edits, count);
 }
 
 static enum fs_status put_by_sequence(const struct adoption *adoption)
@@ -191,7 +216,7 @@ static enum fs_status count_old(const struct adoption *adoption, uint64_t first,
 }
 
 struct position {
-    uint64_t delivered;
+    uint64_t delivered, deliveries, unacked;
     uint64_t max_batch; /* as set by the server; 0 if none */
 };
 
@@ -209,6 +234,8 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
         checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
     }
     out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
+    out->deliveries = json_u64(json_span_buf(&info.body), "delivered.consumer_seq");
+    out->unacked = json_u64(json_span_buf(&info.body), "num_ack_pending");
     out->max_batch = json_u64(json_span_buf(&info.body), "config.max_batch");
     api_reply_end(&info);
     return checked == STEP_CHECK_YES
@@ -296,7 +323,12 @@ static bool has_fixed_start(const struct adoption *adoption)
             json_u64(adoption->config, "opt_start_seq") <= adoption->state.last_seq + 1);
 }
 
-/* is_begun: an interrupted run left it closed, perhaps with messages that it fetched and never acknowledged. */
+static enum fs_status recreate_by_sequence(const struct adoption *adoption)
+{
+    enum fs_status status = send_request(adoption, "DELETE", NULL);
+    return status == ST_OK ? put_by_sequence(adoption) : status;
+}
+
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
@@ -312,10 +344,35 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     status = status == ST_OK ? move_to_floor(adoption, is_at_start) : status;
     status = status == ST_OK && must_unpause(adoption) ? pause_again(adoption) : status;
     if (status == ST_END && !adoption->is_queue) { /* a work queue allows only the policy "all" */
-        status = send_request(adoption, "DELETE", NULL);
-        return status == ST_OK ? put_by_sequence(adoption) : status;
+        return recreate_by_sequence(adoption);
     }
     return status == ST_OK || status == ST_END ? put(adoption, NULL, 0) : status;
+}
+
+/*
+ * Open a preset consumer. It is before its floor if it is in memory, or if the interim stream's
+ * consumer went on. It is past its floor if the messages between are not its own, or if a client
+ * pulled them without waiting. In any other case the servers did not keep its position.
+ */
+static enum fs_status open_preset(const struct adoption *adoption)
+{
+    struct position position = {0};
+    enum fs_status status = read_position(adoption, &position);
+    if (status == ST_OK && position.delivered <= adoption->floor) {
+        status = position.unacked > 0 ? ST_END : skip_old(adoption, position);
+    } else if (status == ST_OK) {
+        struct adoption ahead = *adoption;
+        uint64_t passed = 0;
+        ahead.floor = position.delivered;
+        status = count_old(&ahead, adoption->floor + 1, &passed);
+        bool is_in_memory = adoption->is_in_memory || json_is_true(adoption->config, "mem_storage");
+        if (status == ST_OK && passed > (is_in_memory ? 0 : position.deliveries)) {
+            status = ST_END;
+        }
+    }
+    return status == ST_END  ? recreate_by_sequence(adoption)
+           : status == ST_OK ? put(adoption, NULL, 0)
+                             : status;
 }
 
 /* ---- one consumer ---- */
@@ -348,25 +405,46 @@ static enum fs_status lower_floor(struct adoption *adoption)
     return status == ST_END ? ST_OK : status;
 }
 
-/* Read the stream's state, and raise the floor if the interim stream's consumer is further. */
-static enum fs_status read_facts(struct adoption *adoption)
+/* Correct the recorded floor by what the interim stream, and its consumer of that name, show. */
+static enum fs_status find_floor(struct adoption *adoption, bool is_of_mirror)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply reply = {0};
+    struct consumer_start start = {.region = ctx->step->region,
+                                   .stream = adoption->interim,
+                                   .config = adoption->config,
+                                   .delivered_seq = json_u64(adoption->start, "delivered_seq"),
+                                   .deliveries = json_u64(adoption->start, "deliveries")};
     uint64_t done = 0;
-    enum step_check checked = is_reader(ctx->step, adoption->name)
+    enum fs_status status =
+        json_get_i64(adoption->start, "created_ns", &start.created_ns) && start.created_ns > 0
+            ? consumer_start_find(ctx->api, &start, &adoption->floor, adoption->err)
+            : ST_OK;
+    enum step_check checked = is_of_mirror || status != ST_OK
                                   ? STEP_CHECK_NO
                                   : query_consumer(ctx, adoption->interim, adoption->name, &reply);
     if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
         done > adoption->floor) {
         adoption->floor = done;
     }
-    checked = checked != STEP_CHECK_NO_RESPONSE ? step_query_stream(ctx, ctx->step->stream, &reply)
-                                                : checked;
+    api_reply_end(&reply);
+    if (checked == STEP_CHECK_NO_RESPONSE) {
+        return err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
+                       ctx->text);
+    }
+    return status == ST_OK && adoption->may_reuse ? lower_floor(adoption) : status;
+}
+
+static enum fs_status read_stream(struct adoption *adoption)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     bool is_known =
         checked == STEP_CHECK_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
+    adoption->is_in_memory = json_is_text(info, "config.storage", "memory");
     adoption->replaces = json_u64(info, "config.max_msgs_per_subject") > 0;
     adoption->may_reuse = json_is_true(info, "config.allow_msg_ttl");
     api_reply_end(&reply);
@@ -377,13 +455,16 @@ static enum fs_status read_facts(struct adoption *adoption)
 
 /* YES if the consumer exists and is open to its clients. config is its intended config. */
 static enum step_check check_consumer(struct step_ctx *ctx, const char *name,
-                                      struct json_span config, bool *is_begun)
+                                      struct json_span config, enum closure *closure)
 {
     struct api_reply reply = {0};
     char policy[32] = "all";
     enum step_check checked = query_consumer(ctx, ctx->step->stream, name, &reply);
     struct json_span info = json_span_buf(&reply.body);
-    *is_begun = checked == STEP_CHECK_YES && json_is_text(info, "config.description", MARK);
+    *closure = checked != STEP_CHECK_YES                               ? NOT_CLOSED
+               : json_is_text(info, "config.description", MARK)        ? CLOSED_MOVING
+               : json_is_text(info, "config.description", PRESET_MARK) ? CLOSED_PRESET
+                                                                       : NOT_CLOSED;
     (void)json_get_text(config, "deliver_policy", policy, sizeof(policy));
     if (checked == STEP_CHECK_YES) {
         bool is_kept = json_is_text(info, "config.deliver_policy", policy) &&
@@ -391,29 +472,158 @@ static enum step_check check_consumer(struct step_ctx *ctx, const char *name,
         (void)snprintf(
             ctx->text, sizeof(ctx->text), "the consumer resumes after message %" PRIu64 "%s",
             json_u64(info, "delivered.stream_seq"),
-            *is_begun ? ", and is still closed to its clients"
-            : is_kept ? ", with its own deliver policy"
+            *closure != NOT_CLOSED ? ", and is still closed to its clients"
+            : is_kept              ? ", with its own deliver policy"
                       : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
                         "application's own create or update of it");
     }
     api_reply_end(&reply);
-    return *is_begun ? STEP_CHECK_NO : checked;
+    return *closure != NOT_CLOSED ? STEP_CHECK_NO : checked;
 }
 
 static enum fs_status adopt(struct adoption *adoption)
 {
-    bool is_begun = false;
+    enum closure closure = NOT_CLOSED;
     enum step_check checked =
-        check_consumer(adoption->ctx, adoption->name, adoption->config, &is_begun);
+        check_consumer(adoption->ctx, adoption->name, adoption->config, &closure);
     if (checked != STEP_CHECK_NO) {
         return checked == STEP_CHECK_YES
                    ? ST_OK
                    : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
                              adoption->ctx->text);
     }
-    enum fs_status status = read_facts(adoption);
-    status = status == ST_OK && adoption->may_reuse ? lower_floor(adoption) : status;
-    return status == ST_OK ? create(adoption, is_begun) : status;
+    enum fs_status status = read_stream(adoption);
+    if (status == ST_OK) {
+        status = find_floor(adoption, is_reader(adoption->ctx->step, adoption->name));
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    return closure == CLOSED_PRESET ? open_preset(adoption)
+                                    : create(adoption, closure == CLOSED_MOVING);
+}
+
+/* ---- presets ---- */
+
+/* Add a recorded consumer to the snapshot, closed. Its last update restores what is changed here. */
+static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
+                                 struct strbuf *snapshot, struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
+    struct edit edits[CLOSING_EDITS + 3];
+    struct strbuf created, config;
+    int64_t created_ns = 0;
+    struct adoption adoption = {.ctx = ctx,
+                                .name = name,
+                                .config = json_get(row, "config"),
+                                .start = json_get(row, PLAN_START),
+                                .floor = json_u64(row, "ack_seq"),
+                                .may_reuse =
+                                    json_is_true(json_span_text(ctx->body), "allow_msg_ttl"),
+                                .err = err};
+    (void)json_get_text(row, "name", name, sizeof(name));
+    text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
+    strbuf_init(&created, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    size_t count = list_closing(&adoption, "\"" PRESET_MARK "\"", expires, edits);
+    /* The next failover may derive its start from this time, so it must not be a later one. */
+    char time[DURATION_TEXT_BYTES];
+    (void)json_get_i64(row, "created_ns", &created_ns);
+    (void)time_print_iso(time, created_ns > 0 ? created_ns : NS_PER_S);
+    strbuf_put_json(&created, time);
+    edits[count++] = (struct edit){"Created", created.text};
+    if (json_u64(adoption.config, "num_replicas") > 1) { /* the copy may begin with one replica */
+        edits[count++] = (struct edit){"num_replicas", "0"};
+    }
+    if (json_has(adoption.config, "durable_name")) { /* it has no clients during the copy */
+        edits[count++] = (struct edit){"inactive_threshold", NULL};
+    }
+    /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
+    enum fs_status status = find_floor(&adoption, true);
+    if (status == ST_OK) {
+        status =
+            edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
+    }
+    if (status == ST_OK) {
+        empty_snapshot_add_consumer(snapshot, name, json_span_buf(&config), adoption.floor);
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&created);
+    return status;
+}
+
+static enum fs_status send_to_stream(struct step_ctx *ctx, const char *verb, const char *body,
+                                     struct api_reply *reply, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%.255s", verb, ctx->step->stream);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = 2 * SETTLE_NS};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+/* A restore that did not finish leaves the name taken, by no stream. Delete that leftover, once a
+ * stream that another client may be creating would have appeared. */
+static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    clock_sleep_ns(restore_dropped_ns(0));
+    bool is_leftover = step_query_stream(ctx, ctx->step->stream, reply) == STEP_CHECK_NO &&
+                       reply->code == API_NO_STREAM;
+    return is_leftover ? send_to_stream(ctx, "DELETE", NULL, reply, err) : ST_OK;
+}
+
+/* Returns ST_END if the servers do not restore the snapshot. */
+static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
+                              struct api_reply *reply, struct err *err)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    strbuf_printf(&body, "{\"config\":%s,\"state\":{}}", ctx->body);
+    enum fs_status status = body.has_failed || snapshot->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : send_to_stream(ctx, "RESTORE", body.text, reply, err);
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code == NAME_TAKEN) {
+        status = free_name(ctx, reply, err);
+        status = status == ST_OK ? send_to_stream(ctx, "RESTORE", body.text, reply, err) : status;
+    }
+    strbuf_destroy(&body);
+    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
+        return status == ST_OK && reply->outcome == OUTCOME_REFUSED ? ST_END : status;
+    }
+    ctx->was_sent = true;
+    status = json_get_text(json_span_buf(&reply->body), "deliver_subject", subject, sizeof(subject))
+                 ? empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject, snapshot,
+                                       reply, err)
+                 : ST_REFUSED;
+    if (status == ST_REFUSED || (status == ST_OK && reply->outcome == OUTCOME_REFUSED)) {
+        err_reset(err);
+        status = free_name(ctx, reply, err);
+        return status == ST_OK ? ST_END : status;
+    }
+    return status;
+}
+
+enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    const char *presets = plan_step_value(ctx->step, PLAN_PRESETS);
+    struct strbuf snapshot;
+    enum fs_status status = presets != NULL ? ST_OK : ST_END;
+    strbuf_init(&snapshot, alloc_heap());
+    for (struct json_list rows = json_list(json_span_text(presets), "");
+         status == ST_OK && json_list_object(&rows);) {
+        status = add_preset(ctx, rows.item, &snapshot, err);
+    }
+    if (status == ST_OK) {
+        empty_snapshot_finish(&snapshot, ctx->step->stream);
+        status = restore(ctx, &snapshot, reply, err);
+    } else if (status == ST_REFUSED) { /* a consumer must not keep the stream from being created */
+        err_reset(err);
+        status = ST_END;
+    }
+    strbuf_destroy(&snapshot);
+    return status == ST_END ? step_send(ctx, reply, err) : status;
 }
 
 /* ---- the step ---- */
@@ -445,7 +655,7 @@ static enum step_check check_rest(struct step_ctx *ctx)
     struct strbuf list;
     struct err err = {0};
     size_t count = 0;
-    bool is_begun = false;
+    enum closure closure = NOT_CLOSED;
     read_interim(ctx->step, interim);
     strbuf_init(&list, alloc_heap());
     bool is_listed =
@@ -454,7 +664,7 @@ static enum step_check check_rest(struct step_ctx *ctx)
     text_copy(ctx->text, sizeof(ctx->text), err.text);
     for (struct json_list rows = json_list(json_span_buf(&list), "");
          checked == STEP_CHECK_YES && next_follower(ctx->step, &rows, name); count++) {
-        checked = check_consumer(ctx, name, json_get(rows.item, "config"), &is_begun);
+        checked = check_consumer(ctx, name, json_get(rows.item, "config"), &closure);
     }
     if (checked == STEP_CHECK_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has every consumer of %.200s (%zu)",
@@ -485,11 +695,11 @@ static enum fs_status adopt_rest(const struct adoption *common)
 
 static enum step_check check_adopted(struct step_ctx *ctx)
 {
-    bool is_begun = false;
+    enum closure closure = NOT_CLOSED;
     return ctx->step->consumer == NULL
                ? check_rest(ctx)
                : check_consumer(ctx, ctx->step->consumer,
-                                json_get(json_span_text(ctx->body), "config"), &is_begun);
+                                json_get(json_span_text(ctx->body), "config"), &closure);
 }
 
 static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -498,6 +708,7 @@ static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *repl
     struct adoption adoption = {.ctx = ctx,
                                 .name = step->consumer,
                                 .config = json_get(json_span_text(ctx->body), "config"),
+                                .start = json_span_text(plan_step_value(step, PLAN_START)),
                                 .floor =
                                     json_u64(json_span_text(plan_step_value(step, "ack_seq")), ""),
                                 .reply = reply,
@@ -523,6 +734,7 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
         struct adoption adoption = {.ctx = &own,
                                     .name = name,
                                     .config = json_get(rows.item, "config"),
+                                    .start = json_get(rows.item, PLAN_START),
                                     .floor = json_u64(rows.item, "ack_seq"),
                                     .reply = &reply,
                                     .err = status == ST_OK ? err : NULL};

@@ -123,7 +123,7 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
-    enum fs_status status = step_send(ctx, reply, err);
+    enum fs_status status = step_send_with_presets(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
         bool is_cycle = reply->code == BAD_CONFIG && strstr(reply->text, "cycle") != NULL;
         if (!is_cycle && reply->code != API_NAME_IN_USE && reply->code != API_NO_PEERS) {
@@ -131,7 +131,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
         }
         status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
         clock_sleep_ns(RETRY_NS);
-        status = status == ST_OK ? step_send(ctx, reply, err) : status;
+        status = status == ST_OK ? step_send_with_presets(ctx, reply, err) : status;
     }
     return status;
 }

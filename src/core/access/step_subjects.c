@@ -129,8 +129,9 @@ DECLARE(trial,
              APP(SOMETIMES, "$JS.API.INFO")),
         .reclaim = ORIGIN);
 DECLARE(clone,
-        LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), COUNTS("{expect}"),
-             STREAM(SOMETIMES, "MSG.GET.{expect}"), STREAM(SOMETIMES, "DELETE.{stream}")),
+        LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
+             STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
+             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*")),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
@@ -143,7 +144,7 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "PAUSE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
-             COUNTS("{interim}"), STREAM(SOMETIMES, "MSG.GET.{interim}")),
+             FETCHES("{interim}")),
         .reclaim = ORIGIN);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));

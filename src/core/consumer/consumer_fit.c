@@ -15,6 +15,7 @@
 #include "farshore/core/stream_ref.h"
 
 #define FILTER_BYTES 1024
+#define QUICK_SHARE 10 /* up to a tenth of the most that can be skipped, skipping is quick */
 
 /* Values that are computed once for all consumers of the stream. */
 struct fit_ctx {
@@ -23,6 +24,7 @@ struct fit_ctx {
     bool starts_later, keeps_fewer_per_subject;
     struct mirror_scope scope;
     int64_t max_ack_pending, inactive_ns, max_consumers;
+    int64_t presets; /* so far */
     struct strbuf text;
 };
 
@@ -34,6 +36,17 @@ bool consumer_has(const struct consumer_fit *row, enum consumer_issue issue)
 bool consumer_is_left_out(const struct consumer_fit *row)
 {
     return (row->issues & ((1U << CONSUMER_FIRST_CHANGED) - 1)) != 0;
+}
+
+static bool has_policy(const struct consumer_fit *row, const char *policy)
+{
+    return json_is_text(json_span_text(row->config), "deliver_policy", policy);
+}
+
+bool consumer_hides_start(const struct consumer_fit *row)
+{
+    return row->has_position && row->done_seq == 0 && row->delivered_seq > 0 &&
+           (has_policy(row, "new") || has_policy(row, "last"));
 }
 
 static void note(struct consumer_fit *row, enum consumer_issue issue, bool applies)
@@ -193,6 +206,15 @@ static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
     note(row, CONSUMER_MISSES_OLD, ctx->starts_later && row->has_backlog && is_before);
     note(row, CONSUMER_OTHER_HISTORY, target->has_other_history);
     note(row, CONSUMER_STALE_FLOOR, !row->is_from_leader);
+    /* The search for the start reads the mirror, which must not drop what is read. */
+    struct json_span mirror = json_span_text(target->mirror_config);
+    bool can_search =
+        target->keeps_name && row->created_ns > 0 &&
+        (!json_has(mirror, "retention") || json_is_text(mirror, "retention", "limits"));
+    note(row, CONSUMER_REPLAYS_HISTORY, consumer_hides_start(row) && !ctx->is_queue && !can_search);
+    note(row, CONSUMER_REPLACED_VALUES,
+         has_policy(row, "last_per_subject") && row->has_backlog &&
+             read_count(json_span_text(target->origin_config), "max_msgs_per_subject") != 1);
     note(row, CONSUMER_FLOOR_AHEAD, !ctx->is_queue && row->done_seq > target->last_seq);
 }
 
@@ -210,41 +232,79 @@ static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
     return count > 0 ? count : 1; /* the first sequence always holds a message */
 }
 
-/* Why a reclaimed stream's consumer needs by_start_sequence (step_adopt.c), or NULL. */
-static const char *policy_obstacle(const struct consumer_target *target,
-                                   const struct consumer_fit *row)
+/* Why a consumer cannot be advanced by fetching so many messages, or NULL if it can. */
+static const char *skip_obstacle(const struct consumer_target *target, struct json_span config,
+                                 int64_t count)
 {
-    struct json_span config = json_span_text(row->config);
-    if (json_has(config, "deliver_policy") && !json_is_text(config, "deliver_policy", "all") &&
-        !json_is_text(config, "deliver_policy", "by_start_sequence") &&
-        !json_is_text(config, "deliver_policy", "by_start_time")) {
-        return "that policy cannot resume at the ack floor";
-    }
-    uint64_t start = json_u64(config, "opt_start_seq");
-    if (start > 0 && start - 1 > target->last_seq) {
-        return "its start sequence is after the mirror's last message";
-    }
-    int64_t below = row->has_position ? count_up_to(target, row->done_seq) : 0;
-    if (target->can_reset || target->is_origin_queue || below == 0) {
+    if (count == 0) {
         return NULL;
     }
     if (json_has(config, "deliver_subject")) {
-        return "a push consumer needs the consumer reset of nats-server 2.14";
+        return "a push consumer in memory cannot be moved to its ack floor";
     }
     if (json_has(config, "priority_groups") || json_is_text(config, "replay_policy", "original")) {
-        return "priority groups and the replay policy original need the consumer reset of "
-               "nats-server 2.14";
+        return "a consumer in memory with priority groups or the replay policy original cannot be "
+               "moved to its ack floor";
     }
-    return below > SKIP_MOST_MSGS ||
-                   wide_scale(target->bytes, below, target->msgs) > SKIP_MOST_BYTES
-               ? "more than 200,000 messages or 256 MB below the ack floor need the consumer "
-                 "reset of nats-server 2.14"
+    return count > SKIP_MOST_MSGS ||
+                   wide_scale(target->bytes, count, target->msgs) > SKIP_MOST_BYTES
+               ? "a consumer in memory cannot be moved past more than 200,000 messages or 256 MB"
                : NULL;
 }
 
-static void fit_policy(const struct fit_ctx *ctx, struct consumer_fit *row)
+/* Why a preset consumer in memory, which starts at the first message, cannot reach its floor. */
+static const char *memory_obstacle(const struct consumer_target *target, struct json_span config,
+                                   int64_t below)
 {
-    row->policy_reason = ctx->target->keeps_name ? policy_obstacle(ctx->target, row)
+    if (json_has(config, "opt_start_seq")) {
+        return "its start sequence is after the mirror's last message";
+    }
+    if (!target->can_promote) {
+        return "a consumer in memory needs nats-server 2.12 for that";
+    }
+    return below > 0 && json_has(config, "pause_until")
+               ? "a paused consumer in memory cannot be moved to its ack floor"
+               : skip_obstacle(target, config, below);
+}
+
+/* Choose how a reclaimed stream's consumer keeps its deliver policy (step_adopt.c). Returns why it
+ * needs by_start_sequence instead, or NULL. */
+static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
+{
+    const struct consumer_target *target = ctx->target;
+    struct json_span config = json_span_text(row->config);
+    struct json_span stream = json_span_text(target->origin_config);
+    uint64_t start = json_u64(config, "opt_start_seq");
+    uint64_t done = consumer_hides_start(row) ? row->delivered_seq : row->done_seq;
+    int64_t below = row->has_position && done >= start ? count_up_to(target, done) : 0;
+    bool is_fixed = !has_policy(row, "new") && !has_policy(row, "last") &&
+                    !has_policy(row, "last_per_subject") &&
+                    (start == 0 || start - 1 <= target->last_seq);
+    bool is_in_memory =
+        json_is_true(config, "mem_storage") || json_is_text(stream, "storage", "memory");
+    int64_t slots = read_count(stream, "max_consumers");
+    bool has_slot = slots == 0 || ctx->presets + 1 < slots; /* one stays free to read the copy */
+    if (is_fixed && (target->can_reset || target->is_origin_queue)) {
+        return NULL;
+    }
+    if (is_fixed && is_in_memory) {
+        return skip_obstacle(target, config, below);
+    }
+    int64_t weight = has_slot ? wide_scale(below, QUICK_SHARE, 1) : below;
+    if (is_fixed && skip_obstacle(target, config, weight) == NULL) {
+        return NULL;
+    }
+    const char *obstacle = !has_slot      ? "the stream's max_consumers leaves no room for that"
+                           : is_in_memory ? memory_obstacle(target, config, below)
+                                          : NULL;
+    row->is_preset = obstacle == NULL;
+    ctx->presets += row->is_preset ? 1 : 0;
+    return obstacle;
+}
+
+static void fit_policy(struct fit_ctx *ctx, struct consumer_fit *row)
+{
+    row->policy_reason = ctx->target->keeps_name ? keep_policy(ctx, row)
                          : ctx->is_queue || !row->has_position
                              ? NULL
                              : "its stream does not keep its name";
@@ -309,6 +369,7 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
         struct consumer_fit *row = &rows[i];
         row->issues = 0;
         row->policy_reason = NULL;
+        row->is_preset = false;
         find_obstacle(&ctx, rows, i, taken);
         if (consumer_is_left_out(row)) {
             continue;

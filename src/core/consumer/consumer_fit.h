@@ -35,11 +35,13 @@ enum consumer_issue {
     CONSUMER_MISSES_SOME,
     CONSUMER_OTHER_HISTORY,
     CONSUMER_STALE_FLOOR,
+    CONSUMER_REPLAYS_HISTORY,
     /* The consumer's config is adapted, and it gets the same messages. */
     CONSUMER_REPLICAS,
     CONSUMER_MAX_ACK_PENDING,
     CONSUMER_MAX_BATCH,
     CONSUMER_FLOOR_AHEAD,
+    CONSUMER_REPLACED_VALUES,
     CONSUMER_POLICY,
     CONSUMER_ISSUES,
 };
@@ -62,7 +64,8 @@ struct consumer_target {
     int64_t own_consumers; /* consumers that the mirror already has */
     /* The servers' limits. Their max_consumers is only a default. */
     int64_t max_ack_pending, max_batch, max_consumers;
-    bool can_reset; /* the servers support CONSUMER.RESET */
+    bool can_reset;   /* the servers support CONSUMER.RESET */
+    bool can_promote; /* they promote in place, so that consumers in memory survive it */
 };
 
 struct consumer_fit {
@@ -72,9 +75,12 @@ struct consumer_fit {
     bool has_position;  /* the next three members are valid */
     uint64_t done_seq;  /* it has processed all messages up to this one */
     bool has_backlog, is_from_leader;
+    int64_t created_ns, deliveries; /* 0 if unknown */
+    uint64_t delivered_seq;
     /* Results. */
     uint32_t issues;           /* 1 << enum consumer_issue */
     const char *policy_reason; /* static string that explains CONSUMER_POLICY */
+    bool is_preset;            /* it is created together with its stream (step_adopt.c) */
 };
 
 /* Find the issues of a stream's consumers. If they cannot all be created, earlier rows win. Returns
@@ -84,6 +90,8 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
 
 bool consumer_has(const struct consumer_fit *row, enum consumer_issue issue);
 bool consumer_is_left_out(const struct consumer_fit *row);
+/* True if it started somewhere in the stream, but its ack floor is still 0. */
+bool consumer_hides_start(const struct consumer_fit *row);
 
 /* The value that goes with an issue, such as the limit that was exceeded; 0 if none. */
 int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue);

@@ -46,6 +46,7 @@ static int64_t take_servers(struct consumer_set *set, uint32_t from, uint32_t to
         }
     }
     target->can_reset = versions_all_from(set->model, from, 2, 14, 0) == TRI_YES;
+    target->can_promote = versions_all_from(set->model, from, 2, 12, 0) == TRI_YES;
     return count;
 }
 
@@ -143,12 +144,16 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs)
 /*
  * The last sequence that the consumer has processed. A consumer with deliver policy "new" has no
  * ack floor until its first message (seen on 2.15.3), so use its delivered sequence if nothing is
- * unacknowledged.
+ * unacknowledged. Nothing before a start sequence is its own.
  */
 static uint64_t done_of(const struct consumer_row *row)
 {
     bool has_all = row->is_from_leader && row->unacked == 0;
-    return has_all && row->delivered_seq > row->ack_seq ? row->delivered_seq : row->ack_seq;
+    uint64_t done =
+        has_all && row->delivered_seq > row->ack_seq ? row->delivered_seq : row->ack_seq;
+    uint64_t start = json_u64(json_span_text(row->raw), "opt_start_seq");
+    /* Servers before 2.11 start at the stream's end if the start sequence is beyond it. */
+    return done == 0 && start > 0 && start <= row->delivered_seq ? start - 1 : done;
 }
 
 void consumer_set_add_sampled(struct consumer_set *set)
@@ -162,6 +167,9 @@ void consumer_set_add_sampled(struct consumer_set *set)
                                             .config = row->raw,
                                             .has_position = true,
                                             .done_seq = done_of(row),
+                                            .created_ns = row->created_ns,
+                                            .deliveries = row->deliveries,
+                                            .delivered_seq = row->delivered_seq,
                                             .has_backlog = !row->is_from_leader ||
                                                            row->pending > 0 || row->unacked > 0,
                                             .is_from_leader = row->is_from_leader});

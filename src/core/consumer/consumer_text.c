@@ -66,6 +66,10 @@ static const struct {
                               "messages may be delivered again, because only a follower reported "
                               "the ack floor",
                               "find out why the consumer has no leader"},
+    [CONSUMER_REPLAYS_HISTORY] = {"replays-history",
+                                  "messages from before the consumer's start are delivered, "
+                                  "because its first message is not acknowledged yet",
+                                  "acknowledge that message, or set failover.keep_names"},
     [CONSUMER_REPLICAS] = {"replicas", "num_replicas is reset, to follow the stream's", NULL},
     [CONSUMER_MAX_ACK_PENDING] = {"max-ack-pending", "max_ack_pending is lowered to the limit #",
                                   NULL},
@@ -74,6 +78,10 @@ static const struct {
                               "the ack floor is beyond the end of @, so delivery continues with "
                               "the first new message",
                               NULL},
+    [CONSUMER_REPLACED_VALUES] = {"replaced-values",
+                                  "every message after the ack floor is delivered, including "
+                                  "replaced values that last_per_subject would pass over",
+                                  NULL},
     [CONSUMER_POLICY] = {"policy",
                          "deliver_policy becomes by_start_sequence, so servers refuse an "
                          "application's own CreateOrUpdateConsumer",

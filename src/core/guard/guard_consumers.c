@@ -93,7 +93,7 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
     bool is_found = consumer_issue_put(set, issue, &text) > 0;
-    bool is_warning = is_found && issue < CONSUMER_FIRST_ADAPTED;
+    bool is_warning = is_found && (issue < CONSUMER_FIRST_ADAPTED || issue == CONSUMER_POLICY);
     if (is_found) {
         FIND_REASON(ctx, consumer_issue_id(issue), stream->account, stream->origin,
                     is_warning ? GUARD_WARN : GUARD_GO, set->age_ns, stream->name, ": ", text.text);
@@ -182,7 +182,8 @@ const struct guard guard_consumers = {
               "check` names the cause beforehand.",
     .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "
           "Further findings name what is changed to make it fit.",
-    .warn = "A consumer is left out, or may get other messages than on its origin; an ack floor "
+    .warn = "A consumer is left out, may get other messages than on its origin, or cannot keep its "
+            "deliver policy on a stream that keeps its name; an ack floor "
             "is unknown (see `--unknown-floors`) or comes from a follower; or a stream has "
             "consumers that were not sampled or are not listed yet.",
     .not_checked = "A stream's consumers were not sampled on all of its servers.",

@@ -74,6 +74,7 @@ struct guard {
     GUARD(retention)                                                                               \
     GUARD(room)                                                                                    \
     GUARD(consumers)                                                                               \
+    GUARD(features)                                                                                \
     GUARD(both)                                                                                    \
     GUARD(following)                                                                               \
     GUARD(readers)                                                                                 \

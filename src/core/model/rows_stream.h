@@ -216,6 +216,7 @@ struct consumer_row {
     uint64_t ack_seq, delivered_seq;
     char *raw;
     int64_t redelivered;
+    int64_t deliveries; /* while ack_seq is 0 */
     bool has_redelivered;
     struct consumer_pulls pulls;
 };

@@ -189,6 +189,40 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
     consumer_set_end(&set);
 }
 
+/* What step_adopt.c needs besides the config and the ack floor. */
+static void put_start(const struct consumer_fit *row, uint64_t replicated, struct json_out *out)
+{
+    if (row->is_preset) {
+        json_bool(out, "is_preset", true);
+        json_int(out, "created_ns", row->created_ns);
+    }
+    if (consumer_hides_start(row) && !consumer_has(row, CONSUMER_REPLAYS_HISTORY)) {
+        json_open(out, PLAN_START, '{');
+        json_int(out, "created_ns", row->created_ns);
+        json_uint(out, "delivered_seq",
+                  row->delivered_seq < replicated ? row->delivered_seq : replicated);
+        json_int(out, "deliveries", row->deliveries);
+        json_close(out, '}');
+    }
+}
+
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream)
+{
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        if (json_is_true(rows.item, "is_preset")) {
+            strbuf_put(&text, text.length == 0 ? "[" : ",");
+            strbuf_put_bytes(&text, rows.item.text, rows.item.length);
+        }
+    }
+    bool has_any = text.length > 0;
+    strbuf_put(&text, "]");
+    const char *list = plan_keep_end(plan, &text);
+    return has_any ? list : NULL;
+}
+
 void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                         struct json_out *out)
 {
@@ -208,6 +242,7 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
         json_text(out, "name", row->name);
         json_raw(out, "config", plan_adapt_consumer(plan, &set, row));
         json_uint(out, "ack_seq", done_seq < replicated ? done_seq : replicated);
+        put_start(row, replicated, out);
         json_text_if_any(out, "note", describe_adapted(plan, &set, row));
         json_close(out, '}');
     }

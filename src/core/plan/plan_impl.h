@@ -178,6 +178,8 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
 /* Write those consumers as the member "consumers" of a reclaim record. */
 void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                         struct json_out *out);
+/* The recorded consumers that are created together with the stream, as a JSON array; NULL if none. */
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream);
 /* Add a step for each of those consumers that is not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a live origin, wait for its mirror to catch up, and promote the mirror. */

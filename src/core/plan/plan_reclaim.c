@@ -388,7 +388,11 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
                                        JOIN(plan, "create ", stream->origin, " in ", plan->to,
                                             ", and copy ", stream->mirror, " into it"));
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
+    const char *presets = plan_list_presets(plan, stream);
     add_value(step, PLAN_CATCH_UP, "true");
+    if (presets != NULL) {
+        add_value(step, PLAN_PRESETS, presets);
+    }
     add_size(ctx, stream, step);
     if (recorded(stream, "first_seq") > 0) {
         plan_add_number(plan, step, PLAN_FIRST_SEQ, recorded(stream, "first_seq"));
@@ -492,6 +496,9 @@ static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                       ",\"config\":", config, "}");
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", stream->origin, ".", name);
     plan_add_number(plan, step, "ack_seq", json_u64(row, "ack_seq"));
+    if (json_has(row, PLAN_START)) {
+        add_value(step, PLAN_START, plan_read_object(plan, row, PLAN_START));
+    }
 }
 
 /* STREAM.UPDATE that applies the settings which would have blocked the earlier steps. */

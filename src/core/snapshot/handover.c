@@ -197,6 +197,7 @@ static void emit_consumers(const struct model *model, const struct event_sink *o
                                              .pending = row->pending,
                                              .redelivered = row->redelivered,
                                              .has_redelivered = row->has_redelivered,
+                                             .deliveries = row->deliveries,
                                              .has_pull_request = row->pulls.was_waiting,
                                              .pulled_at_ns = row->pulls.at_ns,
                                              .pull_pause_ns = row->pulls.pause_ns,

@@ -73,6 +73,7 @@ static void apply_consumer(struct model *model, const struct event *any)
     row->unacked = wide_count(event->unacked);
     row->pending = wide_count(event->pending);
     row->redelivered = wide_count(event->redelivered);
+    row->deliveries = wide_count(event->deliveries);
     row->has_redelivered = event->has_redelivered;
     row->has_clients = event->clients != NULL;
     if (event->raw != NULL) {
@@ -153,6 +154,7 @@ static const struct event_field consumer_fields[] = {
     BOOL("has_pull_request", consumer.has_pull_request),
     I64("pulled_at_ns", consumer.pulled_at_ns, UNIT_UTC_NS),
     I64("pull_pause_ns", consumer.pull_pause_ns, UNIT_NS),
+    I64("deliveries", consumer.deliveries, UNIT_MSGS),
 };
 
 static const struct event_info events[] = {
@@ -185,6 +187,7 @@ static const struct state_field consumer_columns[] = {
     COLUMN_ADDED("pull_pause_ns", pulls.pause_ns, STATE_I64),
     COLUMN_ADDED("was_waiting", pulls.was_waiting, STATE_BOOL),
     COLUMN_ADDED("is_stopped", pulls.is_stopped, STATE_BOOL),
+    COLUMN_ADDED("deliveries", deliveries, STATE_I64),
 };
 #undef ROW
 

@@ -268,26 +268,31 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
     }
     /* Only on a fenced stream, where any client is an alarm. */
     const char *clients = consumer->waiting > 0 ? "pull" : consumer->is_push_bound ? "push" : NULL;
-    decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER,
-                                            .u.consumer = {
-                                                .server = jsz->server,
-                                                .cluster = jsz->cluster,
-                                                .account = jsz->account,
-                                                .account_key = jsz->account_key,
-                                                .stream = stream->name,
-                                                .consumer = consumer->name,
-                                                .is_leader = is_leader,
-                                                .created_ns = consumer->created_ns,
-                                                .delivered_seq = consumer->delivered_seq,
-                                                .ack_seq = consumer->ack_seq,
-                                                .unacked = consumer->unacked,
-                                                .pending = consumer->pending,
-                                                .raw = decode_raw(jsz->decode, consumer->config),
-                                                .clients = is_fenced ? clients : NULL,
-                                                .redelivered = consumer->redelivered,
-                                                .has_redelivered = true,
-                                                .has_pull_request = consumer->waiting > 0,
-                                            }});
+    decode_put(jsz->decode,
+               &(struct event){
+                   .type = EVT_CONSUMER,
+                   .u.consumer = {
+                       .server = jsz->server,
+                       .cluster = jsz->cluster,
+                       .account = jsz->account,
+                       .account_key = jsz->account_key,
+                       .stream = stream->name,
+                       .consumer = consumer->name,
+                       .is_leader = is_leader,
+                       .created_ns = consumer->created_ns,
+                       .delivered_seq = consumer->delivered_seq,
+                       .ack_seq = consumer->ack_seq,
+                       .unacked = consumer->unacked,
+                       .pending = consumer->pending,
+                       .raw = decode_raw(jsz->decode, consumer->config),
+                       .clients = is_fenced ? clients : NULL,
+                       .redelivered = consumer->redelivered,
+                       .has_redelivered = true,
+                       .has_pull_request = consumer->waiting > 0,
+                       .deliveries = consumer->ack_seq == 0 && consumer->deliveries <= INT64_MAX
+                                         ? (int64_t)consumer->deliveries
+                                         : 0,
+                   }});
 }
 
 static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream)

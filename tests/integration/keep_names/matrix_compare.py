@@ -19,7 +19,8 @@ EMPTIED = ("coverage", r"is left out: its mirror uses memory storage")  # no run
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
 BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
-NEW_POLICY = ("names", r"cannot keep its deliver policy")
+NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
+REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
 EXCUSES = {
@@ -36,7 +37,7 @@ EXCUSES = {
     "consumer-missing": (("fit", r"left out"),),
     "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory
     "consumer-policy": (NEW_POLICY, RENAMED),
-    "consumer-gets-replaced-values": (NEW_POLICY, *LEFT_OUT),
+    "consumer-gets-replaced-values": (REPLACED, *LEFT_OUT),
 }
 
 
@@ -196,7 +197,7 @@ class Announcements:
             for item in self.items[stream]:
                 is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND)
+                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED)
                 if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
                     return excuse
         return None

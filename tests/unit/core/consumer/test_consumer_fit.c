@@ -195,28 +195,77 @@ static bool keeps_policy(const char *config)
     return !consumer_has(&row, CONSUMER_POLICY);
 }
 
+static bool is_preset(const char *config)
+{
+    assert_true(keeps_policy(config));
+    return row.is_preset;
+}
+
+#define NEW "\"deliver_policy\":\"new\""
+#define PUSH "\"deliver_subject\":\"d\""
+#define IN_MEMORY ",\"mem_storage\":true"
+
 static void the_deliver_policy_is_kept_only_with_the_streams_name(void **state)
 {
     (void)state;
     assert_false(keeps_policy(PLAIN));
     target.keeps_name = true;
-    assert_true(keeps_policy(PLAIN));
-    assert_false(keeps_policy(WITH("\"deliver_policy\":\"new\"")));
-    assert_false(keeps_policy(WITH("\"deliver_subject\":\"d\"")));
-    assert_false(keeps_policy(WITH("\"priority_groups\":[\"a\"]")));
+    assert_false(is_preset(PLAIN));
+    assert_true(is_preset(WITH(NEW)));
+    assert_true(is_preset(WITH("\"deliver_policy\":\"last\"")));
+    assert_true(is_preset(WITH("\"deliver_policy\":\"last_per_subject\"")));
+    assert_true(is_preset(WITH("\"opt_start_seq\":102")));
+    assert_true(is_preset(WITH(PUSH)));
+    assert_false(is_preset(WITH(PUSH ",\"opt_start_seq\":41")));
+    assert_true(is_preset(WITH("\"priority_groups\":[\"a\"]")));
+    assert_true(is_preset(WITH("\"replay_policy\":\"original\"")));
     target.last_seq = 400000;
-    target.msgs = 2;
-    assert_false(keeps_policy(WITH("\"deliver_subject\":\"d\"")));
     target.msgs = 400000;
     row.done_seq = SKIP_MOST_MSGS;
-    assert_true(keeps_policy(PLAIN));
+    assert_true(is_preset(PLAIN));
+    target.can_reset = true;
+    assert_false(is_preset(WITH(PUSH)));
+    assert_true(is_preset(WITH(NEW)));
+    target.origin_config = "{\"max_consumers\":1}";
+    assert_false(keeps_policy(WITH(NEW)));
+}
+
+static void a_consumer_in_memory_must_be_fetched_up_to_its_floor(void **state)
+{
+    (void)state;
+    target.keeps_name = true;
+    assert_false(keeps_policy(WITH(NEW IN_MEMORY)));
+    target.can_promote = true;
+    assert_true(is_preset(WITH(NEW IN_MEMORY)));
+    assert_false(keeps_policy(WITH(PUSH IN_MEMORY)));
+    assert_false(keeps_policy(WITH(NEW IN_MEMORY ",\"pause_until\":\"2030-01-01T00:00:00Z\"")));
+    target.origin_config = "{\"storage\":\"memory\"}";
+    target.last_seq = 400000;
+    target.msgs = 400000;
+    row.done_seq = SKIP_MOST_MSGS;
+    assert_false(is_preset(PLAIN));
     row.done_seq++;
     assert_false(keeps_policy(PLAIN));
     row.done_seq--;
     target.bytes = INT64_C(600) << 20;
     assert_false(keeps_policy(PLAIN));
     target.can_reset = true;
-    assert_true(keeps_policy(WITH("\"deliver_subject\":\"d\"")));
+    assert_false(is_preset(WITH(PUSH)));
+    assert_false(keeps_policy(WITH(NEW "," PUSH)));
+}
+
+static void a_start_that_cannot_be_found_is_reported(void **state)
+{
+    (void)state;
+    row.done_seq = 0;
+    row.delivered_seq = 25;
+    row.created_ns = 1;
+    assert_int_equal(issues_of(PLAIN), 0);
+    assert_int_equal(issues_of(WITH(NEW)), HAS(REPLAYS_HISTORY));
+    target.keeps_name = true;
+    assert_int_equal(issues_of(WITH(NEW)), 0);
+    target.mirror_config = "{\"retention\":\"interest\"}";
+    assert_int_equal(issues_of(WITH(NEW)), HAS(REPLAYS_HISTORY));
 }
 
 static bool outlives(const char *config)
@@ -242,6 +291,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(replicas_follow_the_stream_where_servers_would_refuse_them),
+        TEST(a_consumer_in_memory_must_be_fetched_up_to_its_floor),
+        TEST(a_start_that_cannot_be_found_is_reported),
         TEST(the_lowest_limit_of_stream_and_servers_applies),
         TEST(a_durable_inherits_the_mirrors_inactive_threshold),
         TEST(a_work_queue_takes_one_acknowledging_consumer_for_each_subject),

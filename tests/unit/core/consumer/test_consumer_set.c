@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "core/model/model_impl.h"
@@ -17,10 +18,12 @@
 
 static struct guard_report report;
 static struct plan *plan;
+static const char *guard_id;
 
 static int begin(void **state)
 {
     (void)state;
+    guard_id = "G25";
     plan_world_begin("2.15.2", 7);
     return 0;
 }
@@ -58,12 +61,12 @@ static void plan_failover(void)
     guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
-/* G25's finding of this kind about AGENTESE; with NULL, its summary. NULL: it has none. */
+/* The guard's finding of this kind about AGENTESE; with NULL, its summary. NULL: it has none. */
 static const struct guard_finding *find(const char *kind)
 {
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
-        if (strcmp(row->id, "G25") == 0 && text_equal(row->reason.kind, kind) &&
+        if (strcmp(row->id, guard_id) == 0 && text_equal(row->reason.kind, kind) &&
             (kind == NULL || text_equal(row->reason.subject, "AGENTESE"))) {
             return row;
         }
@@ -196,6 +199,57 @@ static void a_consumer_with_one_replica_is_kept_while_any_server_is_silent(void 
     assert_int_equal(view_kept_consumers(world.model), 0);
 }
 
+static void plan_with_features(const char *version, const char *level)
+{
+    char config[512];
+    (void)plan_world_end(NULL);
+    plan_world_begin(version, 7);
+    guard_id = "G57";
+    (void)snprintf(config, sizeof(config),
+                   "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"allow_msg_ttl\":true,"
+                   "\"allow_atomic\":true,\"allow_msg_counter\":false,\"compression\":\"s2\","
+                   "\"metadata\":{\"_nats.req.level\":\"%s\"}}",
+                   level);
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>", config);
+    plan_world_consumer("resting", 5, 5,
+                        "{\"durable_name\":\"resting\",\"pause_until\":\"2200-01-01T00:00:00Z\"}");
+    plan_world_consumer("rested", 5, 5,
+                        "{\"durable_name\":\"rested\",\"pause_until\":\"2001-01-01T00:00:00Z\","
+                        "\"metadata\":{\"_nats.req.level\":\"1\"}}");
+    plan_world_consumer("single", 5, 5,
+                        "{\"durable_name\":\"single\",\"priority_policy\":\"pinned_client\"}");
+    plan_failover();
+}
+
+static void features_that_the_standby_lacks_are_named(void **state)
+{
+    (void)state;
+    plan_with_features("2.10.27", "2");
+    expect("ttl", "WARN", "the stream would lose per-message TTLs (allow_msg_ttl)");
+    expect("atomic", "WARN", "needs nats-server 2.12.0 or later");
+    expect("pause", "WARN", ": consumer resting would lose a pause");
+    expect("pinning", "WARN", "consumer single");
+    assert_null(find("compression"));
+    assert_null(find("counters"));
+    assert_null(find("level"));
+    assert_null(find("consumer-level"));
+}
+
+static void the_api_level_reveals_an_unknown_feature(void **state)
+{
+    (void)state;
+    plan_with_features("2.15.2", "99");
+    expect("level", "WARN", "_nats.req.level");
+    assert_null(find("ttl"));
+}
+
+static void a_standby_with_every_feature_is_go(void **state)
+{
+    (void)state;
+    plan_with_features("2.12.0", "2");
+    expect(NULL, "GO", "has every feature");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -203,6 +257,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_adapted_consumer_needs_no_waiver),
         TEST(every_reason_has_its_finding_and_the_others_are_planned),
+        TEST(features_that_the_standby_lacks_are_named),
+        TEST(the_api_level_reveals_an_unknown_feature),
+        TEST(a_standby_with_every_feature_is_go),
         TEST(a_named_consumer_is_created_without_becoming_durable),
         TEST(a_switchover_refuses_a_stream_whose_consumer_would_be_lost),
         TEST(a_server_that_never_listed_its_consumers_is_named),

@@ -1,0 +1,145 @@
+/*
+ * empty_snapshot.c - build the snapshot of a stream that has consumers, but no messages yet.
+ *
+ * See: empty_snapshot.h; tests/unit/actions/stream/test_empty_snapshot.c
+ */
+#include "empty_snapshot.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/bulk.h"
+#include "farshore/base/duration.h"
+
+#define BLOCK 512
+#define PATH_BYTES 1100
+#define CHUNK_WAIT_NS (4 * NS_PER_S) /* the server drops the restore after 5 s */
+#define END_WAIT_NS (30 * NS_PER_S)
+
+/* ---- the S2 stream ---- */
+
+static uint32_t masked_crc32c(const char *bytes, size_t length)
+{
+    uint32_t crc = UINT32_MAX;
+    for (size_t i = 0; i < length; i++) {
+        crc ^= (unsigned char)bytes[i];
+        for (int bit = 0; bit < 8; bit++) {
+            crc = crc >> 1 ^ ((crc & 1) != 0 ? 0x82f63b78U : 0);
+        }
+    }
+    crc = ~crc;
+    return (uint32_t)(((uint64_t)crc << 17 | crc >> 15) + 0xa282ead8U);
+}
+
+static void put_word(struct strbuf *out, uint32_t word)
+{
+    const unsigned char bytes[] = {(unsigned char)word, (unsigned char)(word >> 8),
+                                   (unsigned char)(word >> 16), (unsigned char)(word >> 24)};
+    strbuf_put_bytes(out, (const char *)bytes, sizeof(bytes));
+}
+
+/* Append the bytes as tar blocks, padded with zeros. Each block is an uncompressed S2 chunk. */
+static void put_blocks(struct strbuf *out, const char *bytes, size_t length)
+{
+    static const char identifier[] = "\xff\x06\0\0S2sTwO";
+    if (out->length == 0) {
+        strbuf_put_bytes(out, identifier, sizeof(identifier) - 1);
+    }
+    for (size_t at = 0; at < length; at += BLOCK) {
+        char block[BLOCK] = {0};
+        memcpy(block, bytes + at, length - at < BLOCK ? length - at : BLOCK);
+        put_word(out, (BLOCK + 4U) << 8 | 1);
+        put_word(out, masked_crc32c(block, BLOCK));
+        strbuf_put_bytes(out, block, BLOCK);
+    }
+}
+
+/* ---- the tar archive ---- */
+
+static void put_entry(struct strbuf *out, char type, const char *path, const char *bytes,
+                      size_t length)
+{
+    char header[BLOCK] = {0};
+    unsigned sum = 0;
+    (void)snprintf(header, 100, "%.99s", path);
+    (void)snprintf(header + 100, 8, "0000600");
+    (void)snprintf(header + 124, 12, "%011o", (unsigned)length);
+    memset(header + 148, ' ', 8);
+    header[156] = type;
+    memcpy(header + 257, "ustar  ", 8);
+    for (size_t i = 0; i < BLOCK; i++) {
+        sum += (unsigned char)header[i];
+    }
+    (void)snprintf(header + 148, 7, "%06o", sum & 0777777);
+    put_blocks(out, header, BLOCK);
+    put_blocks(out, bytes, length);
+}
+
+static void put_consumer_file(struct strbuf *out, const char *name, const char *file,
+                              const char *bytes, size_t length)
+{
+    char path[PATH_BYTES];
+    (void)snprintf(path, sizeof(path), "obs/%s/%s", name, file);
+    if (strlen(path) > 99) { /* GNU tar's entry for a long name */
+        put_entry(out, 'L', "././@LongLink", path, strlen(path) + 1);
+    }
+    put_entry(out, '0', path, bytes, length);
+}
+
+void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
+                                 uint64_t floor)
+{
+    /* The magic and the version; the ack floor and the last delivery, each as a consumer sequence
+     * and a stream sequence; no pending messages; no redelivered ones. */
+    unsigned char state[32] = {22, 2};
+    size_t length = 2;
+    for (int i = 0; i < 2; i++) {
+        uint64_t rest = floor;
+        for (length++; rest > 127; rest >>= 7) {
+            state[length++] = (unsigned char)(rest | 128);
+        }
+        state[length++] = (unsigned char)rest;
+    }
+    put_consumer_file(snapshot, name, "meta.inf", config.text, config.length);
+    put_consumer_file(snapshot, name, "meta.sum", "", 0); /* only has to exist */
+    put_consumer_file(snapshot, name, "o.dat", (const char *)state, length + 2);
+}
+
+void empty_snapshot_finish(struct strbuf *snapshot, const char *stream)
+{
+    static const char end[2 * BLOCK];
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    strbuf_put(&config, "{\"name\":");
+    strbuf_put_json(&config, stream);
+    strbuf_put(&config, "}");
+    put_entry(snapshot, '0', "meta.inf", config.text, config.length);
+    snapshot->has_failed = snapshot->has_failed || config.has_failed;
+    strbuf_destroy(&config);
+    put_blocks(snapshot, end, sizeof(end));
+}
+
+/* ---- sending ---- */
+
+enum fs_status empty_snapshot_send(struct api *api, const struct api_right *right,
+                                   const char *region, const char *subject,
+                                   const struct strbuf *snapshot, struct api_reply *reply,
+                                   struct err *err)
+{
+    const struct api_request end = {.region = region, .subject = subject, .wait_ns = END_WAIT_NS};
+    struct bulk *bulk = NULL;
+    enum fs_status status = bulk_open_writer(api, region, 1, &bulk, err);
+    for (size_t at = 0, count = 0; status == ST_OK && at < snapshot->length; at += count) {
+        struct nats_event *ack = NULL;
+        count = snapshot->length - at < bulk_most(bulk) ? snapshot->length - at : bulk_most(bulk);
+        status = bulk_send(bulk, right, subject, snapshot->text + at, count, err);
+        status = status == ST_OK ? bulk_take(bulk, CHUNK_WAIT_NS, &ack, err) : status;
+        if (status == ST_OK && (ack->length > 0 || ack->status >= 400)) {
+            status = err_set(err, ST_REFUSED, "the server rejected the snapshot");
+        }
+        free(ack);
+    }
+    bulk_close(bulk);
+    return status == ST_OK ? api_change(api, right, &end, reply, err) : status;
+}

@@ -1,0 +1,31 @@
+/*
+ * empty_snapshot.h - build the snapshot of a stream that has consumers, but no messages yet.
+ *
+ * Why:    no API call creates a consumer at a position that its deliver policy does not name. A
+ *         restore does, because a snapshot carries each consumer's state.
+ * Facts:  nats-server 2.10 to 2.15 restore this format, a tar archive in an S2 stream. They ignore
+ *         the state of a consumer in memory, which starts at the first message instead.
+ * Source: nats-server server/stream.go RestoreStream(), server/store.go encodeConsumerState()
+ */
+#ifndef FARSHORE_ACTIONS_EMPTY_SNAPSHOT_H
+#define FARSHORE_ACTIONS_EMPTY_SNAPSHOT_H
+
+#include <stdint.h>
+
+#include "farshore/actions/api.h"
+#include "farshore/core/json_decode.h"
+
+/* Append a consumer that is done with the messages up to `floor`. config includes "Created". */
+void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
+                                 uint64_t floor);
+
+/* Append the stream's name, which completes the snapshot. The restore request has its config. */
+void empty_snapshot_finish(struct strbuf *snapshot, const char *stream);
+
+/* Send the snapshot to the subject that STREAM.RESTORE returned, and end the restore. */
+enum fs_status empty_snapshot_send(struct api *api, const struct api_right *right,
+                                   const char *region, const char *subject,
+                                   const struct strbuf *snapshot, struct api_reply *reply,
+                                   struct err *err);
+
+#endif

@@ -1,0 +1,225 @@
+/*
+ * guard_features.c - G57: features of a stream or consumer that a surviving server's version lacks.
+ *
+ * Why:    a server drops the config members that it does not know, mostly without an error. That
+ *         includes the meta leader, which may be any surviving server.
+ * Source: nats-server server/stream.go, server/consumer.go and server/jetstream_versioning.go
+ * See:    tests/unit/core/consumer/test_consumer_set.c
+ */
+#include <string.h>
+
+#include "core/plan/plan_impl.h"
+#include "core/util/versions.h"
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+#include "guard_impl.h"
+
+#define NAMES_MOST 10
+
+static const struct feature {
+    const char *kind;   /* stored in journals: never change one */
+    const char *member; /* a path in the config */
+    const char *value;  /* NULL: any that is not a default */
+    int64_t minor;      /* the first version that has it is 2.minor */
+    bool is_of_consumer;
+    const char *text;
+} features[] = {
+    {"compression", "compression", "s2", 10, false, "compression"},
+    {"first-seq", "first_seq", NULL, 10, false, "a first sequence"},
+    {"transform", "subject_transform", NULL, 10, false, "a subject transform"},
+    {"consumer-limits", "consumer_limits", NULL, 10, false, "consumer limits"},
+    {"ttl", "allow_msg_ttl", NULL, 11, false, "per-message TTLs"},
+    {"markers", "subject_delete_marker_ttl", NULL, 11, false, "delete markers"},
+    {"atomic", "allow_atomic", NULL, 12, false, "atomic batches"},
+    {"counters", "allow_msg_counter", NULL, 12, false, "counters"},
+    {"schedules", "allow_msg_schedules", NULL, 12, false, "message schedules"},
+    {"persist-mode", "persist_mode", "async", 12, false, "asynchronous persistence"},
+    {"batched", "allow_batched", NULL, 14, false, "fast batch publishing"},
+    {"filters", "filter_subjects", NULL, 10, true, "several filters"},
+    {"pause", "pause_until", NULL, 11, true, "a pause"},
+    {"priority-groups", "priority_groups", NULL, 11, true, "priority groups"},
+    {"pinning", "priority_policy", "pinned_client", 11, true, "pinning to a client"},
+    {"prioritized", "priority_policy", "prioritized", 12, true, "prioritized pulls"},
+    {"ack-flow-control", "ack_policy", "flow_control", 14, true, "acks by flow control"},
+    /* Without a member: what the API level asks for beyond the rows above. */
+    {"level", NULL, NULL, 0, false, "a feature of a higher API level"},
+    {"consumer-level", NULL, NULL, 0, true, "a feature of a higher API level"},
+};
+
+/* The first version of each API level. The last entry is a lower bound for all higher levels. */
+static const struct version levels[] = {{2, 0, 0},  {2, 11, 0}, {2, 12, 0}, {2, 12, 5},
+                                        {2, 14, 0}, {2, 15, 0}, {2, 16, 0}};
+
+/* The surviving server with the lowest version. */
+struct oldest {
+    const struct server_row *server; /* NULL if no version is known */
+    struct version version;
+    bool has_unknown;
+};
+
+static struct oldest find_oldest(const struct guard_ctx *ctx)
+{
+    struct oldest oldest = {0};
+    for (uint32_t i = 0; i < ctx->model->server_order_count; i++) {
+        const struct server_row *row = &ctx->model->servers[ctx->model->server_order[i]];
+        struct version version;
+        if (!row->has_jetstream || row->region == ctx->from) {
+            continue;
+        }
+        if (!version_parse(row->version, &version)) {
+            oldest.has_unknown = true;
+        } else if (oldest.server == NULL || version_compare(&version, &oldest.version) < 0) {
+            oldest.server = row;
+            oldest.version = version;
+        }
+    }
+    return oldest;
+}
+
+static bool is_used(const struct feature *feature, const char *raw)
+{
+    struct json_span value = json_get(json_span_text(raw), feature->member);
+    if (feature->value != NULL) {
+        return json_is_text(value, "", feature->value);
+    }
+    return value.length > 0 && plan_is_set(raw, strlen(raw), feature->member) &&
+           (value.text[0] != '{' || memchr(value.text, ':', value.length) != NULL);
+}
+
+static struct version level_of(const char *raw)
+{
+    char text[NUMBER_TEXT_BYTES] = "";
+    uint64_t level = 0;
+    (void)json_get_text(json_member(json_get(json_span_text(raw), "metadata"), "_nats.req.level"),
+                        "", text, sizeof(text));
+    (void)number_parse_u64(text, strlen(text), &level);
+    return levels[level < ARRAY_COUNT(levels) ? level : ARRAY_COUNT(levels) - 1];
+}
+
+/* The version that the config needs for this feature; 0.0.0 if it does not use it. */
+static struct version version_needed(const struct guard_ctx *ctx, const struct feature *feature,
+                                     const char *raw)
+{
+    const struct version none = {0};
+    int64_t until_ns = 0;
+    if (raw == NULL) {
+        return none;
+    }
+    if (feature->member != NULL) {
+        bool is_over = json_get_time(json_span_text(raw), feature->member, &until_ns) &&
+                       until_ns <= ctx->plan->made_ns;
+        return is_used(feature, raw) && !is_over ? (struct version){2, feature->minor, 0} : none;
+    }
+    struct version level = level_of(raw);
+    for (const struct feature *other = features; other->member != NULL; other++) {
+        if (other->is_of_consumer == feature->is_of_consumer && is_used(other, raw) &&
+            version_compare(&(struct version){2, other->minor, 0}, &level) >= 0) {
+            return none;
+        }
+    }
+    return level;
+}
+
+/* Append who uses the feature, if the oldest server lacks it. Returns the version that they need. */
+static struct version put_users(const struct guard_ctx *ctx, const struct feature *feature,
+                                const struct consumer_set *set, const char *config,
+                                const struct oldest *oldest, struct strbuf *out)
+{
+    struct version most = oldest->version;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < (feature->is_of_consumer ? set->count : 1); i++) {
+        struct version needed =
+            version_needed(ctx, feature, feature->is_of_consumer ? set->rows[i].config : config);
+        if (version_compare(&needed, &oldest->version) <= 0) {
+            continue;
+        }
+        most = version_compare(&needed, &most) > 0 ? needed : most;
+        if (count++ < NAMES_MOST) {
+            strbuf_put(out, !feature->is_of_consumer ? "the stream"
+                            : count == 1             ? "consumer "
+                                                     : ", ");
+            strbuf_put(out, feature->is_of_consumer ? set->rows[i].name : "");
+        }
+    }
+    if (count > NAMES_MOST) {
+        strbuf_put(out, " and ");
+        strbuf_put_u64(out, count - NAMES_MOST);
+        strbuf_put(out, " more");
+    }
+    return most;
+}
+
+static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
+                         const struct oldest *oldest)
+{
+    struct consumer_set set;
+    struct strbuf users, recorded;
+    plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
+    strbuf_init(&users, ctx->report->alloc);
+    strbuf_init(&recorded, ctx->report->alloc);
+    /* The config of an origin that was never sampled is in the record of its move. */
+    struct json_span span = json_get(json_span_text(stream->record), "config");
+    if (span.length > 0) {
+        strbuf_put_bytes(&recorded, span.text, span.length);
+    }
+    const char *config = recorded.length > 0 ? recorded.text : set.target.origin_config;
+    for (size_t i = 0; i < ARRAY_COUNT(features); i++) {
+        const struct feature *feature = &features[i];
+        struct ready_number minor, patch;
+        strbuf_reset(&users);
+        struct version needed = put_users(ctx, feature, &set, config, oldest, &users);
+        if (users.length > 0) {
+            FIND_REASON(ctx, feature->kind, stream->account, stream->origin, GUARD_WARN, -1,
+                        stream->name, ": ", users.text, " would lose ", feature->text, " (",
+                        feature->member != NULL ? feature->member : "_nats.req.level",
+                        "), which needs nats-server 2.", ready_print(&minor, needed.minor), ".",
+                        ready_print(&patch, needed.patch), " or later; ", oldest->server->name,
+                        " runs ", oldest->server->version);
+            guard_set_risk(ctx, RISK_FEATURES, -1);
+        }
+        ctx->report->has_failed = ctx->report->has_failed || users.has_failed;
+    }
+    ctx->report->has_failed = ctx->report->has_failed || set.has_failed || recorded.has_failed;
+    strbuf_destroy(&recorded);
+    strbuf_destroy(&users);
+    consumer_set_end(&set);
+}
+
+static void check_features(struct guard_ctx *ctx)
+{
+    const struct oldest oldest = find_oldest(ctx);
+    bool has_any = false;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        /* An earlier run's streams were checked when it was confirmed. */
+        if (plan_takes_over(stream) && !plan_continues(stream)) {
+            has_any = true;
+            if (oldest.server != NULL) {
+                check_stream(ctx, stream, &oldest);
+            }
+        }
+    }
+    if (!has_any) {
+        NOT_APPLICABLE(ctx, "no stream is failed over");
+    } else if (oldest.server == NULL || oldest.has_unknown) {
+        NOT_CHECKED(ctx, "the version of a surviving server is not known");
+    } else if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, 0, "nats-server ", oldest.server->version,
+             " has every feature that the streams and consumers use");
+    }
+}
+
+const struct guard guard_features = {
+    .id = "G57",
+    .title = "Server features",
+    .judge = check_features,
+    .verbs = VERB_RECREATES_CONSUMERS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Upgrade the servers of the standby and the arbiter, or accept it with --waive G57: "
+              "they drop or refuse a setting that they do not know.",
+    .go = "Every surviving server's version has the features that the streams and their consumers "
+          "use.",
+    .warn = "A stream or consumer uses a feature, or needs an API level, that a surviving server "
+            "lacks. Servers outside the standby count, because any may be the meta leader.",
+    .not_checked = "A surviving server's version is not known.",
+};

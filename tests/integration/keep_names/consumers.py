@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+"""After a failover that keeps names, each kind of consumer accepts its own config again, and gets exactly its remaining messages.
+
+Usage: consumers.py FARSHORE
+"""
+import base64
+import collections
+import datetime
+import sys
+import time
+
+from deployment import ACCOUNT, Deployment, check, server_version
+from matrix_client import Connection
+from operator_mode import retry
+
+# Each stream gets the messages 1 to 20, then its consumers, then 21 to 30. Odd messages are on .odd, the others on .even.
+# A consumer takes some messages and acknowledges the first ones of them; `rest` is what it must get after the failover.
+Row = collections.namedtuple("Row", "config takes acks rest since keeps_from", defaults=[(2, 10), (2, 10)])
+NEW, LAST, MEMORY = {"deliver_policy": "new"}, {"deliver_policy": "last"}, {"mem_storage": True}
+NEVER = (99,)
+
+
+def after(floor, step=1):
+    return list(range(floor + 1, 31, step))
+
+
+def table(stream):
+    def push(name):
+        return {"deliver_subject": f"push.{stream}.{name}", "max_ack_pending": 1}
+    odd = {"filter_subject": f"{stream}.odd"}
+    return {
+        "all": Row({}, 7, 5, after(5)),
+        "new": Row(NEW, 4, 2, after(22)),
+        "new-idle": Row(NEW, 0, 0, after(20)),
+        "new-unacked": Row(NEW, 4, 0, after(20)),
+        "new-filtered-unacked": Row({**NEW, **odd}, 3, 0, after(20, 2)),
+        "new-done": Row(NEW, 10, 10, []),
+        "new-ack-all": Row({**NEW, "ack_policy": "all"}, 4, 3, after(23)),
+        "new-ack-none": Row({**NEW, "ack_policy": "none"}, 4, 0, after(24)),
+        "new-single": Row({**NEW, "num_replicas": 1}, 2, 2, after(22)),
+        "new-double": Row({**NEW, "num_replicas": 2, "inactive_threshold": 3600 * 10**9}, 2, 2, after(22)),
+        "new-push": Row({**NEW, **push("new")}, 3, 2, after(22)),
+        "new-" + "long" * 30: Row(NEW, 1, 1, after(21)),
+        "last": Row(LAST, 3, 3, after(22)),
+        "last-unacked": Row({**LAST, **odd}, 2, 0, after(18, 2)),
+        "per-subject": Row({"deliver_policy": "last_per_subject", "filter_subject": f"{stream}.>"}, 4, 4, after(22)),
+        "sequence-unacked": Row({"deliver_policy": "by_start_sequence", "opt_start_seq": 12}, 3, 0, after(11)),
+        "time": Row({"deliver_policy": "by_start_time", "opt_start_time": "2020-01-01T00:00:00Z", **push("time")}, 4, 3, after(3)),
+        "push": Row({**push("all"), "deliver_group": "g", "flow_control": True, "idle_heartbeat": 10**9}, 6, 5, after(5)),
+        "original": Row({"replay_policy": "original"}, 25, 25, after(25)),
+        "pinned": Row({"priority_groups": ["g"], "priority_policy": "pinned_client"}, 3, 3, after(3), since=(2, 11)),
+        "paused": Row(NEW, 2, 2, after(22), since=(2, 11)),
+        "new-memory": Row({**NEW, **MEMORY}, 3, 3, after(23), keeps_from=(2, 12)),
+        "push-memory": Row({**push("memory"), **MEMORY}, 4, 3, after(3), keeps_from=(2, 14)),
+        "new-push-memory": Row({**NEW, **push("both"), **MEMORY}, 3, 2, after(22), keeps_from=NEVER),
+    }
+
+
+def declare(connection, stream, name, row):
+    config = {"durable_name": name, "ack_policy": "explicit", "ack_wait": 600 * 10**9, **row.config}
+    if config["ack_policy"] == "none":
+        del config["ack_wait"]
+    return connection.api(f"CONSUMER.DURABLE.CREATE.{stream}.{name}", {"stream_name": stream, "config": config})
+
+
+def fill(connection, stream, first, last):
+    for seq in range(first, last + 1):
+        ack = connection.request(f"{stream}.{'odd' if seq % 2 else 'even'}", "x")
+        assert ack and ack.get("seq") == seq, ack
+
+
+def prepare(site, stream, rows):
+    """Returns each consumer's CONSUMER.INFO."""
+    east = Connection(site.client(ACCOUNT, "east"))
+    fill(east, stream, 1, 20)
+    infos = {name: declare(east, stream, name, row) for name, row in rows.items()}
+    fill(east, stream, 21, 30)
+    for name, row in rows.items():
+        if row.takes:
+            assert len(east.consume(infos[name], row.takes, row.acks)) == row.takes, name
+    if "paused" in rows:
+        east.api(f"CONSUMER.PAUSE.{stream}.paused", {"pause_until": "2200-01-01T00:00:00Z"})
+    if stream == "TRIMMED":  # its copy begins with one replica
+        east.api(f"STREAM.PURGE.{stream}_MIRROR", {"seq": 3})
+    east.close()
+    return infos
+
+
+def verify(site, stream, rows, before, warnings):
+    west = Connection(site.client(ACCOUNT, "west"))
+    for name, row in rows.items():
+        info = west.api(f"CONSUMER.INFO.{stream}.{name}")
+        is_kept = server_version() >= row.keeps_from
+        is_named = any(name in text.replace(",", " ").replace(":", " ").split() for text in warnings if stream in text)
+        check(f"{stream} {name[:30]}: G25 names it only if its policy changes", is_named != is_kept, warnings)
+        if is_kept:
+            check(f"{stream} {name[:30]}: its config is unchanged", info["config"] == {**before[name]["config"], **(
+                {"pause_until": "2200-01-01T00:00:00Z", "metadata": info["config"]["metadata"]} if name == "paused" else {})}, info)
+            declare(west, stream, name, row)
+        if is_kept and row.config.get("deliver_policy") in ("new", "last"):
+            times = [datetime.datetime.fromisoformat(each["created"][:19]) for each in (info, before[name])]
+            check(f"{stream} {name[:30]}: its creation time is unchanged", times[0] == times[1], times)
+        if name == "paused":
+            west.api(f"CONSUMER.PAUSE.{stream}.{name}")
+        got = west.consume(info, len(row.rest), len(row.rest))
+        check(f"{stream} {name[:30]}: it gets the remaining messages", got == row.rest, got)
+        left = west.api(f"CONSUMER.INFO.{stream}.{name}")["num_pending"]
+        check(f"{stream} {name[:30]}: nothing else is pending", left == 0, left)
+    west.close()
+
+
+def main():
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    tables = {"WHOLE": {name: row for name, row in table("WHOLE").items() if server_version() >= row.since},
+              "TRIMMED": {name: row for name, row in table("TRIMMED").items() if name in ("new", "new-double", "new-unacked", "push")}}
+    with Deployment(sys.argv[1], servers=2, origins={name: {"subjects": [name + ".>"]} for name in tables}) as site:
+        before = {stream: prepare(site, stream, rows) for stream, rows in tables.items()}
+        site.wait_until_mirrored()
+        time.sleep(1)
+        site.add_consumer("WHOLE", "sentinel")  # a sample that has it has the final positions
+
+        def is_sampled():
+            reply = site.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})
+            return b"sentinel" in base64.b64decode(reply.get("message", {}).get("data", ""))
+        retry("the observer's copy of the positions", is_sampled)
+        site.wait_until_observed()
+        site.lose("east")
+        guards = site.plan("failover")["guards"]
+        warnings = [guard["text"] for guard in guards if guard["id"] == "G25" and guard["state"] == "WARN"]
+        site.finish("failover")
+        for stream, rows in tables.items():
+            verify(site, stream, rows, before[stream], warnings)
+
+
+main()
