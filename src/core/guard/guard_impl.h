@@ -74,7 +74,6 @@ struct guard {
     GUARD(retention)                                                                               \
     GUARD(room)                                                                                    \
     GUARD(consumers)                                                                               \
-    GUARD(features)                                                                                \
     GUARD(both)                                                                                    \
     GUARD(following)                                                                               \
     GUARD(readers)                                                                                 \
@@ -103,7 +102,8 @@ struct guard {
     GUARD(final_loss)                                                                              \
     GUARD(joined)                                                                                  \
     GUARD(emptied)                                                                                 \
-    GUARD(mqtt)
+    GUARD(mqtt)                                                                                    \
+    GUARD(features)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

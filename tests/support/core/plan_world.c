@@ -106,11 +106,14 @@ void plan_world_begin(const char *version, unsigned servers)
                       MIRROR("AGENTESE_MIRROR", "AGENTESE"));
     plan_world_config("EVENTS_MIRROR", "rg2-n1", "EVENTS", NULL, MIRROR("EVENTS_MIRROR", "EVENTS"));
     world_list_consumers(&world);
-    plan_world_consumer(
-        "tasks", 700, 720,
-        "{\"durable_name\":\"tasks\",\"deliver_policy\":\"by_start_time\","
-        "\"opt_start_time\":\"2026-01-01T00:00:00Z\",\"pause_until\":\"2030-01-01T00:00:00Z\","
-        "\"priority_groups\":[\"A\"]}");
+    plan_world_consumer("tasks", 700, 720,
+                        strncmp(version, "2.9.", 4) == 0 || strncmp(version, "2.10.", 5) == 0
+                            ? "{\"durable_name\":\"tasks\",\"deliver_policy\":\"by_start_time\","
+                              "\"opt_start_time\":\"2026-01-01T00:00:00Z\"}"
+                            : "{\"durable_name\":\"tasks\",\"deliver_policy\":\"by_start_time\","
+                              "\"opt_start_time\":\"2026-01-01T00:00:00Z\",\"pause_until\":\"2030-"
+                              "01-01T00:00:00Z\","
+                              "\"priority_groups\":[\"A\"]}");
     plan_world_consumer("agents", 1050, 1050,
                         "{\"durable_name\":\"agents\",\"deliver_policy\":\"all\"}");
     put_push("rg1-n2", "{\"server\":{\"name\":\"rg1-n2\",\"id\":\"NB\",\"seq\":7},\"statsz\":{}}");

@@ -153,9 +153,13 @@ static void consumers_that_change_their_deliver_policy_are_named(void **state)
 {
     (void)state;
     post_consumer("worker", 0, WORKER(",\"deliver_policy\":\"last_per_subject\""));
+    expect("names", READY_GO);
+    post_consumer(
+        "worker", 900,
+        WORKER(",\"deliver_policy\":\"new\",\"deliver_subject\":\"d\",\"mem_storage\":true"));
     expect_text("names", READY_WARN, "CreateOrUpdateConsumer would be refused");
     assert_string_equal(judge("names")->items[1].name, "APP/AGENTESE/worker");
-    post_consumer("worker", 900, WORKER(",\"deliver_subject\":\"d\""));
+    post_consumer("worker", 900, WORKER(",\"deliver_subject\":\"d\",\"mem_storage\":true"));
     expect("names", READY_GO);
     post_version("rg2-n1", "rg2", "2.12.15");
     expect_text("names", READY_WARN, "a push consumer");
