@@ -414,6 +414,7 @@ static enum fs_status find_floor(struct adoption *adoption, bool is_of_mirror)
                                    .stream = adoption->interim,
                                    .config = adoption->config,
                                    .delivered_seq = json_u64(adoption->start, "delivered_seq"),
+                                   .may_be_older = json_is_true(adoption->start, "may_be_older"),
                                    .deliveries = json_u64(adoption->start, "deliveries")};
     uint64_t done = 0;
     enum fs_status status =
@@ -526,7 +527,7 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     strbuf_init(&created, alloc_heap());
     strbuf_init(&config, alloc_heap());
     size_t count = list_closing(&adoption, "\"" PRESET_MARK "\"", expires, edits);
-    /* The next failover may derive its start from this time, so it must not be a later one. */
+    /* The next failover may derive its start from this time. */
     char time[DURATION_TEXT_BYTES];
     (void)json_get_i64(row, "created_ns", &created_ns);
     (void)time_print_iso(time, created_ns > 0 ? created_ns : NS_PER_S);

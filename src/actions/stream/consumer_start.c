@@ -27,7 +27,8 @@ static uint64_t minus(uint64_t a, uint64_t b)
 uint64_t consumer_start_skips(const struct consumer_start *start, struct start_counts counts)
 {
     uint64_t own = starts_at_last(start) ? 1 : 0;
-    uint64_t least = minus(counts.long_before, own), most = minus(counts.before, own);
+    uint64_t least = start->may_be_older ? 0 : minus(counts.long_before, own);
+    uint64_t most = minus(counts.before, own);
     uint64_t counted = start->deliveries > 0 ? minus(counts.all, start->deliveries) : 0;
     return counted < least ? least : counted > most ? most : counted;
 }
@@ -98,7 +99,7 @@ enum fs_status consumer_start_find(struct api *api, const struct consumer_start 
     uint64_t after = 0, last = 0;
     /* The first message of the policy `last` may be of any age. */
     for (int64_t back_ns = SKEW_NS;; back_ns *= WIDENING) {
-        bool is_whole = back_ns > start->created_ns / WIDENING;
+        bool is_whole = start->may_be_older || back_ns > start->created_ns / WIDENING;
         after = 0;
         if (!is_whole) {
             status = find_before(api, start, start->created_ns - back_ns, &after, err);

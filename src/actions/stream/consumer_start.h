@@ -15,6 +15,7 @@ struct consumer_start {
     const char *region, *stream;
     struct json_span config;
     int64_t created_ns;     /* UTC */
+    bool may_be_older;      /* a restore of its stream may have reset that time */
     uint64_t delivered_seq; /* of the stream */
     uint64_t deliveries;    /* including redeliveries; 0 if unknown */
 };

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_impl.h"
 
@@ -190,7 +191,8 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
 }
 
 /* What step_adopt.c needs besides the config and the ack floor. */
-static void put_start(const struct consumer_fit *row, uint64_t replicated, struct json_out *out)
+static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
+                      uint64_t replicated, struct json_out *out)
 {
     if (row->is_preset) {
         json_bool(out, "is_preset", true);
@@ -201,6 +203,9 @@ static void put_start(const struct consumer_fit *row, uint64_t replicated, struc
         json_int(out, "created_ns", row->created_ns);
         json_uint(out, "delivered_seq",
                   row->delivered_seq < replicated ? row->delivered_seq : replicated);
+        /* Restoring a snapshot may give a consumer the creation time of its new stream. */
+        json_bool(out, "may_be_older",
+                  origin_created_ns <= 0 || row->created_ns - origin_created_ns < NS_PER_MINUTE);
         json_int(out, "deliveries", row->deliveries);
         json_close(out, '}');
     }
@@ -229,6 +234,7 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan *plan = ctx->plan;
     struct consumer_set set;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
+    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {
@@ -242,7 +248,8 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
         json_text(out, "name", row->name);
         json_raw(out, "config", plan_adapt_consumer(plan, &set, row));
         json_uint(out, "ack_seq", done_seq < replicated ? done_seq : replicated);
-        put_start(row, replicated, out);
+        put_start(row, origin != ROW_NONE ? ctx->model->streams[origin].created_ns : 0, replicated,
+                  out);
         json_text_if_any(out, "note", describe_adapted(plan, &set, row));
         json_close(out, '}');
     }

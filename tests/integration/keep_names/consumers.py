@@ -97,7 +97,7 @@ def verify(site, stream, rows, before, warnings):
             check(f"{stream} {name[:30]}: its config is unchanged", info["config"] == {**before[name]["config"], **(
                 {"pause_until": "2200-01-01T00:00:00Z", "metadata": info["config"]["metadata"]} if name == "paused" else {})}, info)
             declare(west, stream, name, row)
-        if is_kept and row.config.get("deliver_policy") in ("new", "last"):
+        if is_kept and server_version() >= (2, 12) and row.config.get("deliver_policy") in ("new", "last"):
             times = [datetime.datetime.fromisoformat(each["created"][:19]) for each in (info, before[name])]
             check(f"{stream} {name[:30]}: its creation time is unchanged", times[0] == times[1], times)
         if name == "paused":

@@ -11,6 +11,7 @@
 
 static uint64_t gap_first, gap_last; /* these messages do not exist */
 static uint64_t cursor, end;
+static bool may_be_older;
 
 static uint64_t next_from(uint64_t seq)
 {
@@ -68,6 +69,7 @@ static uint64_t floor_of(const char *config, uint64_t created, uint64_t deliveri
 {
     const struct consumer_start start = {.config = json_span_text(config),
                                          .created_ns = time_of(created) + 1,
+                                         .may_be_older = may_be_older,
                                          .delivered_seq = 1005,
                                          .deliveries = deliveries};
     uint64_t floor = UINT64_MAX;
@@ -84,6 +86,10 @@ static void the_count_decides_within_what_the_times_allow(void **state)
     assert_int_equal(floor_of(NEW, 1000, 500), 995); /* redeliveries */
     assert_int_equal(floor_of(NEW, 1000, 0), 995);
     assert_int_equal(floor_of(NEW, 0, 1005), 0);
+    may_be_older = true;
+    assert_int_equal(floor_of(NEW, 1000, 1005), 0);
+    assert_int_equal(floor_of(NEW, 1000, 5), 1000);
+    may_be_older = false;
 }
 
 static void the_policy_last_includes_one_message_of_any_age(void **state)
