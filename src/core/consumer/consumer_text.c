@@ -85,7 +85,8 @@ static const struct {
     [CONSUMER_POLICY] = {"policy",
                          "deliver_policy becomes by_start_sequence, so servers refuse an "
                          "application's own CreateOrUpdateConsumer",
-                         NULL},
+                         "store the consumer and its stream on disk and leave a slot of "
+                         "max_consumers free, or let the application bind to the consumer"},
 };
 
 const char *consumer_issue_id(enum consumer_issue issue)

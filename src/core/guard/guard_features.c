@@ -213,6 +213,7 @@ const struct guard guard_features = {
     .id = "G57",
     .title = "Server features",
     .judge = check_features,
+    .day = {.check = "versions", .remedy = "upgrade the servers of the standby and the arbiter"},
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,
     .remedy = "Upgrade the servers of the standby and the arbiter, or accept it with --waive G57: "
