@@ -104,8 +104,9 @@ def verify(site, stream, rows, before, warnings):
             west.api(f"CONSUMER.PAUSE.{stream}.{name}")
         got = west.consume(info, len(row.rest), len(row.rest))
         check(f"{stream} {name[:30]}: it gets the remaining messages", got == row.rest, got)
-        left = west.api(f"CONSUMER.INFO.{stream}.{name}")["num_pending"]
-        check(f"{stream} {name[:30]}: nothing else is pending", left == 0, left)
+        # A filtered consumer's num_pending may be too high until a pull finds nothing.
+        more = west.consume(info, 1, 0) if west.api(f"CONSUMER.INFO.{stream}.{name}")["num_pending"] else []
+        check(f"{stream} {name[:30]}: it gets nothing else", not more, more)
     west.close()
 
 

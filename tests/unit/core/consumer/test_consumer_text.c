@@ -33,7 +33,8 @@ static void every_issue_has_an_id_of_its_own_and_every_warning_a_remedy(void **s
 {
     (void)state;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
-        assert_int_equal(consumer_issue_remedy(issue) != NULL, issue < CONSUMER_FIRST_ADAPTED);
+        assert_int_equal(consumer_issue_remedy(issue) != NULL,
+                         issue < CONSUMER_FIRST_ADAPTED || issue == CONSUMER_POLICY);
         for (enum consumer_issue other = 0; other < issue; other++) {
             assert_string_not_equal(consumer_issue_id(issue), consumer_issue_id(other));
         }
