@@ -125,6 +125,7 @@ fs_lab_test(keep_names_matrix keep_names/matrix.py 200 RUNS farshore PARTS DEFAU
 fs_lab_test(keep_names_second_faults keep_names/second_faults.py 150 RUNS farshore stop_at PARTS DEFAULT release:quick TIMEOUT 9000)
 fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at PARTS TIMEOUT 9000)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore PARTS DEFAULT asan:kept_names)
 fs_lab_test(keep_names_retire keep_names/retire.py 300 RUNS farshore PARTS TIMEOUT 3600)

@@ -73,6 +73,8 @@ enum move_stage {
 
 /* True if the config has the temporary subject of a restore, which may have been interrupted. */
 bool move_is_half_restored(struct json_span config);
+/* True if that subject is the one of a FILL step: the stream is whole, and still has to be promoted. */
+bool move_is_being_filled(struct json_span config);
 
 /* region: where the new target belongs. */
 enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,

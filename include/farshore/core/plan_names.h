@@ -91,7 +91,10 @@
     STEP_KIND(DO_REMOVE_PEER, remove_peer, "REMOVE_PEER")                                          \
     STEP_KIND(DO_CREATE, create, "CREATE")                                                         \
     STEP_KIND(DO_ACTIVATE, activate, "ACTIVATE")                                                   \
-    STEP_KIND(DO_SESSIONS, sessions, "SESSIONS")
+    STEP_KIND(DO_SESSIONS, sessions, "SESSIONS")                                                   \
+    STEP_KIND(DO_FILL, fill, "FILL")                                                               \
+    STEP_KIND(DO_RELINK, relink, "RELINK")                                                         \
+    STEP_KIND(DO_ATTACH, attach, "ATTACH")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -44,8 +44,9 @@ struct plan_naming {
     bool has_tail_mirror;
     /* Upper bounds for the messages that only the origin has; -1 if unknown. */
     int64_t recoverable, unrecoverable;
-    const char *ahead; /* another copy that may have more than the promoted one; NULL if none */
-    int64_t older;     /* upper bound for messages that the mirror has and the origin had dropped */
+    const char *copies; /* the origin's other copies, as JSON for the move record; NULL if none */
+    const char *ahead;  /* how one of them is harmed although the run repairs them, or NULL */
+    int64_t older; /* upper bound for messages that the mirror has and the origin had dropped */
     bool is_in_memory;
     int64_t replicas;
     int64_t bytes, max_bytes; /* of one replica of the new stream; max_bytes 0: no limit */

@@ -37,6 +37,9 @@
  *   CLONE      STREAM.INFO: `stream` mirrors `expect` on all replicas, caught up if PLAN_CATCH_UP
  *   PRUNE      the chunks of replaced and deleted objects were purged from `stream`
  *   ALIGN      `expect` has the last sequence of `stream`, although that message has expired
+ *   FILL       `stream` has every sequence that another copy of `expect` has, or may have
+ *   RELINK     STREAM.INFO: `expect` no longer has the source `from` of `body`
+ *   ATTACH     STREAM.INFO: `stream` has sources
  *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
  *              this applies to every consumer of the interim stream
  *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
@@ -109,6 +112,12 @@ struct plan_value {
 #define PLAN_SAMPLED_NS "sampled_ns" /* SESSIONS: read the sessions stored since this UTC time */
 #define PLAN_PRESETS "presets" /* CLONE: the recorded consumers that are created with the stream */
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
+
+/* Streams with sources, and the other copies of an origin. */
+#define PLAN_COPIES "copies"           /* FILL, and a move record: those copies */
+#define PLAN_REPLICATED "replicated"   /* ATTACH: the sources that the run fails over */
+#define PLAN_FILLED ".fill."           /* follows PLAN_RESTORED and the name, during a FILL */
+#define PLAN_PAUSED "FARSHORE_PAUSED_" /* prefix of a paused source's name */
 
 struct plan_step {
     enum plan_kind kind;

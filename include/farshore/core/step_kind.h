@@ -45,6 +45,7 @@ enum step_trait {
     STEP_BESIDE_STREAMS = 1 << 26, /* it does not wait for the streams, and DNS waits for it */
     STEP_CUSTOM =
         1 << 27, /* the configuration defines it, and may give it an `undo`: plan_custom.h */
+    STEP_AFTER_NAMES = 1 << 30, /* it waits until every stream has its name back, or has failed */
 };
 
 struct step_kind_def {

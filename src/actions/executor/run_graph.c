@@ -130,6 +130,13 @@ static bool is_before_streams(const struct plan_step *step)
     return run_is_precondition(step) || step_kind_has(step->kind, STEP_BEFORE_STREAMS);
 }
 
+static bool is_boundary(const struct plan_step *before, const struct plan_step *step)
+{
+    return (is_before_streams(before) && !is_before_streams(step)) ||
+           (!step_kind_has(before->kind, STEP_AFTER_NAMES) &&
+            step_kind_has(step->kind, STEP_AFTER_NAMES));
+}
+
 /* last is scratch space for each lane's newest batch. */
 static void make_batches(struct run_graph *graph, const struct plan_step *steps, size_t count,
                          size_t *last)
@@ -145,8 +152,8 @@ static void make_batches(struct run_graph *graph, const struct plan_step *steps,
             is_after_barrier = is_after_barrier || step_kind_has(steps[i].kind, STEP_AFTER_STREAMS);
             continue;
         }
-        bool begins_stage = is_after_barrier || lane == RUN_LANE ||
-                            (is_before_streams(&steps[before]) && !is_before_streams(&steps[i]));
+        bool begins_stage =
+            is_after_barrier || lane == RUN_LANE || is_boundary(&steps[before], &steps[i]);
         before = i;
         is_after_barrier = lane == RUN_LANE;
         if (begins_stage || graph->nodes[i - 1].lane != lane) {

@@ -33,6 +33,7 @@
 #include "farshore/core/step_kind.h"
 #include "farshore/core/tail_mirror.h"
 #include "replayed.h"
+#include "subject_route.h"
 
 #define NO_STREAM 10059
 #define SKEW_NS (10 * NS_PER_S) /* largest assumed clock skew; a failover takes longer */
@@ -268,6 +269,15 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
     return status;
 }
 
+/* A tail mirror replaces the header that shows the source, so there the subject decides. */
+static bool is_sourced(const struct copying *copying, const struct stream_message *message)
+{
+    return copying->has_sources &&
+           (copying->options.is_tail_mirror
+                ? !subject_is_published(json_span_buf(&copying->config), message->subject)
+                : copy_is_sourced(message));
+}
+
 static enum fs_status take_own(struct copying *copying, const struct stream_message *message,
                                bool is_bare, struct err *err)
 {
@@ -286,7 +296,7 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
         copying->mirrored_last = tail_origin_seq(message);
     }
     if ((!copying_is_of_deleted(copying) && replayed_take(copying->replayed, message)) ||
-        copy_is_by_server(message) || (copying->has_sources && copy_is_sourced(message))) {
+        copy_is_by_server(message) || is_sourced(copying, message)) {
         copying->by_server++;
         return ST_OK;
     }
@@ -397,7 +407,8 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
     copying->max_age_ns = (int64_t)json_u64(json_span_buf(&copying->config), "max_age");
     copying->replicated_seq =
         copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
-    copying->has_sources = own->has_sources && !options->is_tail_mirror;
+    copying->has_sources =
+        copying_is_of_deleted(copying) ? successors->has_sources : own->has_sources;
     copying->is_queue = !own->keeps_all;
     copying->is_successor_queue = !successors->keeps_all;
     copying->is_full = options->is_tail_mirror && own->is_full;

@@ -368,3 +368,15 @@ enum route_result subject_route(struct json_span config, const char *stored, str
     strbuf_destroy(&route.scratch);
     return !is_found ? ROUTE_NONE : route.has_random ? ROUTE_RANDOM : ROUTE_EXACT;
 }
+
+bool subject_is_published(struct json_span config, const char *stored)
+{
+    if (!json_has(config, "subject_transform")) {
+        return listens_on(config, stored);
+    }
+    struct strbuf subject;
+    strbuf_init(&subject, alloc_heap());
+    bool is_routed = subject_route(config, stored, &subject) != ROUTE_NONE;
+    strbuf_destroy(&subject);
+    return is_routed;
+}

@@ -20,4 +20,7 @@ enum route_result {
 /* config is the stream's. Unless ROUTE_NONE, out is set to the subject. */
 enum route_result subject_route(struct json_span config, const char *stored, struct strbuf *out);
 
+/* True if a client can make the stream store this subject. Its other messages are from its sources. */
+bool subject_is_published(struct json_span config, const char *stored);
+
 #endif

@@ -1,10 +1,10 @@
 /*
- * step_align.c - ALIGN: advance a new mirror past the sequences of messages that expired before it began.
+ * step_align.c - ALIGN: advance a new mirror past the sequences of messages that were gone before it began.
  *
  * Why:   a mirror skips a gap only when a later message arrives. Promoted before that, it would use the
  *        expired sequences again, and KV watchers and other mirrors would skip those messages.
  * How:   one message goes to the parking subject of the fenced source. Once the mirror has it, it is
- *        purged there. In the source it expires, unless that stream is deleted first.
+ *        purged there. In the source it expires, or is purged too if that allows no TTL.
  * Rules: the stream is usable without this step, so a refusal is reported and does not stop it.
  * See:   plan_move.c; docs/OPERATIONS.md "Keeping stream names"
  */
@@ -35,8 +35,8 @@ static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
     return copy.last_seq >= seq;
 }
 
-static enum fs_status purge(struct step_ctx *ctx, const char *parking, struct api_reply *reply,
-                            struct err *err)
+static enum fs_status purge(struct step_ctx *ctx, const char *stream, const char *parking,
+                            struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     struct strbuf body;
@@ -44,7 +44,7 @@ static enum fs_status purge(struct step_ctx *ctx, const char *parking, struct ap
     struct json_out out = json_out_object(&body);
     json_text(&out, "filter", parking);
     json_close(&out, '}');
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.PURGE.%s", ctx->step->expect);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.PURGE.%s", stream);
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = body.text};
     enum fs_status status = body.has_failed
@@ -65,7 +65,7 @@ static bool applies_to(struct json_span rule, const char *parking)
 /* The source's last sequence, and whether a marker can and must be published, or is there already. */
 struct ending {
     uint64_t last_seq;
-    bool has_expired, has_marker, can_publish;
+    bool has_expired, has_marker, can_publish, allows_ttl;
 };
 
 static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, struct ending *out,
@@ -80,6 +80,7 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     }
     struct json_span info = json_span_buf(&reply->body);
     out->last_seq = json_u64(info, "state.last_seq");
+    out->allows_ttl = json_is_true(info, "config.allow_msg_ttl");
     out->can_publish = !applies_to(json_get(info, "config.subject_transform"), parking) &&
                        !applies_to(json_get(info, "config.republish"), parking);
     enum fs_status status =
@@ -97,12 +98,12 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
     char parking[STEP_SUBJECT_BYTES];
     struct ending ending = {0};
     (void)snprintf(parking, sizeof(parking), "_FENCED.%s.align", ctx->step->stream);
+    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     const struct api_request marker = {.region = ctx->step->region,
                                        .subject = parking,
                                        .headers = &ttl,
-                                       .header_count = 1,
+                                       .header_count = ending.allows_ttl ? 1 : 0,
                                        .wait_ns = NS_PER_S};
-    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     if (status == ST_OK && ending.has_expired && ending.can_publish) {
         int64_t until_ns = clock_mono_ns() + COPIED_NS;
         do { /* the interest in the parking subject may not have reached this server yet */
@@ -114,8 +115,11 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
     }
     if (status == ST_OK && ending.has_marker) {
         status = await_sequence(ctx, ending.last_seq)
-                     ? purge(ctx, parking, reply, err)
+                     ? purge(ctx, ctx->step->expect, parking, reply, err)
                      : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
+        if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !ending.allows_ttl) {
+            status = purge(ctx, ctx->step->stream, parking, reply, err);
+        }
         if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
             return status;
         }

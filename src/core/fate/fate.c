@@ -70,10 +70,10 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
         add_if(out, true, FATE_ORIGIN_DELETED);
         return;
     }
-    bool keeps_name = keeps_names && out->sources == NULL && !row->is_partial && !row->renames;
+    bool keeps_name = keeps_names && !row->is_partial && !row->renames;
     /* Only a stream that gets its name back is sealed again. */
     add_if(out, origin->traits.is_sealed && !keeps_name, FATE_SEALED);
-    add_if(out, origin->traits.is_aggregate, FATE_AGGREGATE);
+    add_if(out, origin->traits.is_aggregate && !keeps_name, FATE_AGGREGATE);
     add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
            FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
     add_if(out, row->external != NULL, FATE_EXTERNAL);
@@ -83,7 +83,7 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     loss_of_mirror(model, row, &writes, &out->loss);
     add_content_reasons(model, row, out);
     if (out->action == FATE_PROMOTE) {
-        add_if(out, out->sources != NULL, FATE_HAS_SOURCES);
+        add_if(out, out->sources != NULL && !keeps_name, FATE_HAS_SOURCES);
         add_if(out, out->sourcer != NULL && !keeps_name, FATE_IS_SOURCE);
         add_if(out, choice->why != CHOICE_ONLY, FATE_CHOICE);
     }

@@ -361,13 +361,12 @@ static void check_ahead(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->naming.is_reclaimed && stream->naming.ahead != NULL) {
-            FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead,
-                           " may be ahead of ", stream->mirror,
-                           ", and would then skip that many messages of the new ", stream->origin);
+            FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead);
         }
     }
     if (!guard_has_found(ctx) && count_reclaimed(plan) > 0) {
-        FIND(ctx, GUARD_GO, 0, "no other mirror or sourcing stream is ahead of a promoted one");
+        FIND(ctx, GUARD_GO, 0,
+             "other mirrors and sourcing streams, if any, will skip no new message");
     }
 }
 
@@ -379,10 +378,14 @@ const struct guard guard_ahead = {
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
-              "afterwards. Or fail over with --no-keep-names.",
-    .go = "The origins have no other mirror or sourcing stream, or none with more messages.",
-    .stop = "Another copy has, or may have, messages that the promoted stream lacks. It would "
-            "continue with the new stream, which has other messages under those sequences.",
+              "afterwards. Or fail over with --no-keep-names. A sourcing stream that has a mirror "
+              "in the standby is failed over too, and needs no waiver.",
+    .go = "The origins have no other mirror or sourcing stream, or the run lets each continue "
+          "without skipping a message.",
+    .stop = "Another copy may be ahead, and the run cannot make up for it: the mirror was promoted "
+            "earlier or has `deny_purge`, or the copy does not respond and its lead is unknown or "
+            "above 500,000 messages. Or, from nats-server 2.15 on, a sourcing stream stays in the "
+            "dead region, and would read the new stream from its start.",
 };
 
 /* ---- streams that do not keep their names ---- */

@@ -61,6 +61,15 @@ bool move_read_head(struct json_span record, struct move_head *out)
     return is_read;
 }
 
+bool move_is_being_filled(struct json_span config)
+{
+    char subject[2 * STREAM_NAME_BYTES] = "";
+    struct json_list subjects = json_list(config, "subjects");
+    return move_is_half_restored(config) && json_list_string(&subjects) &&
+           json_get_text(subjects.item, "", subject, sizeof(subject)) &&
+           text_equal(strchr(subject + strlen(PLAN_RESTORED), '.'), PLAN_FILLED ">");
+}
+
 static bool is_mirror(const struct move_side *side)
 {
     return json_has(json_span_text(side->config), "mirror");
@@ -89,7 +98,8 @@ enum move_stage move_stage_of(const struct move_side *target, const struct move_
     }
     bool is_writing = !is_lost(source) && !is_mirror(source); /* or fenced for the swap */
     if (target->presence == MOVE_FENCED) {
-        return is_writing ? MOVE_PROMOTED : is_mirror(source) ? MOVE_NOT_BEGUN : MOVE_IN_SNAPSHOT;
+        bool is_whole = is_mirror(source) || move_is_being_filled(json_span_text(source->config));
+        return is_writing ? MOVE_PROMOTED : is_whole ? MOVE_NOT_BEGUN : MOVE_IN_SNAPSHOT;
     }
     if (target->presence == MOVE_SILENT) {
         return MOVE_UNKNOWN;

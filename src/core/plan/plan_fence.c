@@ -307,7 +307,9 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     struct plan_raws raws = plan_raws_of(ctx, stream);
     const char *name = stream->name;
     const char *fenced = with_subjects(plan, raws.now, parking(plan, stream->origin));
-    const char *own = with_subjects(plan, raws.now, stream->subjects);
+    const char *own =
+        with_subjects(plan, raws.now,
+                      plan_has_lent_subject(stream) && ctx->raws == NULL ? NULL : stream->subjects);
     struct plan_step *step =
         is_undo ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
                                 JOIN(plan, "unfence ", name, ": restore its subjects"))

@@ -210,6 +210,9 @@ void plan_add_failover(struct plan_ctx *ctx);
 
 void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
+/* A stream that only has sources gets a temporary subject, because it is moved without them. */
+void plan_lend_subject(struct plan *plan, struct plan_stream *stream, const char *config);
+bool plan_has_lent_subject(const struct plan_stream *stream);
 /* True if the plan fails this stream over. */
 bool plan_takes_over(const struct plan_stream *stream);
 /* The sequence of the last message that the mirror received from the origin. */
@@ -251,6 +254,23 @@ struct plan_empty_part {
     void (*add_last)(struct plan_ctx *ctx); /* the others */
 };
 extern const struct plan_empty_part plan_part_empty;
+
+/* ---- streams with sources, and the other copies of an origin ---- */
+
+enum fan_in_phase {
+    FAN_IN_BEFORE_WRITES,
+    FAN_IN_BEFORE_ERASE,
+    FAN_IN_AFTER_SWAP,
+    FAN_IN_AFTER_NAMES, /* of all streams */
+    FAN_IN_LAST,
+};
+
+struct plan_fan_in_part {
+    /* Sets naming.copies and naming.ahead. unreplicated is an upper bound, or -1 if unknown. */
+    void (*take)(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated);
+    void (*add)(struct plan_ctx *ctx, const struct plan_stream *stream, enum fan_in_phase phase);
+};
+extern const struct plan_fan_in_part plan_part_fan_in;
 
 /* ---- Kubernetes ---- */
 

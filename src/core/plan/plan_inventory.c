@@ -48,7 +48,8 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
     stream_traits_read(plan_raws_of(ctx, stream).now, &traits);
     if (traits.is_sealed && (!ctx->plan->keeps_names || stream->naming.obstacle != NULL)) {
         fate_leave_out(fate, FATE_SEALED);
-    } else if (traits.is_aggregate && stream->unseen.is_unseen) {
+    } else if (traits.is_aggregate &&
+               (!ctx->plan->keeps_names || stream->naming.obstacle != NULL)) {
         fate_leave_out(fate, FATE_AGGREGATE);
     }
 }

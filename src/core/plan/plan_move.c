@@ -206,7 +206,9 @@ DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits 
 static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct json_span config = json_span_text(plan_raws_of(ctx, stream).own);
-    if (json_is_true(config, "allow_msg_ttl") && stream->naming.is_reclaimed) {
+    bool may_end_in_gap = json_is_true(config, "allow_msg_ttl") ||
+                          json_has(json_span_text(stream->record), PLAN_COPIES);
+    if (may_end_in_gap && stream->naming.is_reclaimed) {
         struct plan_step *step =
             add_step(ctx, stream, DO_ALIGN, "align",
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,

@@ -19,6 +19,7 @@
 
 #define TAIL_LAG_NS (5 * NS_PER_S)
 #define CONSUMERS_NAMED 8
+#define LENT_SUBJECT "_SOURCING."
 
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
                                        const char *name)
@@ -48,6 +49,20 @@ bool plan_reclaims(const struct plan_stream *stream)
 {
     return stream->lack == NULL && stream->naming.is_reclaimed &&
            stream->naming.emptied == EMPTY_NOT_CHOSEN;
+}
+
+void plan_lend_subject(struct plan *plan, struct plan_stream *stream, const char *config)
+{
+    if (stream->subjects == NULL && plan_read_set(plan, config, "sources") != NULL) {
+        stream->subjects =
+            JOIN(plan, "[", plan_quote(plan, JOIN(plan, LENT_SUBJECT, stream->origin)), "]");
+    }
+}
+
+bool plan_has_lent_subject(const struct plan_stream *stream)
+{
+    static const char start[] = "[\"" LENT_SUBJECT;
+    return stream->subjects != NULL && strncmp(stream->subjects, start, strlen(start)) == 0;
 }
 
 /* ---- consumers ---- */
@@ -97,9 +112,6 @@ static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     }
     if (stream->is_partial) {
         return "its mirror is filtered, so the origin has the only copy of the other messages";
-    }
-    if (plan_is_set(raws->own, length, "sources")) {
-        return "it sources other streams";
     }
     if (plan_is_set(raws->own, length, "allow_msg_counter")) {
         return "it has counters, which a mirror cannot have";
@@ -267,35 +279,6 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     }
 }
 
-/* ---- other copies of the origin ---- */
-
-/* Describe a mirror or sourcing stream that may be ahead of the promoted mirror, or return NULL. It
- * would resume on the new stream at its old position, and skip new messages. */
-static const char *find_ahead(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const struct model *model = ctx->model;
-    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
-    uint64_t replicated = plan_replicated_seq(ctx, stream);
-    bool may_have_more = count_unreplicated(ctx, stream, origin) != 0;
-    for (uint32_t m = origin != NULL ? origin->first_mirror : ROW_NONE; m != ROW_NONE;
-         m = model->mirrors[m].sibling) {
-        const struct stream_row *row = &model->streams[model->mirrors[m].stream];
-        if (!model->mirrors[m].is_gone && !text_equal(row->stream, stream->mirror) &&
-            (row->last_seq > replicated || (row->region == ctx->from && may_have_more))) {
-            return JOIN(ctx->plan, "the mirror ", row->stream);
-        }
-    }
-    for (uint32_t i = 0; may_have_more && i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        if (row->sources != NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream) &&
-            text_equal(row->account, stream->account) &&
-            coverage_lists(row->sources, stream->origin)) {
-            return JOIN(ctx->plan, "the sourcing stream ", row->stream);
-        }
-    }
-    return NULL;
-}
-
 /* ---- the new stream ---- */
 
 int64_t plan_count_servers(const struct model *model, uint32_t region)
@@ -370,7 +353,9 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     if (naming->is_reclaimed) {
         take_size(ctx, stream, raws->own);
         take_tail(ctx, stream);
-        naming->ahead = find_ahead(ctx, stream);
+        plan_part_fan_in.take(
+            ctx, stream,
+            count_unreplicated(ctx, stream, row_of(ctx, stream->account, stream->origin)));
         plan_take_readers(ctx, stream);
         stream->is_unread = raws->copy == NULL;
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;

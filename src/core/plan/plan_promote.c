@@ -181,6 +181,7 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
         ",\"state\":{state}}");
     step->expect = stream->mirror;
+    plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_WRITES);
     step =
         plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
@@ -234,6 +235,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_raws raws = plan_raws_of(ctx, stream);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
+        plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_WRITES);
         add_in_place(ctx, stream, plan_promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:
@@ -316,7 +318,7 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
     /* A no_ack stream would not reply to a probe, and the service on its subjects would get it. A
      * stream with counters refuses the probe for its missing increment. */
     struct json_span own = json_span_text(plan_raws_of(ctx, stream).own);
-    bool is_silent = json_is_true(own, "no_ack") ||
+    bool is_silent = json_is_true(own, "no_ack") || plan_has_lent_subject(stream) ||
                      (target == stream->origin && json_is_true(own, "allow_msg_counter"));
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {

@@ -114,6 +114,9 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     }
     json_int(&out, "recoverable", naming->recoverable);
     json_int(&out, "unrecoverable", naming->unrecoverable);
+    if (naming->copies != NULL) {
+        json_raw(&out, PLAN_COPIES, naming->copies);
+    }
     plan_put_consumers(ctx, stream, &out);
     plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -212,7 +215,8 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- configs ---- */
 
-/* The new stream's final config: the origin's, with the standby's placement and replicas. */
+/* The new stream's final config: the origin's, with the standby's placement and replicas. Its
+ * sources are attached later. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
@@ -222,7 +226,9 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
         {"placement", placement != NULL
                           ? placement
                           : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
-        {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)}};
+        {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)},
+        {"sources", NULL},
+        {"subjects", stream->subjects}};
     return plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
 }
 
@@ -547,6 +553,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     const struct plan_stream pair = reversed(plan, stream);
     if (stage < MOVE_ERASED) {
         add_trial(ctx, stream, &configs);
+        plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_ERASE);
         add_erase(ctx, stream);
     }
     uint32_t first = plan->step_count;
@@ -572,6 +579,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (stage < MOVE_REMOVED) {
         add_configure(ctx, stream, configs.final);
+        plan_part_fan_in.add(ctx, stream, FAN_IN_AFTER_SWAP);
     }
     mark_steps(plan, first, stream);
 }
@@ -608,6 +616,7 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
                   JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
     add_tail_record(plan, stream, step);
     plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
+    plan_part_fan_in.add(ctx, stream, FAN_IN_LAST);
     mark_steps(plan, first, stream);
 }
 
@@ -649,6 +658,13 @@ void plan_add_reclaims(struct plan_ctx *ctx)
         }
     }
     add_renamings(ctx, false);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        uint32_t first = plan->step_count;
+        if (plan_reclaims(&plan->streams[i]) && plan->streams[i].earlier.stage < MOVE_REMOVED) {
+            plan_part_fan_in.add(ctx, &plan->streams[i], FAN_IN_AFTER_NAMES);
+        }
+        mark_steps(ctx->plan, first, &plan->streams[i]);
+    }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_reclaims(&plan->streams[i])) {
             add_mirroring(ctx, &plan->streams[i]);

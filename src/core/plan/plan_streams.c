@@ -189,6 +189,9 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
     stream->subjects = plan_read_subjects(plan, is_after_failover ? raws.copy : raws.own);
+    if (plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+        plan_lend_subject(plan, stream, raws.own);
+    }
     stream->retention = read_text(plan, raws.own, "retention");
     plan_take_unseen(ctx, stream, &raws);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;

@@ -173,7 +173,8 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
         return !text_equal(move->stream.region, move->head.from);
     case MOVE_NOT_BEGUN:
         return keeps_names && verb == VERB_FAILOVER && move->stream.presence == MOVE_FENCED &&
-               !knows_origin(ctx, move);
+               (!knows_origin(ctx, move) ||
+                move_is_being_filled(json_span_text(move->mirror.config)));
     case MOVE_PROMOTED:
         return keeps_names;
     case MOVE_IN_SNAPSHOT:
@@ -288,6 +289,9 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
                                  : plan_read_object(plan, record, "mirror_config");
     bool is_home = move->head.kind == MOVE_SWAP && move->head.verb != VERB_SWITCHOVER;
     stream->subjects = plan_read_subjects(plan, is_home ? earlier->mirror_config : earlier->config);
+    if (move->head.kind == MOVE_RECLAIM) {
+        plan_lend_subject(plan, stream, earlier->config);
+    }
     if (!stream->is_relocated) {
         stream->retention = plan_read_name(plan, json_span_text(earlier->config), "retention");
     }

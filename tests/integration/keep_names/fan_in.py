@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Streams with sources, and other copies of an origin, through a failover that keeps names, the return and the failback.
+
+Every payload is unique, so each stream must hold exactly the acknowledged messages of its sources, once.
+
+Usage: fan_in.py FARSHORE
+"""
+import collections
+import json
+import sys
+import time
+
+import parts
+from deployment import ACCOUNT, Deployment, check, server_version
+from operator_mode import ApiError, retry
+
+ORIGINS = {name: {"subjects": [name.lower() + ".>"]} for name in ("ORDERS", "BILLS", "LOGS")}
+# Their mirrors are created by `setup --mirrors`.
+FAN_INS = {
+    "ALL": {"sources": [{"name": "ORDERS"}, {"name": "BILLS", "filter_subject": "bills.paid"}, {"name": "LOCAL"}]},
+    "MIXED": {"subjects": ["mixed.>"], "sources": [{"name": "ORDERS", "subject_transforms": [{"src": "orders.>", "dest": "copy.>"}]}]},
+    "TOP": {"sources": [{"name": "ALL"}]},
+}
+ALL = ("orders.", "bills.paid", "local.")
+HOLDS = {"ORDERS": ("orders.",), "BILLS": ("bills.",), "LOGS": ("logs.",), "ALL": ALL, "TOP": ALL, "MIXED": ("orders.", "mixed."),
+         "WEST_COPY": ("orders.", "bills.paid"), "ORDERS_SECOND": ("orders.",)}
+
+
+class Ledger:
+    def __init__(self, site):
+        self.site, self.acknowledged = site, []
+
+    def publish(self, subjects, region, count=3):
+        for _ in range(count):
+            for subject in subjects:
+                payload = f"{subject}-{len(self.acknowledged)}"
+                self.site.publish(subject, [payload], region)
+                self.acknowledged.append(payload)
+
+    def publish_everywhere(self, region):
+        self.publish(("orders.new", "bills.paid", "bills.open", "logs.line", "mixed.own", "local.note"), region)
+
+    def audit(self, when, absent=(), holds=None, seconds=120):
+        def compare(name, prefixes):
+            wanted = collections.Counter(text for text in self.acknowledged if text.startswith(prefixes) and text not in absent)
+            found = collections.Counter(self.site.payloads(name))
+            if found != wanted:
+                raise ApiError(f"{name} lacks {list(wanted - found)}, and has too many of {list(found - wanted)}")
+            return True
+
+        for name, prefixes in (holds or HOLDS).items():
+            retry(f"{name} {when}", lambda name=name, prefixes=prefixes: compare(name, prefixes), seconds)
+        check(f"no stream has a gap or a duplicate {when}", True)
+
+
+def config_of(site, name):
+    """From 2.15 on, a source that was recreated needs its start in the config."""
+    config = {**site.info(name)["config"], "placement": None, "metadata": None}
+    for source in config["sources"] if server_version() >= (2, 15) else ():
+        source.pop("opt_start_seq", None)
+    return config
+
+
+def build(site, has_dead_copy):
+    site.add_stream(ACCOUNT, "west", "LOCAL", subjects=["local.>"])
+    for name, config in FAN_INS.items():
+        site.add_stream(ACCOUNT, "east", name, **config)
+    done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--yes")
+    check("setup mirrors the streams with sources", {name + "_MIRROR" for name in FAN_INS} <= set(site.names()), done.stdout + done.stderr)
+    site.add_stream(ACCOUNT, "west", "WEST_COPY", sources=[{"name": "ORDERS"}, {"name": "BILLS", "filter_subject": "bills.paid"}])
+    site.add_stream(ACCOUNT, "arbiter", "ORDERS_SECOND", mirror={"name": "ORDERS"})
+    if has_dead_copy:
+        site.add_stream(ACCOUNT, "east", "EAST_COPY", sources=[{"name": "LOGS"}])
+
+
+def stall_mirrors(site):
+    """Cuts the origins' mirrors off alone: a full mirror refuses what arrives, while the other copies go on."""
+    for name in ORIGINS:
+        info = site.info(name + "_MIRROR")
+        site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**info["config"], "discard": "new", "max_msgs": info["state"]["messages"]})
+
+
+def ledger(farshore):
+    with Deployment(farshore, servers=2, origins=ORIGINS) as site:
+        has_dead_copy = server_version() < (2, 15)
+        build(site, has_dead_copy)
+        book = Ledger(site)
+        book.publish_everywhere("east")
+        book.audit("before the failover")
+        site.wait_until_mirrored()
+        configs = {name: config_of(site, name) for name in (*FAN_INS, "WEST_COPY")}
+        text = site.farshore("check").stdout
+        check("check expects every stream to keep its name", "has sources" not in text and "only sources" not in text, text)
+
+        stall_mirrors(site)
+        before = len(book.acknowledged)
+        book.publish(("orders.new", "bills.open", "bills.paid", "logs.line"), "east")
+        book.audit("with stalled mirrors", holds={**HOLDS, **{name + "_MIRROR": HOLDS[name] for name in FAN_INS}})
+        site.wait_until_observed()
+        time.sleep(3)  # for the observer's next sample
+        check("the fan-in's mirror is ahead of its source's", len(site.payloads("ORDERS_MIRROR")) == 3)
+        site.lose("east")
+        for name in ORIGINS:
+            site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**site.info(name + "_MIRROR")["config"], "discard": "old", "max_msgs": -1})
+
+        plan = site.plan("failover")
+        check("no waiver is about names or copies", "G35" not in plan["confirm"] and "G36" not in plan["confirm"], plan["confirm"])
+        result = site.finish("failover")
+        print(*(json.dumps(line) for line in result["lines"] if "messages added" in json.dumps(line)), sep="\n")
+        book.publish_everywhere("west")
+        stranded = [text for text in book.acknowledged[before:before + 12] if text.startswith(("bills.open", "logs."))]
+        book.audit("after the failover", stranded, {name: HOLDS[name] for name in HOLDS if name != "ORDERS_SECOND"}, 10)
+        book.audit("in the second mirror", stranded, {"ORDERS_SECOND": HOLDS["ORDERS_SECOND"]}, 150)
+        check("each stream has its config", all(config_of(site, name) == configs[name] for name in configs),
+              [(config_of(site, name), configs[name]) for name in configs])
+
+        site.start("east")
+        site.wait_for_meta_leader()
+        retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
+        if has_dead_copy:
+            book.audit("in the copy that has returned", holds={"EAST_COPY": ("logs.",)})
+        site.finish("reconcile")
+        book.audit("after reconcile")
+        site.finish("failback")
+        check("the streams are home", all(site.region_of(name) == "east" for name in FAN_INS))
+        book.publish_everywhere("east")
+        book.audit("after the failback")
+
+
+def main():
+    for play in parts.select([ledger]):
+        if server_version() < (2, 10):
+            print("keeping names needs nats-server 2.10: skipped")
+            sys.exit(77)
+        play(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()
