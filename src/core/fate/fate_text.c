@@ -33,7 +33,7 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "let clients read a sealed stream from its mirror")                                          \
     X(AGGREGATE, "aggregate", CHANGE, "aggregate",                                                 \
       "{s} is left out: it only sources {d}, so {m} stays a mirror and gets no new messages",      \
-      "create a second aggregate in the standby that sources the mirrors")                         \
+      "set `failover: {keep_names: true}`, or source the mirrors in the standby")                         \
     X(CHAINED, "chained", CHANGE, "mirror of a mirror",                                            \
       "{s} is left out: it is itself a mirror, so {m} keeps its messages and is not promoted",     \
       "let the mirror in the standby copy the origin directly")                                    \

@@ -141,12 +141,18 @@ def compare_waiting(name, before, after, now):
         yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name)
 
 
+def without_starts(config):
+    """A failover may set where each source continues. The comparison of the messages shows whether that is right."""
+    sources = [{key: value for key, value in source.items() if key != "opt_start_seq"} for source in config.get("sources") or ()]
+    return {**config, "sources": sources}
+
+
 def compare(before, after, region):
     if after.region != region:
         yield Difference("region", f"it is in {after.region}")
-    if fields := changed_fields(before.config, after.config):
+    if fields := changed_fields(without_starts(before.config), without_starts(after.config)):
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
-        is_renamed = set(fields) <= {"sources", "allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
+        is_renamed = set(fields) <= {"allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
         yield Difference("limit-raised" if is_raised else "config-of-renamed" if is_renamed else "config", describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:

@@ -424,8 +424,6 @@ static void a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted(voi
         {"2.11.17", ORIGIN("X", LIMITS ",\"storage\":\"memory\""), MIRROR("X", ""), "in memory"},
         {"2.12.15", ORIGIN("X", LIMITS), MIRROR("X", ",\"filter_subject\":\"s.a\""), "filtered"},
         {"2.12.15", ORIGIN("X", LIMITS ",\"allow_msg_counter\":true"), MIRROR("X", ""), "counters"},
-        {"2.12.15", ORIGIN("X", LIMITS ",\"sources\":[{\"name\":\"Y\"}]"), MIRROR("X", ""),
-         "sources other"},
         {"2.12.15", ORIGIN("X", LIMITS ",\"allow_msg_schedules\":true"), MIRROR("X", ""),
          "schedules"},
         {"2.12.15", ORIGIN("X", "\"retention\":\"workqueue\""), MIRROR("X", ""),
@@ -470,18 +468,103 @@ static void the_second_copy_needs_room_on_servers_and_in_the_account(void **stat
     expect("G34", GUARD_STOP, "needs 3 replicas");
 }
 
-static void a_mirror_that_is_ahead_stops_the_plan(void **state)
+static void put_far_mirror(const char *own_mirror)
 {
-    (void)state;
     struct event event = world_mirror("APP", "X_FAR", "X", WORLD_MS);
-    put_x(ORIGIN("X", LIMITS), 1);
+    put_pair("X", ORIGIN("X", LIMITS), "X_M", own_mirror, 1);
     put_stream("X_FAR", 6, 1, 91);
     world_post(&world, &event);
     kill_primary();
     make(VERB_FAILOVER, true);
-    expect("G35:X", GUARD_STOP, "the mirror X_FAR may be ahead");
+}
+
+static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
+{
+    put_far_mirror(MIRROR("X", ""));
+    expect("G35", GUARD_GO, "skip no new message");
+    assert_non_null(strstr(plan_world_ids(plan), " fill.X promote.X "));
+    assert_non_null(strstr(plan_world_ids(plan), " fence.X_M align.X_M drain.X_M promote.X_M "));
+    assert_non_null(strstr(value_of("fill.X", PLAN_COPIES), "\"X_FAR\",\"kind\":\"mirror\""));
+    end(state);
+    begin(state);
+    put_far_mirror("{\"name\":\"X_M\",\"deny_purge\":true,\"mirror\":{\"name\":\"X\"}}");
+    expect("G35:X", GUARD_STOP, "the mirror X_FAR may be ahead of X_M, which has deny_purge");
     const struct guard_finding *ahead = finding("G35:X");
     assert_true(ahead != NULL && ahead->is_waivable);
+}
+
+#define FAN_IN "{\"name\":\"F\"," LIMITS ",\"sources\":[{\"name\":\"X\"}]}"
+
+/* F sources X, and has no subjects. */
+static void put_fan_in(unsigned server)
+{
+    struct event event = {.type = EVT_STREAM_CONFIG,
+                          .u.stream_config = {.server = world_server_name(server),
+                                              .cluster = world_region_name(server),
+                                              .account = "APP",
+                                              .stream = "F",
+                                              .sources = "X",
+                                              .retention = "limits",
+                                              .raw = FAN_IN}};
+    put_x(ORIGIN("X", LIMITS), 1);
+    put_stream("F", server, 1, 100);
+    world_post(&world, &event);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+}
+
+static void a_fan_in_gets_its_sources_after_they_have_their_names(void **state)
+{
+    (void)state;
+    put_pair("F", FAN_IN, "F_M", MIRROR("F", ""), 1);
+    put_fan_in(0);
+    expect("G35", GUARD_GO, "");
+    expect("G36", GUARD_GO, "2 streams keep their names");
+    assert_true(plan_find_step(plan, "promote.X_M") < plan_find_step(plan, "attach.F"));
+    assert_true(plan_find_step(plan, "attach.F") < plan_find_step(plan, "remove.F_M"));
+    assert_true(json_has(body_of("attach.F"), "sources"));
+    assert_string_equal(value_of("attach.F", PLAN_REPLICATED), "[{\"name\":\"X\",\"seq\":90}]");
+    assert_null(strstr(plan_world_step(plan, "trial.F")->body, "sources"));
+    assert_false(json_has(body_of("promote.F_M"), "sources"));
+    assert_null(strstr(plan_world_step(plan, "fence.F")->undo_body, "subjects"));
+    assert_null(plan_world_step(plan, "verify.F")->subject);
+    struct json_span copies = json_span_text(value_of("fill.X", PLAN_COPIES));
+    assert_true(strstr(copies.text, "\"F_M\"") != NULL && !json_is_true(copies, "has_unreachable"));
+    make(VERB_FAILOVER, false);
+    assert_true(plan_find_step(plan, "promote.F") == SIZE_MAX);
+}
+
+static void a_surviving_sourcing_stream_is_paused_while_its_source_is_copied(void **state)
+{
+    (void)state;
+    put_fan_in(3);
+    expect("G35", GUARD_GO, "");
+    assert_non_null(strstr(plan_world_ids(plan), " trial.X pause-source.X.F erase.X mirror.X "));
+    assert_non_null(strstr(plan_world_ids(plan), " verify.X_M resume-source.X.F prove.X_M "));
+}
+
+static void sequences_are_reserved_for_a_copy_in_the_dead_region(void **state)
+{
+    put_fan_in(0);
+    expect("G35", GUARD_GO, "");
+    struct json_span copies = json_span_text(value_of("fill.X", PLAN_COPIES));
+    assert_true(json_is_true(copies, "has_unreachable") && json_u64(copies, "highest_seq") > 100);
+    end(state);
+    begin(state);
+    world.version = "2.15.3";
+    world_seconds(&world, 12);
+    put_fan_in(0);
+    expect("G35:X", GUARD_STOP, "will receive all of X a second time");
+}
+
+static void a_mirror_that_is_half_filled_is_still_to_be_promoted(void **state)
+{
+    (void)state;
+    const struct move_side fenced = {.presence = MOVE_FENCED};
+    struct move_side mirror = {MOVE_PRESENT, "{\"subjects\":[\"_RESTORED.X_M.fill.>\"]}", "rg2"};
+    assert_int_equal(move_stage_of(&fenced, &mirror, "X_M", "rg2"), MOVE_NOT_BEGUN);
+    mirror.config = "{\"subjects\":[\"_RESTORED.fill.>\"]}";
+    assert_int_equal(move_stage_of(&fenced, &mirror, "fill", "rg2"), MOVE_IN_SNAPSHOT);
 }
 
 /* X_M is promoted, and X fenced. */
@@ -680,7 +763,11 @@ int main(void)
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
         TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
         TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
-        TEST(a_mirror_that_is_ahead_stops_the_plan),
+        TEST(a_mirror_that_is_ahead_fills_the_promoted_one),
+        TEST(a_fan_in_gets_its_sources_after_they_have_their_names),
+        TEST(a_surviving_sourcing_stream_is_paused_while_its_source_is_copied),
+        TEST(sequences_are_reserved_for_a_copy_in_the_dead_region),
+        TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),
         TEST(gates_need_no_tail_mirror_and_no_waiver),

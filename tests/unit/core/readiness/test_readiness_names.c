@@ -78,6 +78,8 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     post_consumer("worker", 0, WORKER(""));
     expect_text("retention", READY_WARN, "keeps its retention workqueue");
     ORIGIN->sources = "OTHER";
+    expect_text("retention", READY_WARN, "keeps its retention workqueue");
+    ORIGIN->has_counters = true;
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
 }
 
@@ -120,8 +122,6 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     MIRROR->storage = "file";
     ORIGIN->has_counters = true;
     expect_text("names", READY_WARN, "counters");
-    ORIGIN->sources = "OTHER";
-    expect_text("names", READY_WARN, "sources");
     MIRROR->is_filtered = true;
     expect_text("names", READY_WARN, "filtered");
     post_version("rg2-n1", "rg2", "2.9.25");
