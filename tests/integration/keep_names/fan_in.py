@@ -40,10 +40,10 @@ class Ledger:
     def publish_everywhere(self, region):
         self.publish(("orders.new", "bills.paid", "bills.open", "logs.line", "mixed.own", "local.note"), region)
 
-    def audit(self, when, absent=(), holds=None, seconds=120):
+    def audit(self, when, absent=(), holds=None, seconds=60):
         def compare(name, prefixes):
             wanted = collections.Counter(text for text in self.acknowledged if text.startswith(prefixes) and text not in absent)
-            found = collections.Counter(self.site.payloads(name))
+            found = collections.Counter(json.loads(text) for text in self.site.payloads(name))
             if found != wanted:
                 raise ApiError(f"{name} lacks {list(wanted - found)}, and has too many of {list(found - wanted)}")
             return True
