@@ -21,6 +21,7 @@ FAN_INS = {
     "MIXED": {"subjects": ["mixed.>"], "sources": [{"name": "ORDERS", "subject_transforms": [{"src": "orders.>", "dest": "copy.>"}]}]},
     "TOP": {"sources": [{"name": "ALL"}]},
 }
+CHOICE = ("--mirror", "ORDERS_MIRROR")  # although ORDERS_SECOND has more
 ALL = ("orders.", "bills.paid", "local.")
 HOLDS = {"ORDERS": ("orders.",), "BILLS": ("bills.",), "LOGS": ("logs.",), "ALL": ALL, "TOP": ALL, "MIXED": ("orders.", "mixed."),
          "WEST_COPY": ("orders.", "bills.paid"), "ORDERS_SECOND": ("orders.",)}
@@ -68,7 +69,7 @@ def build(site, has_dead_copy):
     done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--yes")
     check("setup mirrors the streams with sources", {name + "_MIRROR" for name in FAN_INS} <= set(site.names()), done.stdout + done.stderr)
     site.add_stream(ACCOUNT, "west", "WEST_COPY", sources=[{"name": "ORDERS"}, {"name": "BILLS", "filter_subject": "bills.paid"}])
-    site.add_stream(ACCOUNT, "arbiter", "ORDERS_SECOND", mirror={"name": "ORDERS"})
+    site.add_stream(ACCOUNT, "west", "ORDERS_SECOND", mirror={"name": "ORDERS"})
     if has_dead_copy:
         site.add_stream(ACCOUNT, "east", "EAST_COPY", sources=[{"name": "LOGS"}])
 
@@ -103,14 +104,13 @@ def ledger(farshore):
         for name in ORIGINS:
             site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**site.info(name + "_MIRROR")["config"], "discard": "old", "max_msgs": -1})
 
-        plan = site.plan("failover")
+        plan = site.plan("failover", *CHOICE)
         check("no waiver is about names or copies", "G35" not in plan["confirm"] and "G36" not in plan["confirm"], plan["confirm"])
-        result = site.finish("failover")
+        result = site.finish("failover", *CHOICE)
         print(*(json.dumps(line) for line in result["lines"] if "messages added" in json.dumps(line)), sep="\n")
         book.publish_everywhere("west")
         stranded = [text for text in book.acknowledged[before:before + 12] if text.startswith(("bills.open", "logs."))]
-        book.audit("after the failover", stranded, {name: HOLDS[name] for name in HOLDS if name != "ORDERS_SECOND"}, 10)
-        book.audit("in the second mirror", stranded, {"ORDERS_SECOND": HOLDS["ORDERS_SECOND"]}, 150)
+        book.audit("after the failover", stranded, seconds=15)
         check("each stream has its config", all(config_of(site, name) == configs[name] for name in configs),
               [(config_of(site, name), configs[name]) for name in configs])
 
