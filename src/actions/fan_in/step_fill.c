@@ -5,6 +5,7 @@
  *        again. So no client can write in between, and each message gets its old subject and its
  *        old sequence. A sequence without a message is used up by a marker, which is then purged.
  * Rules: if no copy is ahead, nothing is sent. The step can be repeated from any point.
+ *        Publishers wait for the promotion, so a refusal is reported and does not stop it.
  * See:   src/core/fan_in/plan_fan_in.c; tests/integration/keep_names/fan_in.py
  */
 #include <inttypes.h>
@@ -34,10 +35,10 @@ struct fill {
     struct step_ctx *ctx;
     struct api_reply *reply;
     struct err *err;
+    struct err refusal; /* why the stream is not filled; its text is empty otherwise */
     struct bulk *writer;
     char prefix[STEP_SUBJECT_BYTES];
     uint64_t last_seq;      /* the stream's, as far as it has acknowledged */
-    uint64_t sent;          /* numbers the publishes */
     size_t pending, bytes;  /* of the publishes without an ack */
     uint64_t added, unused; /* messages and markers */
 };
@@ -131,8 +132,8 @@ static enum fs_status await_subject(struct fill *fill)
              clock_mono_ns() < until_ns && clock_sleep_ns(POLL_NS));
     return status != ST_OK || fill->reply->outcome == OUTCOME_OK
                ? status
-               : err_set(fill->err, ST_TIMEOUT, "cannot publish to %.200s: %.250s", subject,
-                         fill->reply->text);
+               : err_set(fill->err, fill->reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
+                         "cannot publish to %.200s: %.250s", subject, fill->reply->text);
 }
 
 /* ---- publishing ---- */
@@ -172,7 +173,7 @@ static enum fs_status publish(struct fill *fill, const struct surplus_message *m
     }
     enum fs_status status = subject.has_failed
                                 ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
-                                : bulk_publish(fill->writer, &outgoing, fill->sent++, fill->err);
+                                : bulk_publish(fill->writer, &outgoing, fill->pending, fill->err);
     fill->pending += status == ST_OK ? 1 : 0;
     fill->bytes += outgoing.body_bytes;
     strbuf_destroy(&subject);
@@ -245,6 +246,12 @@ static void report(const struct fill *fill, const struct surplus *surplus)
     struct api_reply *reply = fill->reply;
     reply->outcome = OUTCOME_OK;
     reply->code = 0;
+    if (fill->refusal.text[0] != '\0') {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "OTHER COPIES MAY SKIP THE NEW MESSAGES UP TO %" PRIu64 ": %.300s",
+                       surplus->last_seq, fill->refusal.text);
+        return;
+    }
     (void)snprintf(reply->text, sizeof(reply->text),
                    "messages added: %" PRIu64 "; sequences left unused: %" PRIu64 "%s", fill->added,
                    fill->unused,
@@ -270,8 +277,13 @@ static enum fs_status fill_stream(struct fill *fill, struct json_span info, stru
     if (status != ST_OK || (!is_behind && !has_begun)) {
         return status;
     }
-    status = has_begun ? purge_markers(fill) : step_await_record(fill->ctx, fill->err);
+    status = has_begun ? purge_markers(fill) : ST_OK;
     status = status == ST_OK && is_behind ? send_all(fill, config, surplus) : status;
+    if (status == ST_REFUSED) {
+        fill->refusal = *fill->err;
+        err_reset(fill->err);
+        status = ST_OK;
+    }
     return status == ST_OK ? configure(fill, config, false, false) : status;
 }
 

@@ -53,7 +53,6 @@ bool tail_mirror_is_too_old(const char *server_version)
 const char *tail_mirror_obstacle(struct json_span config, struct json_span consumers,
                                  const char *server_version)
 {
-    struct json_list sources = json_list(config, "sources");
     if (json_is_text(config, "retention", "workqueue") && !queue_has_workers(config, consumers)) {
         return "it is a work queue whose durable consumers do not cover all its subjects, and a "
                "tail mirror would remove the other jobs";
@@ -65,9 +64,6 @@ const char *tail_mirror_obstacle(struct json_span config, struct json_span consu
     if (json_is_true(config, "allow_msg_schedules") && !is_from(server_version, 2, 15)) {
         return "it allows schedules, and before nats-server 2.15 a tail mirror can stop at the "
                "first one";
-    }
-    if (json_list_object(&sources)) {
-        return "it has sources, so it cannot keep its name and a failover never deletes it";
     }
     if (json_is_true(config, "allow_msg_counter")) {
         return "it has counters, so it cannot keep its name and a failover never deletes it";

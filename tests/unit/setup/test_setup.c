@@ -258,12 +258,12 @@ static void some_origins_get_no_tail_mirror(void **state)
     add_mirrored("OLD", ",`subjects`:[`_FENCED.OLD.>`]");
     add_mirrored("JOBS", ",`retention`:`workqueue`");
     setup.facts.accounts[0].streams[0].consumer_list = "[]"; /* sorted by name */
-    add_mirrored("ALL", ",`sources`:[{`name`:`JOBS`}]");
+    add_mirrored("ALL", ",`allow_msg_counter`:true");
     setup.wants_tails = true;
     find_mirrors();
     assert_int_equal(setup.tails.count, 2);
     expect_text("skipped  R&D's/JOBS gets no tail mirror: it is a work queue");
-    expect_text("skipped  R&D's/ALL gets no tail mirror: it has sources");
+    expect_text("skipped  R&D's/ALL gets no tail mirror: it has counters");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
 }
 
