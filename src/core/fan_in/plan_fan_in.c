@@ -322,7 +322,7 @@ static void add_attach(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->stream = stream->origin;
     step->expect = stream->mirror;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
-    step->body = config;
+    step->body = plan_keep(plan, config);
     step->undo = "remove the sources from the stream's config";
     add_value(step, PLAN_REPLICATED, list_replicated(ctx, stream, config));
 }

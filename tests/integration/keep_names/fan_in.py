@@ -13,6 +13,7 @@ import time
 import parts
 from deployment import ACCOUNT, Deployment, check, server_version
 from operator_mode import ApiError, retry
+from servers import TERM
 
 ORIGINS = {name: {"subjects": [name.lower() + ".>"]} for name in ("ORDERS", "BILLS", "LOGS")}
 # Their mirrors are created by `setup --mirrors`.
@@ -22,6 +23,7 @@ FAN_INS = {
     "TOP": {"sources": [{"name": "ALL"}]},
 }
 CHOICE = ("--mirror", "ORDERS_MIRROR")  # although ORDERS_SECOND has more
+CUT_OFF = "west-n3"
 ALL = ("orders.", "bills.paid", "local.")
 HOLDS = {"ORDERS": ("orders.",), "BILLS": ("bills.",), "LOGS": ("logs.",), "ALL": ALL, "TOP": ALL, "MIXED": ("orders.", "mixed."),
          "WEST_COPY": ("orders.", "bills.paid"), "ORDERS_SECOND": ("orders.",)}
@@ -74,17 +76,25 @@ def build(site, has_dead_copy):
         site.add_stream(ACCOUNT, "east", "EAST_COPY", sources=[{"name": "LOGS"}])
 
 
-def stall_mirrors(site):
-    """Cuts the origins' mirrors off alone: a full mirror refuses what arrives, while the other copies go on."""
-    for name in ORIGINS:
-        info = site.info(name + "_MIRROR")
-        site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**info["config"], "discard": "new", "max_msgs": info["state"]["messages"]})
+def isolate_mirrors(site):
+    """Leaves each origin's mirror with one replica on CUT_OFF, so that the other copies can go on without that server."""
+    def is_led_there(name):
+        if site.info(name)["cluster"].get("leader") == CUT_OFF:
+            return True
+        site.request("$JS.API.STREAM.LEADER.STEPDOWN." + name)
+        time.sleep(1)
+        return False
+
+    for name in (origin + "_MIRROR" for origin in ORIGINS):
+        retry(f"the leader of {name}", lambda name=name: is_led_there(name))
+        site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "num_replicas": 1})
 
 
 def ledger(farshore):
-    with Deployment(farshore, servers=2, origins=ORIGINS) as site:
+    with Deployment(farshore, servers=3, origins=ORIGINS) as site:
         has_dead_copy = server_version() < (2, 15)
         build(site, has_dead_copy)
+        isolate_mirrors(site)
         book = Ledger(site)
         book.publish_everywhere("east")
         book.audit("before the failover")
@@ -93,16 +103,17 @@ def ledger(farshore):
         text = site.farshore("check").stdout
         check("check expects every stream to keep its name", "has sources" not in text and "only sources" not in text, text)
 
-        stall_mirrors(site)
+        site.servers.signal(CUT_OFF, TERM)
+        site.wait_for_meta_leader()
         before = len(book.acknowledged)
         book.publish(("orders.new", "bills.open", "bills.paid", "logs.line"), "east")
-        book.audit("with stalled mirrors", holds={**HOLDS, **{name + "_MIRROR": HOLDS[name] for name in FAN_INS}})
+        book.audit("without the origins' mirrors", holds={**HOLDS, **{name + "_MIRROR": HOLDS[name] for name in FAN_INS}})
         site.wait_until_observed()
         time.sleep(3)  # for the observer's next sample
-        check("the fan-in's mirror is ahead of its source's", len(site.payloads("ORDERS_MIRROR")) == 3)
-        site.lose("east")
-        for name in ORIGINS:
-            site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**site.info(name + "_MIRROR")["config"], "discard": "old", "max_msgs": -1})
+        site.kill("east")
+        site.servers.start(CUT_OFF)
+        site.wait_for_meta_leader()
+        check("the fan-in's mirror is ahead of its source's", len(retry("the mirror", lambda: site.payloads("ORDERS_MIRROR"))) == 3)
 
         plan = site.plan("failover", *CHOICE)
         check("no waiver is about names or copies", "G35" not in plan["confirm"] and "G36" not in plan["confirm"], plan["confirm"])
