@@ -151,7 +151,7 @@ static bool has_placeholder(struct json_span subjects)
     return false;
 }
 
-/* Check that the promoted stream accepts writes. */
+/* Check that the promoted stream accepts writes, from clients or from its sources. */
 static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -161,7 +161,8 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
     struct json_span config = json_get(json_span_buf(&reply.body), "config");
     if (checked != STEP_CHECK_YES || config.length == 0) {
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
-    } else if (json_has(config, "mirror") || !json_has(config, "subjects") ||
+    } else if (json_has(config, "mirror") ||
+               (!json_has(config, "subjects") && !json_has(config, "sources")) ||
                has_placeholder(json_get(config, "subjects"))) {
         status = err_set(err, ST_REFUSED, "%s does not accept writes", step->expect);
     }

@@ -64,9 +64,9 @@ static void planned_steps_agree_with_their_kind(void **state)
     struct plan_facts facts = plan_world_told;
     bool is_seen[PLAN_KINDS] = {[DO_WAKE] = true}; /* test_plan_leader.c has mirrors in back-off */
     is_seen[DO_RETAIN] = is_seen[DO_DETACH] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
-        is_seen[DO_RENEW_TAIL] = true;                    /* test_plan_relocate.c */
-    is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;      /* test_plan_reclaim.c */
-    is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;         /* test_plan_reclaim.c */
+        is_seen[DO_RENEW_TAIL] = true;               /* test_plan_relocate.c */
+    is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true; /* test_plan_reclaim.c */
+    is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;    /* test_plan_reclaim.c */
     /* test_plan_reclaim.c */
     is_seen[DO_FILL] = is_seen[DO_RELINK] = is_seen[DO_ATTACH] = true;
     is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER] = true; /* test_plan_retire.c */
