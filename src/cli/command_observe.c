@@ -71,16 +71,18 @@ static int run_observe(const struct options *options)
 const struct command cmd_observe = {
     .name = "observe",
     .summary = "run as a service that saves what a failover needs",
-    .details = "Watches and records the deployment without a screen. Every 10 s it saves what "
-               "would be lost with\n"
-               "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
-               "sequences, the\n"
-               "consumers' ack floors, and the verdicts. Every other farshore process starts from "
-               "that state.\n"
-               "It writes only with the `observe` login, and prints one line for each change. "
-               "SIGINT, SIGTERM\n"
-               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
-               "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n",
+    .details =
+        "Watches and records the deployment without a screen. Every 10 s it saves what "
+        "would be lost with\n"
+        "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
+        "sequences, the\n"
+        "consumers' ack floors, and the verdicts. Every other farshore process starts from "
+        "that state.\n"
+        "It writes only with the `observe` login, and prints one line for each change. "
+        "SIGINT, SIGTERM\n"
+        "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
+        "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
+        "With copies.repair_interval, it also starts `farshore run repair` as a child process.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -68,7 +68,8 @@ static void *open_entry(void *context)
         .name = "-",
         .run = "plan",
         /* for G34 and G51 */
-        .has_system = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS | VERB_RETIRES),
+        .has_system = request->keeps_names ||
+                      verb_has(request->verb, VERB_RECLAIMS | VERB_RETIRES | VERB_REPAIRS),
         .cancel_fd = cmd->cancel_fd};
     cmd->status = operator_open(&cmd->link, &options, &cmd->err);
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&
@@ -272,6 +273,7 @@ int command_run_export(const struct options *options)
                         : usage_error("--export is only for `run reconcile`");
 }
 
+const struct option_range max_erase_range = {0, INT32_MAX, "a number of messages, from 0 on"};
 static const struct option_spec plan_table[] = {
     {"--from", "REGION", "the region to move from (default: the one with the streams)",
      SHARED(from)},
@@ -321,6 +323,10 @@ static const struct option_spec plan_table[] = {
      SHARED(without_steps)},
     {"--backup", "NAME", "the Velero backup to restore (default: the newest completed one)",
      SHARED(backup)},
+    {"--max-erase", "N",
+     "repair: erase at most N messages, and leave out a mirror that needs more (default: as many "
+     "as differ now)",
+     SHARED(max_erase), .range = &max_erase_range},
     {"--keep-names", NULL,
      "streams keep their names; a failover deletes the dead origins for that (failover.keep_names)",
      SHARED(keep_names)},

@@ -15,6 +15,7 @@
 #include "commands.h"
 #include "connect/operator.h"
 #include "failover/prepare/plan_request.h"
+#include "failover/run/repair_job.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -23,6 +24,7 @@
 #include "session/session_state.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_create.h"
+#include "setup/setup_differences.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
 #include "setup/setup_query.h"
@@ -34,8 +36,9 @@
 #define SMALLEST_TAIL_BYTES (INT64_C(1) << 20) /* the default max_payload */
 
 struct setup_args {
-    bool yes, mirrors, tail_mirrors;
+    bool yes, repair, mirrors, tail_mirrors;
     const char *tail_mirror_size, *region, *store;
+    struct option_number max_erase;
 };
 
 #define OWN(member) OPTION_IN(struct setup_args, member)
@@ -51,6 +54,9 @@ static const struct option_spec own_table[] = {
     {"--tail-mirror-size", "SIZE",
      "max_bytes of each new tail mirror (default: by its origin's rate and the free space)",
      OWN(tail_mirror_size)},
+    {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
+    {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
+     OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
     {"--region", "REGION", "gate: the region whose servers get the file", OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
@@ -283,7 +289,8 @@ static int set_up(struct setup_ctx *ctx)
         permit_free(permit);
         setup_report(state, &ctx->out);
     }
-    if (status == ST_OK) {
+    if (status == ST_OK && !ctx->args->repair) {
+        setup_report_differences(&state->facts, &ctx->config->copies.archives, &ctx->out);
         setup_report_next(state, ctx->options->config, &ctx->out);
     }
     if (!flush_text(&ctx->out)) {
@@ -362,6 +369,27 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     return code;
 }
 
+/* Returns the exit code. */
+static int repair(const struct options *options, const struct config *config)
+{
+    const struct setup_args *args = options->own;
+    const struct options planning = {.config = options->config,
+                                     .operands = {"repair"},
+                                     .operand_count = 1,
+                                     .max_erase = args->max_erase};
+    struct repair_job job = {.config_path = config->path,
+                             .reason = REASON " --repair",
+                             .max_erase = args->max_erase.value};
+    if (!args->yes) {
+        (void)putchar('\n');
+        return command_plan(&planning);
+    }
+    repair_job_run(&job);
+    (void)printf("\n%s: %s\n",
+                 job.result == REPAIR_INCOMPLETE ? "The repair is incomplete" : "Repair", job.text);
+    return job.result == REPAIR_INCOMPLETE ? SETUP_EXIT_FAILED : SETUP_EXIT_DONE;
+}
+
 /* Returns 0 or EXIT_USAGE. */
 static int check_usage(const struct options *options, const char *word)
 {
@@ -376,6 +404,9 @@ static int check_usage(const struct options *options, const char *word)
     }
     if (!is_gate && (args->region != NULL || args->store != NULL)) {
         return usage_error("setup: only `setup gate` takes --region and --store");
+    }
+    if (args->repair ? word != NULL : args->max_erase.is_given) {
+        return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");
     }
     if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
@@ -421,6 +452,7 @@ static int run_setup(const struct options *options)
     } else {
         code = code == 0 ? take_config(&ctx, &config) : code;
         code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
+        code = code == 0 && args->repair ? repair(options, &config) : code;
     }
     setup_mirrors_end(&ctx.state.tails);
     setup_mirrors_end(&ctx.state.mirrors);
@@ -441,7 +473,8 @@ const struct command cmd_setup = {
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
-        "are never changed, so it is safe to run again. Three subcommands only print files:\n"
+        "change only with --repair, so it is safe to run again. Three subcommands only print "
+        "files:\n"
         "  users  least-privilege users, as nsc commands or as server configuration\n"
         "  unit   the observer's systemd unit\n"
         "  gate   what starts the servers through `farshore gate`: its configuration, and for\n"
@@ -450,7 +483,8 @@ const struct command cmd_setup = {
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
         "  1  something is missing, and its creation was not confirmed\n"
         "  2  something cannot be created\n"
-        "  3  unknown: a server, a login or a stream did not respond\n",
+        "  3  unknown: a server, a login or a stream did not respond\n"
+        "--repair without --yes ends with the exit code of `plan repair`.\n",
     .options = {&own_options},
     .needs_config_file = true,
     .run = run_setup,

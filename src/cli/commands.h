@@ -167,6 +167,7 @@ int check_assets(const struct options *options);
 /* ---- command_plan.c, command_run.c, command_return.c, command_keep.c ---- */
 
 extern const struct option_group plan_options;
+extern const struct option_range max_erase_range;
 
 int command_plan(const struct options *options);
 int command_run_export(const struct options *options); /* run reconcile --export */

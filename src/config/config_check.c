@@ -610,12 +610,32 @@ static void check_accepted_risks(const struct config *config, struct config_prob
     }
 }
 
+static void check_copies(const struct config *config, struct config_problems *problems)
+{
+    const struct config_copies *copies = &config->copies;
+    const struct config_region *regions = config->regions.rows;
+    bool has_login = config->nats.operator_login.app.count > 0;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        has_login = has_login || regions[i].nats.operator_login.app.count > 0;
+    }
+    if (copies->repair_interval_ns > 0 && !has_login) {
+        config_problem_add(
+            problems, CONFIG_WARNING, copies->place,
+            "copies.repair_interval has no effect without a login in nats.operator.app");
+    }
+    if (copies->repair_max_erase > 0 && copies->repair_interval_ns == 0) {
+        config_problem_add(problems, CONFIG_WARNING, copies->place,
+                           "copies.repair_max_erase has no effect without copies.repair_interval");
+    }
+}
+
 void config_cross_check(const struct config *config, struct config_problems *problems)
 {
     check_regions(config, problems);
     need_region(config, problems, config->lock.place, "lock.region", config->lock.region);
     config_check_probes(config, problems);
     check_providers(config, problems);
+    check_copies(config, problems);
     check_webhooks(config, problems);
     check_accepted_risks(config, problems);
     const struct config_record *records = config->dns.records.rows;

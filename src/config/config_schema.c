@@ -353,6 +353,31 @@ static const struct config_key failover_keys[] = {
 static const struct config_map failover_map = {
     "failover", failover_keys, ARRAY_COUNT(failover_keys), sizeof(struct config_failover)};
 
+static const struct config_key copies_keys[] = {
+    {.name = "archives",
+     .kind = KIND_LIST,
+     .item = KIND_STREAM,
+     .offset = AT(config_copies, archives),
+     .help = "account/mirror names that are meant to keep more than their origins, and are never "
+             "repaired; a trailing * matches any suffix"},
+    {.name = "repair_interval",
+     .kind = KIND_DURATION,
+     .offset = AT(config_copies, repair_interval_ns),
+     .least = 5 * NS_PER_S,
+     .most = 7 * 24 * 60 * NS_PER_MINUTE,
+     .help =
+         "how often the observer runs `farshore run repair`, with the operator's logins (never)"},
+    {.name = "repair_max_erase",
+     .kind = KIND_INT,
+     .offset = AT(config_copies, repair_max_erase),
+     .least = 0,
+     .most = INT32_MAX,
+     .help =
+         "the most messages that one such run may erase; a mirror that needs more is left out (0)"},
+};
+static const struct config_map copies_map = {"copies", copies_keys, ARRAY_COUNT(copies_keys),
+                                             sizeof(struct config_copies)};
+
 static const struct config_key lock_keys[] = {
     {.name = "region",
      .kind = KIND_NAME,
@@ -902,6 +927,8 @@ static const struct config_key top_keys[] = {
     SECTION("switchover", switchover, switchover_map,
             "what a switchover does beside moving streams"),
     SECTION("failback", failback, failback_map, "what a failback does beside moving streams"),
+    SECTION("copies", copies, copies_map,
+            "how mirrors follow their origins' limits, purges and deletes"),
     SECTION("lock", lock, lock_map, "the lock that allows one run at a time"),
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,

@@ -169,6 +169,13 @@ struct config_failover {
     struct config_steps steps;
 };
 
+struct config_copies {
+    struct config_place place;
+    struct config_list archives; /* const char *: account/mirror */
+    int64_t repair_interval_ns;  /* 0: the observer repairs nothing */
+    int64_t repair_max_erase;
+};
+
 struct config_verify {
     struct config_place place;
     const char *publish_subject; /* NULL: nothing is published */
@@ -325,6 +332,7 @@ struct config {
     struct config_objectives objectives;
     struct config_failover failover;
     struct config_move switchover, failback;
+    struct config_copies copies;
     struct config_lock lock;
     struct config_verify verify;
     struct config_recording recording;

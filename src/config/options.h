@@ -45,6 +45,7 @@ struct options {
     const char *from, *to, *region, *recipe, *assert_death, *unknown_floors;
     struct option_list stream_names, waive, stream_configs, imports, mirrors, empties;
     const char *backup;
+    struct option_number max_erase;
     bool without_dns, without_kubernetes, without_steps, keep_names, no_keep_names;
 
     /* run and keep */

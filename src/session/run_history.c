@@ -99,7 +99,8 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
         if (out->run_count < PAST_RUNS_MOST &&
             path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
             journal_read(path, &logged, NULL) == ST_OK) {
-            if (is_of_cluster(logged, cluster)) {
+            /* An observer's repairs would crowd out the runs that moved streams. */
+            if (is_of_cluster(logged, cluster) && !verb_name_has(logged->head.verb, VERB_REPAIRS)) {
                 out->runs[out->run_count++] = logged;
                 take_originals(out, logged);
             } else {

@@ -151,7 +151,7 @@ struct jsz_consumer {
     int64_t created_ns, unacked, pending, redelivered;
     int64_t waiting;                 /* pull requests */
     uint64_t delivered_seq, ack_seq; /* of the stream */
-    uint64_t deliveries;
+    uint64_t deliveries;             /* with 0, delivered_seq is only where it starts */
     struct json_span config;
 };
 

@@ -82,6 +82,7 @@ struct plan_request {
     struct custom_steps custom; /* the custom steps configured for this verb */
     bool is_without_steps;
     bool assumes_death; /* for `check`: plan as if `from` died now; such a plan is never run */
+    struct repair_request repair;
 };
 
 /* How far an earlier run moved a stream. All zero if the plan is based on the model alone. */
@@ -100,12 +101,12 @@ struct plan_stream {
     const char *subjects;  /* JSON array of the subjects that clients publish to; NULL if unknown */
     enum plan_recipe recipe;
     struct loss_view loss;
-    int64_t holes;         /* messages missing inside the mirror, on top of `loss`; -1 if unknown */
-    const char *lack;      /* why this stream cannot be planned; NULL if it can */
-    const char *note;      /* nudge only: the mirror's state, and why it needs no step; or NULL */
-    const char *retention; /* "limits"; NULL if unknown */
-    int64_t config_age_ns; /* age of the config that the requests use; -1 if never seen */
-    int64_t again;         /* acknowledged messages that the mirror still stores */
+    int64_t holes;    /* messages missing inside the mirror, on top of `loss`; -1 if unknown */
+    const char *lack; /* why this stream cannot be planned; NULL if it can */
+    const char *note; /* nudge: why the mirror needs no step; repair: what its step does; or NULL */
+    const char *retention;   /* "limits"; NULL if unknown */
+    int64_t config_age_ns;   /* age of the config that the requests use; -1 if never seen */
+    int64_t again;           /* acknowledged messages that the mirror still stores */
     const char *read_config; /* the mirror's config if it came from the facts, else NULL */
     bool is_unread;          /* the mirror's config is needed and missing, but can be queried */
     const char *readers;     /* the mirror's own consumers, "a, b"; NULL if none, or not a move */
@@ -151,6 +152,7 @@ struct plan {
     struct custom_plan custom;
     struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
+    struct plan_repair repair;
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death; /* as requested */
     bool has_gates;     /* every JetStream server of `from` starts through a gate */
@@ -220,7 +222,7 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
  * Append the confirmation phrase, such as "failover rg2 12 accept-unknown waive G4,G5". Waiver ids
  * are printed once each, in guard order. "accept-unknown" appears if the verb promotes and a
  * stream's loss is unknown; "delete-origins" appears if the plan deletes origins, and
- * "accept-data-loss" if it retires a region.
+ * "accept-data-loss" if it retires a region. A repair that may erase has "erase-up-to 120".
  */
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out);

@@ -16,6 +16,7 @@
 #include "farshore/core/names_run.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_record.h"
+#include "farshore/core/plan_repair.h"
 #include "farshore/core/plan_retire.h"
 #include "farshore/core/readiness.h"
 
@@ -138,6 +139,7 @@ struct plan_facts {
     struct plan_logins logins;
     struct plan_room room;
     struct plan_moves moves;
+    struct plan_copies copies;            /* queried only for `repair` */
     struct plan_membership membership;    /* queried only for `retire` */
     const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */
     const struct ready_facts *survey;     /* a completed scan of the deployment, or NULL */

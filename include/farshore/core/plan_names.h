@@ -31,7 +31,8 @@
     VERB(VERB_SYNC, sync)                                                                          \
     VERB(VERB_SCALE, scale)                                                                        \
     VERB(VERB_SECRETS, secrets)                                                                    \
-    VERB(VERB_RETIRE, retire)
+    VERB(VERB_RETIRE, retire)                                                                      \
+    VERB(VERB_REPAIR, repair)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -94,7 +95,8 @@
     STEP_KIND(DO_SESSIONS, sessions, "SESSIONS")                                                   \
     STEP_KIND(DO_FILL, fill, "FILL")                                                               \
     STEP_KIND(DO_RELINK, relink, "RELINK")                                                         \
-    STEP_KIND(DO_ATTACH, attach, "ATTACH")
+    STEP_KIND(DO_ATTACH, attach, "ATTACH")                                                         \
+    STEP_KIND(DO_REPAIR, repair, "REPAIR")
 
 enum plan_verb {
 #define VERB(constant, name) constant,
@@ -134,6 +136,7 @@ enum run_trait {
     RUN_ONLY_FENCES = 1 << 10,
     RUN_ONLY_RECLAIMS = 1 << 11,
     RUN_FULL_FAILOVER = 1 << 12, /* the verb `failover` itself */
+    RUN_ONLY_REPAIRS = 1 << 13,
 };
 
 /* The traits of a verb, by its stored name. 0 for NULL and for a name that this version does not know. */

@@ -43,6 +43,7 @@ enum phase {
     PHASE_DISCARD,
     PHASE_PEERS,
     PHASE_RETIRE,
+    PHASE_REPAIR,
     PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
     PHASE_CUSTOM_SECOND,
     PHASE_CUSTOM_THIRD,

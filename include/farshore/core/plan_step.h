@@ -47,6 +47,8 @@
  *   SESSIONS   each consumer exists that a recently stored MQTT session names
  *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
  *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
+ *   REPAIR     `stream` and its tail mirror lack what `expect` has removed, and `stream` has the
+ *              settings in `body`
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in

@@ -20,6 +20,10 @@ struct stream_priority {
 bool priority_matches(const struct model *model, const char *entry, const char *account,
                       const char *stream);
 
+/* Does any entry of the list match? */
+bool priority_lists(const struct model *model, const struct stream_priority *list,
+                    const char *account, const char *stream);
+
 /* Does the entry match any stream of the model, in whichever region? */
 bool priority_is_matched(const struct model *model, const char *entry);
 

@@ -21,6 +21,7 @@
 #include "farshore/core/readiness_account.h"
 #include "farshore/core/readiness_control_plane.h"
 #include "farshore/core/readiness_plan.h"
+#include "farshore/core/readiness_replica.h"
 
 /* The steps of failover.steps, switchover.steps and failback.steps. */
 struct ready_custom_steps {
@@ -77,8 +78,9 @@ struct ready_stream {
 struct ready_consumer {
     const char *account, *stream, *name;
     const char *deliver_policy;
-    uint64_t ack_seq;  /* its ack floor in the stream */
-    uint64_t replicas; /* 0: as many as its stream */
+    uint64_t ack_seq;       /* its ack floor in the stream */
+    uint64_t delivered_seq; /* of the last message that it delivered; 0 none */
+    uint64_t replicas;      /* 0: as many as its stream */
     bool is_push;
     bool is_paced; /* priority groups or the replay policy original decide when it delivers */
 };
@@ -160,6 +162,7 @@ struct ready_facts {
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
     struct stream_priority priority;
+    struct stream_priority archives; /* copies.archives */
     struct accept_list accept;
     struct ready_control_plane control_plane;
     struct ready_custom_steps custom;
@@ -179,6 +182,7 @@ struct ready_facts {
     const char *flip_region; /* that the records were tested for; NULL none */
     struct ready_subject *subjects;
     struct ready_account_name *names;
+    struct ready_replicas replicas;
     struct ready_consumer *consumers; /* sorted too, by account, stream and name */
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
         subject_count, name_count, consumer_count;

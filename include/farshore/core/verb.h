@@ -37,8 +37,8 @@ enum verb_trait {
     VERB_ONLY_DNS = 1 << 13,    /* its operands and its phrase's count are DNS records */
 
     /* How it is requested and confirmed. */
-    VERB_LISTS_MIRRORS = 1 << 14, /* its rows are mirrors; the hash covers them, not the steps */
-    VERB_NAMES_FROM = 1 << 15,    /* the phrase names the region `from` instead of `to` */
+    VERB_LISTS_MIRRORS = 1 << 14,       /* its rows are mirrors */
+    VERB_NAMES_FROM = 1 << 15,          /* the phrase names the region `from` instead of `to` */
     VERB_TAKES_STREAM_CONFIG = 1 << 16, /* --stream-config */
     VERB_TAKES_KEEP_NAMES = 1 << 17,    /* --keep-names, and failover.keep_names */
     VERB_RECLAIMS = 1 << 18, /* it always keeps names, and is about streams that were promoted */
@@ -47,6 +47,7 @@ enum verb_trait {
         1 << 19, /* it has the steps of kubernetes.steps; takes --without-kubernetes */
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
     VERB_RETIRES = 1 << 21, /* it gives up the region `from`, with all that only that region has */
+    VERB_REPAIRS = 1 << 22, /* it changes only the copies of living origins; takes --max-erase */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */
@@ -89,7 +90,7 @@ bool verb_has(enum plan_verb verb, unsigned traits);
 bool verb_name_has(const char *name, unsigned traits);
 
 /* The verbs that have a form, in the list's order; index is below VERBS_WITH_FORM. */
-#define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, rescue and consumers */
+#define VERBS_WITH_FORM (VERBS - 4) /* all but reopen, rescue, consumers and repair */
 enum plan_verb verb_with_form(size_t index);
 
 /* Append one line of help for each verb. */

@@ -115,6 +115,13 @@ DECLARE(discard,
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
 DECLARE(remove_peer, LIST(SYS(REQUIRED, "$JS.API.SERVER.REMOVE"), JSZ(REQUIRED)),
         .is_never_urgent = true);
+DECLARE(repair,
+        LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), FETCHES("{expect}"),
+             FETCHES("{tail}"), STREAM(SOMETIMES, "INFO.{tail}"),
+             STREAM(SOMETIMES, "UPDATE.{stream}"), STREAM(SOMETIMES, "PURGE.{stream}"),
+             STREAM(SOMETIMES, "MSG.DELETE.{stream}"), STREAM(SOMETIMES, "PURGE.{tail}"),
+             STREAM(SOMETIMES, "MSG.DELETE.{tail}")),
+        .is_never_urgent = true);
 
 DECLARE(hold, LIST(STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES")), .reclaim = TAIL,
         .any = TAIL);

@@ -95,7 +95,8 @@ const struct guard guard_configs = {
     .title = "Stream configs",
     .judge = check_configs,
     .day = {.check = "coverage", .remedy = "remove what keeps the stream out of the plan"},
-    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES,
+    .except =
+        VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES | VERB_REPAIRS,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",

@@ -103,7 +103,9 @@ struct guard {
     GUARD(joined)                                                                                  \
     GUARD(emptied)                                                                                 \
     GUARD(mqtt)                                                                                    \
-    GUARD(features)
+    GUARD(features)                                                                                \
+    GUARD(repairable)                                                                              \
+    GUARD(calm)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

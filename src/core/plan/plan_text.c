@@ -35,7 +35,7 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
     }
     /* A nudge's steps are not hashed, because mirrors may reconnect by themselves while the
      * operator reads the plan. */
-    uint32_t steps = !verb_has(plan->verb, VERB_LISTS_MIRRORS) ? plan->step_count : 0;
+    uint32_t steps = plan->verb != VERB_NUDGE ? plan->step_count : 0;
     for (uint32_t i = 0; i < steps; i++) {
         const struct plan_step *step = &plan->steps[i];
         strbuf_put(out, "\nstep");
@@ -119,6 +119,10 @@ void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, siz
     strbuf_put(out, is_lossy && plan->loss.unknown > 0 ? " accept-unknown" : "");
     strbuf_put(out, deletes_origins(plan) ? " delete-origins" : "");
     strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) ? " accept-data-loss" : "");
+    if (plan->repair.limit > 0) {
+        strbuf_put(out, " erase-up-to ");
+        strbuf_put_i64(out, plan->repair.limit);
+    }
     char id[GUARD_ID_BYTES] = "";
     for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
          before = ",") {

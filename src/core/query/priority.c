@@ -29,6 +29,17 @@ bool priority_matches(const struct model *model, const char *entry, const char *
             matches_in(entry, view_account_key(model, account), stream));
 }
 
+bool priority_lists(const struct model *model, const struct stream_priority *list,
+                    const char *account, const char *stream)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (priority_matches(model, list->entries[i], account, stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool priority_is_matched(const struct model *model, const char *entry)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {

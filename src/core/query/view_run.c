@@ -266,6 +266,13 @@ void view_runs(const struct model *model, struct run_view runs[RUN_PLACES])
     } else if (there->run != NULL && is_superseded(there, here)) {
         there->run = NULL;
     }
+    /* A repair leaves nothing to resume, and must not be taken for the last run of an outage. */
+    for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
+        struct run_view *run = &runs[place];
+        if ((run->traits & RUN_ONLY_REPAIRS) != 0 && (run->state != ACT_RUNNING || run->is_lost)) {
+            run->run = NULL;
+        }
+    }
 }
 
 bool view_last_run(const struct model *model, struct run_view *out)

@@ -8,7 +8,6 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_limits.h"
 #include "readiness_impl.h"
 
 #define COPIED_NS (10 * NS_PER_S) /* after which a mirror that is in contact has a message */
@@ -57,39 +56,20 @@ static int64_t count_gaps(const struct ready_stream *stream)
                : 0;
 }
 
-/* A lower bound on the messages that the origin deleted or purged after its first one, and the
- * mirror still has. Excludes those that the origin's config would remove from the copy too. */
-static int64_t count_removed(const struct ready_stream *origin, const struct ready_stream *mirror)
-{
-    int64_t per_subject = origin->limits.msgs_per_subject;
-    bool is_replacing = per_subject > 0 && per_subject != mirror->limits.msgs_per_subject &&
-                        per_subject <= wide_signed(origin->last_seq - origin->first_seq);
-    if (is_replacing || mirror->is_filtered || mirror->msgs == 0 ||
-        (stream_is_bucket(origin->name) && !stream_is_kv(origin->name))) {
-        return 0;
-    }
-    int64_t lag = wide_count(wide_signed(origin->last_seq) - wide_signed(mirror->last_seq));
-    /* Gaps before the origin's first message are irrelevant, but cannot be counted separately. */
-    return wide_count(count_gaps(origin) - count_gaps(mirror) - 2 * lag);
-}
-
-/* In a queue, removed messages are mostly jobs that finished out of order, which is normal. */
-static enum ready_result explain_removed(const struct ready_ctx *ctx,
-                                         const struct ready_stream *mirror, struct strbuf *text)
+/* In a queue, gaps are mostly jobs that finished out of order, which is normal. */
+static void explain_finished(const struct ready_ctx *ctx, const struct ready_stream *mirror,
+                             struct strbuf *text)
 {
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
-    bool is_queue = origin != NULL && !text_equal(origin->retention, "limits");
-    int64_t removed = origin == NULL || !origin->has_config ? 0
-                      : is_queue                            ? count_gaps(origin)
-                                                            : count_removed(origin, mirror);
+    bool is_queue =
+        origin != NULL && origin->has_config && !text_equal(origin->retention, "limits");
+    int64_t removed = is_queue ? count_gaps(origin) : 0;
     struct ready_number count;
-    if (removed == 0) {
-        return READY_GO;
+    if (removed > 0) {
+        STRBUF_PUT(text, text->length > 0 ? "; " : "", "still has up to ",
+                   ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
+                   origin->name, " has removed, which a failover would bring back");
     }
-    STRBUF_PUT(text, text->length > 0 ? "; " : "", is_queue ? "still has up to " : "still has ",
-               ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
-               origin->name, " has removed, which a failover would bring back");
-    return is_queue ? READY_GO : READY_WARN;
 }
 
 static const char *guess_cause(const struct ready_stream *mirror)
@@ -132,10 +112,7 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
     enum ready_result result = explain(ctx, fate, contact, &text);
-    if (explain_removed(ctx, mirror, &text) == READY_WARN) {
-        result = result > READY_WARN ? result : READY_WARN;
-        ctx->has_removed = true;
-    }
+    explain_finished(ctx, mirror, &text);
     if (contact->state == MIRROR_BEHIND && explain_stall(ctx, mirror, &text)) {
         result = result > READY_WARN ? result : READY_WARN;
     }
@@ -188,10 +165,6 @@ static void check_complete(struct ready_ctx *ctx)
     if (ready_each_mirror(ctx, judge_complete)) {
         ready_report_counts(ctx, "mirrors have every message up to their last one");
         ready_add_fate_remedies(ctx);
-        if (ctx->has_removed) {
-            ADD_REMEDY(ctx, "repeat each delete and purge of an origin on its mirror, or create "
-                            "the mirror again");
-        }
         ready_contact_remedy(ctx);
     }
 }

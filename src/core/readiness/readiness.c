@@ -27,6 +27,8 @@
     X(ready_check_priority)                                                                        \
     X(ready_check_accept)                                                                          \
     X(ready_check_complete)                                                                        \
+    X(ready_check_copies)                                                                          \
+    X(ready_check_replicas)                                                                        \
     X(ready_check_fresh)                                                                           \
     X(ready_check_lag)                                                                             \
     X(ready_check_subjects)                                                                        \

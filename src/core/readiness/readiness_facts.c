@@ -42,6 +42,8 @@ void ready_facts_end(struct ready_facts *facts)
     if (facts->alloc != NULL) {
         alloc_release(facts->alloc, facts->plan.findings,
                       facts->plan.capacity * sizeof(*facts->plan.findings));
+        alloc_release(facts->alloc, facts->replicas.rows,
+                      facts->replicas.capacity * sizeof(*facts->replicas.rows));
     }
     texts_drop(facts->alloc, &facts->chunks);
     memset(facts, 0, sizeof(*facts));
@@ -243,6 +245,51 @@ const struct ready_consumer *ready_find_consumers(const struct ready_facts *fact
     return *count > 0 ? &facts->consumers[low] : NULL;
 }
 
+/* ---- replicas ---- */
+
+struct ready_replica *ready_add_replica(struct ready_facts *facts)
+{
+    struct ready_replicas *table = &facts->replicas;
+    struct ready_replica *row = table_add(facts->alloc, (void **)&table->rows, &table->count,
+                                          &table->capacity, sizeof(*row));
+    facts->has_failed = facts->has_failed || row == NULL;
+    return row;
+}
+
+static int compare_replicated(const struct ready_replica *row, const char *account,
+                              const char *stream)
+{
+    int order = strcmp(row->account, account);
+    return order != 0 ? order : strcmp(row->stream, stream);
+}
+
+static bool is_replica_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct ready_replica *replicas = rows;
+    int order = compare_replicated(&replicas[a], replicas[b].account, replicas[b].stream);
+    order = order != 0 ? order : strcmp(replicas[a].server, replicas[b].server);
+    return order != 0 ? order < 0 : !replicas[a].is_second && replicas[b].is_second;
+}
+
+const struct ready_replica *ready_find_replicas(const struct ready_facts *facts,
+                                                const char *account, const char *stream,
+                                                uint32_t *count)
+{
+    const struct ready_replicas *table = &facts->replicas;
+    uint32_t low = 0, high = table->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        bool is_lower = compare_replicated(&table->rows[middle], account, stream) < 0;
+        low = is_lower ? middle + 1 : low;
+        high = is_lower ? high : middle;
+    }
+    while (high < table->count && compare_replicated(&table->rows[high], account, stream) == 0) {
+        high++;
+    }
+    *count = high - low;
+    return *count > 0 ? &table->rows[low] : NULL;
+}
+
 /* ---- subjects ---- */
 
 static uint64_t hash_token(const char *account, const char *token, size_t length)
@@ -321,6 +368,8 @@ void ready_facts_settle(struct ready_facts *facts)
     facts->subject_count = 0;
     link_copies(facts);
     settle_consumers(facts);
+    table_sort(facts->replicas.rows, facts->replicas.count, sizeof(*facts->replicas.rows),
+               is_replica_before);
     for (uint32_t i = 0; i < kept; i++) {
         index_subjects(facts, i);
     }

@@ -51,7 +51,6 @@ struct ready_ctx {
     bool has_lowest;       /* every server's version is known */
     /* Notes of the running check, for its remedy; false when it starts. */
     bool has_fenced;       /* an origin has parking subjects */
-    bool has_removed;      /* a mirror has messages that its origin has removed */
     uint32_t fate_reasons; /* of its items that are not GO: 1 << enum fate_reason */
 };
 

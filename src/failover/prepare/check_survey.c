@@ -173,6 +173,8 @@ static void check_take_config(const struct config *config, struct ready_facts *f
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
     facts->priority = plan_priority_of(config);
+    facts->archives =
+        (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};
     facts->accept = plan_accept_of(config);
     check_find_control_plane(config, &facts->control_plane);
     custom_steps_survey(config, &facts->custom);

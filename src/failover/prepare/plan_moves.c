@@ -81,7 +81,7 @@ void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_reg
 {
     struct strbuf stored;
     struct err err = {0};
-    if (!verb_has(verb, VERB_CHANGES_ROLES)) {
+    if (!verb_has(verb, VERB_CHANGES_ROLES | VERB_REPAIRS)) {
         return;
     }
     strbuf_init(&stored, alloc_heap());

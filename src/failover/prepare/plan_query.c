@@ -220,6 +220,7 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_origins(api, plan, out);
         plan_fetch_capacity(api, plan, out);
         plan_fetch_membership(api, plan, out);
+        plan_fetch_copies(api, plan, out);
         query_all_owners(api, plan, out);
     } else {
         /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
@@ -244,6 +245,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->keys);
     free(received->usages);
     free(received->assigned);
+    free(received->copy_rows);
     free(received->move_rows);
     free(received->origins);
     free(received->owners);
@@ -289,6 +291,7 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->room = received->room;
     facts->moves = received->moves;
     facts->membership = received->membership;
+    facts->copies = received->copies;
     facts->kube = received->kube;
     facts->origins = received->origins;
     facts->origin_count = received->origin_count;

@@ -24,6 +24,8 @@ struct plan_live_facts {
     struct plan_origin *origins; /* origins that the model never saw; replan */
     size_t origin_count;
     struct plan_room room;
+    struct plan_copies copies;          /* replan */
+    struct plan_copy *copy_rows;        /* storage for `copies` */
     struct plan_moves moves;            /* unfinished moves; replan */
     struct plan_move *move_rows;        /* storage for `moves` */
     struct plan_membership membership;  /* replan */
@@ -79,6 +81,9 @@ void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_reg
  * `received` must have its logins. */
 void plan_fetch_membership(struct api *api, const struct plan *plan,
                            struct plan_live_facts *received);
+
+/* Compare the mirrors with their origins, if the verb repairs them. Part of plan_fetch(). */
+void plan_fetch_copies(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Replace `received` with only the logins, the unseen origins and the unfinished moves. */
 void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_live_facts *received);

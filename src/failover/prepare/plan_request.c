@@ -114,6 +114,13 @@ enum fs_status plan_query_config(const struct options *options, const struct con
                                  struct plan_asked *asked, struct err *err)
 {
     asked->request.priority = plan_priority_of(config);
+    asked->request.repair = (struct repair_request){
+        .archives = {config->copies.archives.rows, config->copies.archives.count},
+        .has_limit = options->max_erase.is_given,
+        .limit = options->max_erase.value};
+    if (options->max_erase.is_given && !verb_has(asked->request.verb, VERB_REPAIRS)) {
+        return err_set(err, ST_INVALID, "--max-erase is only for a new repair");
+    }
     asked->request.accept = plan_accept_of(config);
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);

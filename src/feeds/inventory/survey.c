@@ -175,11 +175,12 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
         json_text(&out, "server_name", server);
     }
     json_bool(&out, "exact_match", true);
-    if (kind == SURVEY_JSZ) {
+    if (kind == SURVEY_JSZ || kind == SURVEY_RESAMPLE) {
         json_bool(&out, "accounts", true);
         json_bool(&out, "streams", true);
-        json_bool(&out, "config", true);
-        json_bool(&out, "consumer", survey_choose_listing(survey) != SURVEY_NO_CONSUMERS);
+        json_bool(&out, "config", kind == SURVEY_JSZ);
+        json_bool(&out, "consumer",
+                  kind == SURVEY_JSZ && survey_choose_listing(survey) != SURVEY_NO_CONSUMERS);
         json_int(&out, "limit", 20000);
         if (server == NULL && survey->assets[index] > SURVEY_MANY_ASSETS) {
             json_bool(&out, "stream_leader_only", true);
@@ -306,6 +307,30 @@ static void stream_round(struct survey *survey, size_t index)
     }
 }
 
+/* Sample the streams again: one sample cannot tell a copy that differs from one that is behind. */
+static void resample_round(struct survey *survey)
+{
+    struct ready_facts *facts = survey->facts;
+    int64_t end_ns = clock_mono_ns() + READY_RESAMPLE_NS;
+    if (facts->replicas.count == 0) {
+        return;
+    }
+    facts->replicas.is_second = true;
+    while (clock_mono_ns() < end_ns && !is_stopping(survey)) {
+        take_events(survey, end_ns);
+    }
+    for (size_t i = 0; i < survey->options->region_count; i++) {
+        survey->open_resamples = survey->asked[i].way != NULL ? facts->regions[i].listed : 0;
+        if (survey->open_resamples > 0) {
+            query_region(survey->asked[i].way, i, SURVEY_RESAMPLE, NULL);
+        }
+        end_ns = clock_mono_ns() + SURVEY_TURN_NS;
+        while (survey->open_resamples > 0 && clock_mono_ns() < end_ns && !is_stopping(survey)) {
+            take_events(survey, end_ns);
+        }
+    }
+}
+
 static void request_rehearsal(struct survey *survey, enum survey_use use)
 {
     for (size_t i = 0; i < survey->options->login_count; i++) {
@@ -373,6 +398,7 @@ static void run_rounds(struct survey *survey)
         stream_round(survey, i);
     }
     take_events(survey, 0);
+    resample_round(survey);
     for (size_t i = 0; i < survey->options->region_count; i++) {
         const struct survey_link *way = survey->asked[i].way;
         survey->facts->regions[i].is_own_link_up = way != NULL && way->login->region == i;

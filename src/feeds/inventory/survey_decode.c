@@ -67,6 +67,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
 struct jsz {
     struct ready_facts *facts;
     const char *server, *version;
+    int64_t at_ns;                /* of the reply, by the server's clock */
     const char *region, *account; /* strings owned by the facts */
 };
 
@@ -170,6 +171,7 @@ static void add_consumer(struct ready_facts *facts, const struct ready_stream *s
         .name = ready_text(facts, consumer->name),
         .deliver_policy = ready_text(facts, policy),
         .ack_seq = consumer->ack_seq,
+        .delivered_seq = consumer->deliveries > 0 ? consumer->delivered_seq : 0,
         .replicas = json_u64(consumer->config, "num_replicas"),
         .is_push = json_has(consumer->config, "deliver_subject"),
         .is_paced = json_has(consumer->config, "priority_groups") ||
@@ -240,13 +242,46 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     return row;
 }
 
+static void add_replica(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    struct ready_facts *facts = jsz->facts;
+    struct ready_replica copy = {
+        .account = jsz->account,
+        .stream = ready_text(facts, stream->name),
+        .server = ready_text(facts, jsz->server),
+        .is_second = facts->replicas.is_second,
+        .is_leader = jsz_is_leader(stream, jsz->server),
+        .are_peers_current = true,
+        .state = {.msgs = stream->state.messages > 0 ? (uint64_t)stream->state.messages : 0,
+                  .first_seq = stream->state.first_seq,
+                  .last_seq = stream->state.last_seq,
+                  .first_ns = stream->state.first_ns,
+                  .last_ns = stream->state.last_ns,
+                  .created_ns = stream->created_ns,
+                  .at_ns = jsz->at_ns}};
+    for (struct json_list peers = json_list(stream->replicas, ""); json_list_object(&peers);) {
+        copy.are_peers_current = copy.are_peers_current && json_is_true(peers.item, "current");
+    }
+    copy.config =
+        copy.is_leader && !copy.is_second ? survey_copy_json(facts, stream->config) : NULL;
+    struct ready_replica *row = facts->has_failed ? NULL : ready_add_replica(facts);
+    if (row != NULL) {
+        *row = copy;
+    }
+}
+
 static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
 {
+    const struct jsz *jsz = context;
     struct jsz_stream stream;
     struct json_reader start = *in;
     (void)account;
-    if (jsz_read_stream(in, &stream) && !canary_is_stream(stream.name)) {
-        (void)add_stream(context, &stream, start);
+    if (!jsz_read_stream(in, &stream) || canary_is_stream(stream.name)) {
+        return;
+    }
+    add_replica(jsz, &stream);
+    if (!jsz->facts->replicas.is_second) {
+        (void)add_stream(jsz, &stream, start);
     }
 }
 
@@ -298,13 +333,14 @@ bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
     struct jsz jsz = {.facts = facts,
                       .server = reply.server.name,
                       .version = reply.server.version,
+                      .at_ns = reply.server.time_ns,
                       .region = ready_text(facts, reply.server.cluster)};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
     bool is_listed =
         jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
-    if (is_listed) {
+    if (is_listed && !facts->replicas.is_second) {
         take_server(&jsz, &reply, &summary);
     }
     return is_listed;

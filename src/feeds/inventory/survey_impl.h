@@ -22,10 +22,11 @@
 enum survey_kind {
     SURVEY_PING, /* of a region's servers, by the view login */
     SURVEY_JSZ,
-    SURVEY_COUNTS, /* JSZ without details, to estimate the size of a full one */
-    SURVEY_VARZ,   /* for max_pending */
-    SURVEY_USER,   /* USER.INFO, by the login itself */
-    SURVEY_CONNZ,  /* by the view login: which account another connection is in */
+    SURVEY_RESAMPLE, /* JSZ with only the streams' states, for the second sample */
+    SURVEY_COUNTS,   /* JSZ without details, to estimate the size of a full one */
+    SURVEY_VARZ,     /* for max_pending */
+    SURVEY_USER,     /* USER.INFO, by the login itself */
+    SURVEY_CONNZ,    /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
     SURVEY_REHEARSAL, /* the result of the last `drill canary` */
     SURVEY_INFO,
@@ -85,6 +86,7 @@ struct survey {
     int64_t begin_ns;
     struct survey_ping asked[SURVEY_REGIONS];
     unsigned open_rehearsal_reads;
+    int64_t open_resamples;
     bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
     struct survey_sizes sizes;

@@ -47,7 +47,12 @@ static void take_jsz(struct survey *survey, const struct survey_request *tag,
                      const struct nats_message *message)
 {
     struct ready_region *region = &survey->facts->regions[tag->region];
-    (void)survey_decode_jsz(message->data, message->length, region->name, survey->facts);
+    bool is_second = tag->kind == SURVEY_RESAMPLE;
+    if (is_second != survey->facts->replicas.is_second) { /* too late to be the first sample */
+        return;
+    }
+    bool is_listed = survey_decode_jsz(message->data, message->length, region->name, survey->facts);
+    survey->open_resamples -= is_second && is_listed ? 1 : 0;
     survey_count_servers(survey->facts, region);
 }
 
@@ -116,6 +121,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         take_ping(link->survey, link, &tag, request->sent_ns, message);
         return;
     case SURVEY_JSZ:
+    case SURVEY_RESAMPLE:
         take_jsz(link->survey, &tag, message);
         return;
     case SURVEY_COUNTS:

@@ -48,6 +48,9 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
                         ? " --keep-names"
                         : "");
     put_option("--streams", plan->asked, out);
+    if (verb_has(plan->verb, VERB_REPAIRS)) {
+        strbuf_printf(out, " --max-erase %lld", (long long)plan->repair.limit);
+    }
     if (plan->recipe != RECIPE_BY_VERSION) {
         put_option("--recipe", name_of(&names_plan_recipe, plan->recipe), out);
     }

@@ -64,7 +64,11 @@ static void put_mirrors(struct json_out *out, const struct plan *plan)
         json_text(out, "account_key", stream->account_key);
         json_text(out, "stream", stream->mirror);
         json_text(out, "origin", stream->origin);
-        json_bool(out, "woken", stream->note == NULL);
+        if (verb_has(plan->verb, VERB_REPAIRS)) {
+            json_text(out, "lack", stream->lack);
+        } else {
+            json_bool(out, "woken", stream->note == NULL);
+        }
         json_text(out, "note", stream->note);
         json_close(out, '}');
     }
@@ -211,6 +215,9 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     put_loss(&out, loss->unknown == 0 && (loss->mirrors > 0 || loss->high >= 0), loss->low,
              loss->high);
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
+    if (verb_has(plan->verb, VERB_REPAIRS)) {
+        json_int(&out, "erases", plan->repair.erased);
+    }
     put_inventory(&out, plan);
     put_dns_records(&out, plan);
     plan_kube_json(plan, &out);

@@ -298,6 +298,11 @@ static void add_loss(struct summary *summary)
     if (plan->retirement.loss != NULL) {
         has_loss = true;
         strbuf_put(out, plan->retirement.loss);
+    } else if (plan->repair.erased > 0) {
+        has_loss = true;
+        strbuf_put(out, "the last copies of ");
+        phase_put_count(plan->repair.erased, "removed message", out);
+        strbuf_put(out, ", PERMANENTLY");
     } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
     } else if (count_reclaimed(plan) > 0) {

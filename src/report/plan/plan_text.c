@@ -210,10 +210,14 @@ static void print_mirrors(const struct plan *plan, bool is_verbose, struct strbu
     listing_begin(&listing, heads, plan->stream_count, is_verbose);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (listing_takes(&listing, stream->note == NULL)) {
+        bool is_repair = verb_has(plan->verb, VERB_REPAIRS);
+        const char *note = stream->note != NULL ? stream->note : stream->lack;
+        if (listing_takes(&listing, is_repair == (note != NULL))) {
             table_cell(&listing.table, stream->name);
             table_cell(&listing.table, stream->origin);
-            table_cell(&listing.table, stream->note != NULL ? stream->note : PLAN_NUDGED_TEXT);
+            table_cell(&listing.table, note != NULL ? note
+                                       : is_repair  ? "nothing to repair"
+                                                    : PLAN_NUDGED_TEXT);
         }
     }
     strbuf_put(out, "\n");

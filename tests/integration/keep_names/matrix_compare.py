@@ -18,6 +18,7 @@ LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left ou
 EMPTIED = ("coverage", r"is left out: its mirror uses memory storage")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
+NOT_ERASED = ("copies", r"still has")
 BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
 NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
 REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
@@ -31,8 +32,8 @@ EXCUSES = {
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
     "messages-missing": (*INCOMPLETE, EMPTIED),
     "last-seq": (*INCOMPLETE, BEHIND, EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
-    "messages-extra": (BROUGHT_BACK, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
-    "limit-raised": (BROUGHT_BACK, ("names", r"holds more than its limits allow")),  # to what it holds
+    "messages-extra": (BROUGHT_BACK, NOT_ERASED, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
+    "limit-raised": (BROUGHT_BACK, NOT_ERASED, ("names", r"holds more than its limits allow")),  # to what it holds
     "config-of-renamed": (("names", r"not even a failback restores"),),
     "consumer-missing": (("fit", r"left out"),),
     "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory

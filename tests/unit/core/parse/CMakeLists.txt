@@ -1,4 +1,5 @@
 fs_test(account)
+fs_test(copy_compare)
 fs_test(jsz)
 fs_test(monitor)
 fs_test(tail_mirror)

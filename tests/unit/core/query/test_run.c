@@ -488,6 +488,22 @@ static void who_has_the_lock_by_now_stands_before_a_lost_run(void **state)
     says(true, SEV_INFO, "joe on laptop has the lock, run " ID);
 }
 
+static void a_repair_that_has_ended_is_not_the_last_run(void **state)
+{
+    (void)state;
+    struct run_view last;
+    struct event event = {.type = EVT_RUN,
+                          .u.run = {.run = "20261123T031244Z-repair-9f3a",
+                                    .verb = "repair",
+                                    .from = "rg1",
+                                    .to = "rg2",
+                                    .state = ACT_STOPPED,
+                                    .steps = 1}};
+    world_post(&world, &event);
+    assert_true(view_run(world.model, RUN_ELSEWHERE, &last));
+    assert_false(view_last_run(world.model, &last));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -521,6 +537,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_starts_in_the_middle_hears_of_the_holder_at_once, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_newest_run_that_has_ended_is_the_last, begin, end),
+        cmocka_unit_test_setup_teardown(a_repair_that_has_ended_is_not_the_last_run, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,277 @@
+/*
+ * copy_compare.c - how a copy differs from its stream.
+ *
+ * Facts: a mirror keeps its origin's sequences and timestamps, and applies its own limits. It
+ *        performs the roll-ups and message TTLs in the headers that it copies, if it allows them.
+ * See:   include/farshore/core/copy_compare.h; tests/unit/core/parse/test_copy_compare.c
+ */
+#include "farshore/core/copy_compare.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/jsz.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/stream_limits.h"
+
+#define VALUE_BYTES 64
+
+enum setting_kind {
+    SETTING_LIMIT,   /* a lower one deletes messages */
+    SETTING_SIZE,    /* a limit on new messages only */
+    SETTING_POLICY,  /* what a full stream does */
+    SETTING_FEATURE, /* a mirror needs it if its origin has it, and may have it anyway */
+};
+
+static const struct {
+    const char *name;
+    enum setting_kind kind;
+} settings[] = {
+    {"max_age", SETTING_LIMIT},
+    {"max_msgs", SETTING_LIMIT},
+    {"max_bytes", SETTING_LIMIT},
+    {"max_msgs_per_subject", SETTING_LIMIT},
+    {"max_msg_size", SETTING_SIZE},
+    {"discard", SETTING_POLICY},
+    {"discard_new_per_subject", SETTING_POLICY},
+    {"allow_rollup_hdrs", SETTING_FEATURE},
+    {"allow_msg_ttl", SETTING_FEATURE},
+};
+
+bool copy_state_read(struct json_span info, struct copy_state *out)
+{
+    struct json_span state = json_get(info, "state");
+    *out = (struct copy_state){0};
+    (void)json_get_time(state, "first_ts", &out->first_ns);
+    (void)json_get_time(state, "last_ts", &out->last_ns);
+    (void)json_get_time(info, "created", &out->created_ns);
+    (void)json_get_time(info, "ts", &out->at_ns);
+    return json_get_u64(state, "messages", &out->msgs) &&
+           json_get_u64(state, "first_seq", &out->first_seq) &&
+           json_get_u64(state, "last_seq", &out->last_seq) && out->last_seq < INT64_MAX &&
+           (out->msgs == 0 || (out->first_seq > 0 && out->first_seq <= out->last_seq &&
+                               out->msgs <= out->last_seq - out->first_seq + 1));
+}
+
+/* 0: unlimited, which servers also write as -1. */
+static int64_t read_limit(struct json_span config, const char *name)
+{
+    int64_t limit = 0;
+    return json_get_i64(config, name, &limit) && limit > 0 ? limit : 0;
+}
+
+bool copy_is_comparable(struct json_span origin_config, struct json_span mirror_config)
+{
+    struct jsz_config mirror;
+    return json_is_text(origin_config, "retention", "limits") &&
+           jsz_decode_config(mirror_config, &mirror) && strcmp(mirror.retention, "limits") == 0 &&
+           mirror.mirror.name[0] != '\0' && !mirror.mirror.is_filtered &&
+           !mirror.mirror.is_external;
+}
+
+bool copy_drops_inside(struct json_span config)
+{
+    return !json_is_text(config, "retention", "limits") ||
+           read_limit(config, "max_msgs_per_subject") > 0 ||
+           json_is_true(config, "allow_rollup_hdrs") || json_is_true(config, "allow_msg_ttl") ||
+           json_is_true(config, "allow_msg_schedules");
+}
+
+bool copy_drops_messages(struct json_span config)
+{
+    bool is_bounded = read_limit(config, "max_msgs") > 0 || read_limit(config, "max_bytes") > 0;
+    return copy_drops_inside(config) || read_limit(config, "max_age") > 0 ||
+           (is_bounded && !json_is_text(config, "discard", "new"));
+}
+
+/* A setting as a number: its limit, or 1 if it is on. */
+static int64_t read_setting(struct json_span config, size_t at)
+{
+    const char *name = settings[at].name;
+    return settings[at].kind <= SETTING_SIZE
+               ? read_limit(config, name)
+               : json_is_true(config, name) || json_is_text(config, name, "new");
+}
+
+static const char *print_setting(char out[VALUE_BYTES], size_t at, int64_t value)
+{
+    if (strcmp(settings[at].name, "discard") == 0) {
+        return value != 0 ? "new" : "old";
+    }
+    if (settings[at].kind > SETTING_SIZE) {
+        return value != 0 ? "true" : "false";
+    }
+    if (value == 0) {
+        return "unlimited";
+    }
+    (void)(strcmp(settings[at].name, "max_age") == 0 ? duration_print_age
+                                                     : number_print_grouped)(out, value);
+    return out;
+}
+
+static bool is_shared(struct json_span origin, struct json_span mirror, size_t at)
+{
+    char name[JSZ_NAME_BYTES] = "";
+    if (strcmp(settings[at].name, "max_bytes") == 0) {
+        /* The mirror of an object store keeps replaced chunks, and a message's size depends on the storage. */
+        (void)json_get_text(origin, "name", name, sizeof(name));
+        bool is_of_objects = stream_is_bucket(name) && !stream_is_kv(name);
+        return !(is_of_objects && read_setting(mirror, at) == 0) &&
+               json_is_text(origin, "storage", "memory") ==
+                   json_is_text(mirror, "storage", "memory");
+    }
+    /* Servers refuse roll-ups with deny_purge, which cannot be turned off. */
+    if (strcmp(settings[at].name, "allow_rollup_hdrs") == 0 && json_is_true(mirror, "deny_purge")) {
+        return false;
+    }
+    return settings[at].kind != SETTING_FEATURE || read_setting(origin, at) != 0;
+}
+
+static void put_member(struct json_out *out, size_t at, int64_t value)
+{
+    char text[VALUE_BYTES];
+    const char *name = settings[at].name;
+    if (settings[at].kind <= SETTING_SIZE) {
+        json_int(out, name, value > 0 || strcmp(name, "max_age") == 0 ? value : -1);
+    } else if (strcmp(name, "discard") == 0) {
+        json_text(out, name, print_setting(text, at, value));
+    } else {
+        json_bool(out, name, value != 0);
+    }
+}
+
+bool copy_compare_settings(struct json_span origin_config, struct json_span mirror_config,
+                           struct strbuf *members, struct strbuf *text)
+{
+    struct json_out out = {0};
+    bool keeps_more = false;
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        char has_text[VALUE_BYTES], wanted_text[VALUE_BYTES];
+        int64_t has = read_setting(mirror_config, i), wanted = read_setting(origin_config, i);
+        if (has == wanted || !is_shared(origin_config, mirror_config, i)) {
+            continue;
+        }
+        keeps_more = keeps_more || settings[i].kind == SETTING_FEATURE ||
+                     (settings[i].kind == SETTING_LIMIT && wanted > 0 && (has == 0 || has > wanted));
+        if (members != NULL) {
+            out = count == 0 ? json_out_object(members) : out;
+            put_member(&out, i, wanted);
+        }
+        if (text != NULL) {
+            STRBUF_PUT(text, count > 0 ? ", " : "", settings[i].name, " ",
+                       print_setting(has_text, i, has), " instead of ",
+                       print_setting(wanted_text, i, wanted));
+        }
+        count++;
+    }
+    if (members != NULL && count > 0) {
+        json_close(&out, '}');
+    }
+    return keeps_more;
+}
+
+bool copy_apply_settings(struct json_span mirror_config, struct json_span members,
+                         struct strbuf *out)
+{
+    char values[ARRAY_COUNT(settings) + 1][VALUE_BYTES] = {""};
+    struct edit edits[ARRAY_COUNT(settings) + 1];
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        struct json_span value = json_get(members, settings[i].name);
+        if (value.length >= VALUE_BYTES) {
+            return false;
+        }
+        if (value.length > 0) {
+            memcpy(values[count], value.text, value.length);
+            edits[count] = (struct edit){settings[i].name, values[count]};
+            count++;
+        }
+    }
+    int64_t age_ns = read_limit(members, "max_age");
+    if (age_ns > 0 && read_limit(mirror_config, "duplicate_window") > age_ns) {
+        (void)number_print_i64(values[count], age_ns); /* servers refuse a longer window */
+        edits[count] = (struct edit){"duplicate_window", values[count]};
+        count++;
+    }
+    return json_is_valid(members) && mirror_config.length > 0 &&
+           edit_object(mirror_config.text, mirror_config.length, edits, count, out, NULL) == ST_OK;
+}
+
+uint64_t copy_count_excess(struct json_span config, const struct copy_state *stream,
+                           const struct copy_state *copy, bool is_later)
+{
+    bool has_caught_up = copy->last_seq >= stream->last_seq;
+    int64_t age_ns = read_limit(config, "max_age");
+    if (copy_drops_messages(config) && !(is_later && has_caught_up)) {
+        return 0;
+    }
+    if (age_ns > 0 && (stream->at_ns <= 0 || copy->first_ns <= stream->at_ns - age_ns)) {
+        return 0; /* the copy is late with its expiry */
+    }
+    uint64_t newer = has_caught_up ? copy->last_seq - stream->last_seq : 0;
+    uint64_t shared = copy->msgs > newer ? copy->msgs - newer : 0;
+    return shared > stream->msgs ? shared - stream->msgs : 0;
+}
+
+/* An origin that a failover or a restore made is younger than its messages, but older than its mirror. */
+bool copy_is_of_predecessor(const struct copy_state *origin, const struct copy_state *mirror)
+{
+    return mirror->msgs > 0 && origin->created_ns > mirror->created_ns &&
+           origin->created_ns > mirror->first_ns;
+}
+
+/* Does the stream have a leader and exactly its replicas, all online, where it is placed? */
+static bool is_settled(struct json_span info)
+{
+    char placed[JSZ_NAME_BYTES] = "", leader[JSZ_NAME_BYTES] = "";
+    uint64_t servers = 1, wanted = json_u64(info, "config.num_replicas");
+    for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);
+         servers++) {
+        if (json_is_true(peers.item, "offline")) {
+            return false;
+        }
+    }
+    (void)json_get_text(info, "config.placement.cluster", placed, sizeof(placed));
+    (void)json_get_text(info, "cluster.leader", leader, sizeof(leader));
+    return leader[0] != '\0' && servers == (wanted > 0 ? wanted : 1) &&
+           (placed[0] == '\0' || json_is_text(info, "cluster.name", placed));
+}
+
+const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info)
+{
+    struct json_span origin_config = json_get(origin_info, "config");
+    struct json_span mirror_config = json_get(mirror_info, "config");
+    struct copy_state origin, mirror;
+    char name[JSZ_NAME_BYTES];
+    if (!copy_state_read(origin_info, &origin) || !copy_state_read(mirror_info, &mirror) ||
+        !json_get_text(origin_config, "name", name, sizeof(name)) || origin.created_ns <= 0) {
+        return "the servers did not report both streams";
+    }
+    if (!json_is_text(mirror_config, "mirror.name", name)) {
+        return "it is no longer a mirror of its origin";
+    }
+    if (json_has(origin_config, "mirror") ||
+        config_is_fenced(origin_config.text, origin_config.length)) {
+        return "its origin is fenced, or is a mirror itself";
+    }
+    if (json_is_true(mirror_config, "sealed")) {
+        return "it is sealed";
+    }
+    if (!is_settled(origin_info) || !is_settled(mirror_info)) {
+        return "it or its origin is moving, or lacks a leader or a replica";
+    }
+    if (copy_is_of_predecessor(&origin, &mirror)) {
+        return "its origin was recreated, so the mirror may be the only copy of the old stream";
+    }
+    if (mirror.last_seq > origin.last_seq) {
+        return "it is ahead of its origin, which was rolled back or lost its disks";
+    }
+    return json_has(origin_info, "state.lost")
+               ? "the server of its origin reports messages that its disk has lost"
+               : NULL;
+}

@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""Copies follow their origins: `check` reports a changed limit, a purge and a delete, and `repair` repeats them.
+
+usage: repair.py FARSHORE
+"""
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+
+import parts
+from deployment import ACCOUNT, ORIGINS, Deployment, check
+from operator_mode import retry, write_private
+from servers import die_with_parent
+
+PLAIN = {"EVENTS": {"subjects": ["events.>"]}}
+TAIL = "FARSHORE_TAIL_"
+
+
+def findings(site, name):
+    """The items of one check that are not GO, as one text."""
+    (found,) = (row for row in site.json("check")["checks"] if row["id"] == name)
+    return "\n".join(f"{item['name']}: {item['evidence']}" for item in found["items"] if item["result"] != "GO")
+
+
+def lack(site, *options):
+    return site.json("plan", "repair", *options).get("lack") or ""
+
+
+def update(site, stream, **members):
+    site.ask("STREAM.UPDATE." + stream, {**site.info(stream)["config"], **members})
+
+
+def configure(site, **copies):
+    with open(site.config, encoding="utf-8") as file:
+        config = json.load(file)
+    os.unlink(site.config)
+    write_private(site.config, json.dumps({**config, "copies": copies}))
+
+
+def count(site, stream):
+    return site.info(stream)["state"]["messages"]
+
+
+def texts(site, stream):
+    return list(map(json.loads, site.payloads(stream)))
+
+
+def await_copies(site):
+    site.wait_until_mirrored()
+    for name in site.origins:
+        retry("the tail mirror", lambda name=name: count(site, TAIL + name) >= count(site, name))
+
+
+def erased_data_stays_erased(farshore):
+    with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}) as site:
+        update(site, "KV_PREFS_MIRROR", deny_delete=True)
+        for _ in range(3):
+            site.publish("orders.ana", ["secret"] * 100, "east")
+            site.publish("orders.bob", ["kept"], "east")
+        site.publish("orders.bob", ["wrong", "kept"], "east")
+        site.publish("$KV.PREFS.theme", range(1, 9), "east")
+        site.publish("$KV.PREFS.card", ["secret"], "east")
+        site.publish("$KV.PREFS.theme", [9], "east")
+        await_copies(site)
+        check("KV history is no erasure", site.plan("repair")["erases"] == 0)
+        site.ask("STREAM.PURGE.ORDERS", {"filter": "orders.ana"})
+        site.ask("STREAM.MSG.DELETE.ORDERS", {"seq": 304})
+        site.ask("STREAM.PURGE.KV_PREFS", {"filter": "$KV.PREFS.card"})
+        update(site, "KV_PREFS", max_msgs_per_subject=2)
+        found = findings(site, "copies")
+        check("check reports the limits and the removed messages",
+              all(part in found for part in ("max_age unlimited instead of 3d", "at least 301 messages", "subject 5 instead of 2", TAIL)), found)
+        done = site.farshore("setup", "--yes")
+        check("setup shows them, and erases nothing",
+              done.returncode == 0 and "ORDERS_MIRROR differs" in done.stdout and count(site, "ORDERS_MIRROR") == 305, done)
+        done = site.farshore("setup", "--repair", "--yes")
+        check("nor does --repair without --max-erase",
+              done.returncode == 2 and "--max-erase" in done.stdout and count(site, "ORDERS_MIRROR") == 305, done)
+        plan = site.plan("repair")
+        check("the phrase has the number", plan["confirm"] == "repair west 2 erase-up-to 305", plan)
+        print(site.farshore("plan", "repair").stdout)
+        refused = site.json("run", "repair", "--confirm", "repair west 2", "--reason", "a test")
+        check("a run without that number is refused", refused["result"] == "REFUSED", refused)
+        site.finish("repair")
+        for stream in ("ORDERS_MIRROR", TAIL + "ORDERS"):
+            check(f"{stream} has exactly the origin's messages", texts(site, stream) == ["kept"] * 4, texts(site, stream))
+        check("so has the bucket's mirror", texts(site, "KV_PREFS_MIRROR") == [8, 9], texts(site, "KV_PREFS_MIRROR"))
+        check("and its tail mirror lacks the purged key", "secret" not in texts(site, TAIL + "KV_PREFS"))
+        check("nothing differs", not (found := findings(site, "copies")) and "nothing to repair" in lack(site), found)
+        site.publish("orders.bob", ["later"], "east")
+        await_copies(site)
+        site.wait_until_observed('max_msgs_per_subject\\":2')
+        site.lose("east")
+        check("a dead origin's mirror is left alone", site.json("plan", "repair")["returncode"] in (2, 3))
+        site.finish("failover")
+        check("the failover brings nothing back", texts(site, "ORDERS") == ["kept"] * 4 + ["later"], texts(site, "ORDERS"))
+
+
+def refusals(farshore):
+    origins = {name: {"subjects": [name.lower()]} for name in ("AGAIN", "DENIED", "ARCHIVED", "WIPED")}
+    with Deployment(farshore, origins={**origins, "JOBS": ORIGINS["JOBS"]}, has_tails=False) as site:
+        site.observer.kill()
+        for name in origins:
+            site.publish(name.lower(), range(1, 6), "east")
+        site.wait_until_mirrored()
+        update(site, "DENIED_MIRROR", deny_delete=True, deny_purge=True)
+        site.ask("STREAM.DELETE.AGAIN")
+        site.add_stream(ACCOUNT, "east", "AGAIN", **origins["AGAIN"])
+        site.publish("again", range(1, 9), "east")
+        for name in ("AGAIN", "DENIED", "ARCHIVED"):
+            site.ask("STREAM.PURGE." + name)
+        for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"), ("JOBS", (), "nothing to repair"),
+                                      ("ARCHIVED", ("--max-erase", "4"), "exceed --max-erase")):
+            check(f"{name}: {reason}", reason in (found := lack(site, "--streams", name, *options)), found)
+        check("a whole purge is planned", site.plan("repair", "--streams", "ARCHIVED")["erases"] == 5)
+        configure(site, archives=[f"{ACCOUNT}/ARCHIVED_*"])
+        check("an archive is not repaired", "copies.archives" in (found := lack(site, "--streams", "ARCHIVED")), found)
+        check("or reported", "ARCHIVED" not in (found := findings(site, "copies")) and "DENIED" in found, found)
+
+        site.add_consumer("WIPED", "reader")
+        site.request("$JS.API.CONSUMER.MSG.NEXT.WIPED.reader", {"batch": 5}, "east")
+        (server,) = site.regions["east"]
+        site.servers.signal(server, signal.SIGTERM)
+        for folder, _, _ in os.walk(os.path.join(site.dir, server)):
+            if folder.endswith(os.path.join("WIPED", "msgs")):
+                shutil.rmtree(folder)
+        site.start("east")
+        retry("the refusal for an origin without its messages", lambda: "lost its disks" in lack(site, "--streams", "WIPED"))
+        print("replicas:", findings(site, "replicas"))
+        site.publish("wiped", range(11, 18), "east")
+        site.ask("STREAM.MSG.DELETE.WIPED", {"seq": 2})
+        found = lack(site, "--streams", "WIPED")
+        check("also once it has overtaken its mirror", "other messages under the same sequences" in found, found)
+        check("no mirror has lost a message", all(texts(site, name + "_MIRROR")[:5] == [1, 2, 3, 4, 5] for name in origins))
+
+
+def under_load(farshore):
+    """Limits that drop messages all the time are no difference, between copies or between replicas."""
+    origins = {"AGED": {"subjects": ["aged"], "max_age": 2 * 10**9}, "RING": {"subjects": ["ring"], "max_msgs": 50},
+               "KV_PREFS": ORIGINS["KV_PREFS"]}
+    with Deployment(farshore, servers=2, origins=origins) as site:
+        site.finish("repair")
+        is_over = threading.Event()
+
+        def write():
+            client = site.client(ACCOUNT, "east")
+            while not is_over.wait(0.01):
+                for subject in ("aged", "ring", "$KV.PREFS.a", "$KV.PREFS.b"):
+                    client.request(subject, 1)
+            client.close()
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            for _ in range(3):
+                found = findings(site, "copies") + findings(site, "replicas")
+                check("no false alarm", not found and "nothing to repair" in (found := lack(site)), found)
+        finally:
+            is_over.set()
+            writer.join()
+
+
+def observed(farshore):
+    with Deployment(farshore, origins=PLAIN) as site:
+        site.observer.kill()
+        site.publish("events.a", range(1, 11), "east")
+        await_copies(site)
+        configure(site, repair_interval="5s", repair_max_erase=2)
+        log = os.path.join(site.dir, "observer.log")
+        with open(log, "w", encoding="utf-8") as file:
+            site.children.append(subprocess.Popen([farshore, "--config", site.config, "observe"], env=site.env, stdout=file,
+                                                  preexec_fn=die_with_parent))
+        site.ask("STREAM.MSG.DELETE.EVENTS", {"seq": 4})
+        update(site, "EVENTS", max_msgs=1000)
+        retry("the observer's repair", lambda: site.info("EVENTS_MIRROR")["config"]["max_msgs"] == 1000)
+        check("the observer repeats a delete", count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 9)
+        site.ask("STREAM.PURGE.EVENTS")
+
+        def is_logged():
+            with open(log, encoding="utf-8") as file:
+                return "exceed --max-erase" in file.read()
+
+        retry("the observer's warning", is_logged)
+        check("but no purge above its limit", count(site, "EVENTS_MIRROR") == 9)
+        site.children[-1].terminate()
+        done = site.farshore("setup", "--repair", "--yes", "--max-erase", "9")
+        check("which setup repeats on request", done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
+
+
+if __name__ == "__main__":
+    for play in parts.select([erased_data_stays_erased, refusals, under_load, observed]):
+        play(sys.argv[1])
