@@ -137,7 +137,7 @@ static const char *describe(struct plan *plan, const struct plan_copy *copy, boo
 }
 
 /* Erase from a mirror and a tail mirror, and then update the mirror. */
-DEFINE_STEP_KIND(repair, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(repair, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = STEP_ERASES_COPY);
 
 static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const struct plan_copy *copy)
 {
@@ -235,4 +235,6 @@ const struct verb verb_repair = {
     .select = take_mirrors,
     .add_steps = add_repairs,
     .help = "give mirrors their origins' limits, and erase what the origins purged or deleted",
+    .button = "Repair",
+    .undo = "erased messages cannot be restored",
 };
