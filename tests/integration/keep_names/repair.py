@@ -132,7 +132,7 @@ def refusals(farshore):
                 shutil.rmtree(folder)
         site.start("east")
         retry("the refusal for an origin without its messages", lambda: "lost its disks" in lack(site, "--streams", "WIPED"))
-        print("replicas:", findings(site, "replicas"))
+        check("its consumer is ahead of it", "reader is at sequence 5" in (found := findings(site, "replicas")), found)
         site.publish("wiped", range(11, 18), "east")
         site.ask("STREAM.MSG.DELETE.WIPED", {"seq": 2})
         found = lack(site, "--streams", "WIPED")
