@@ -15,6 +15,7 @@ install(FILES packaging/completions/farshore.fish DESTINATION ${CMAKE_INSTALL_DA
 
 # systemd reads lib/, whatever CMAKE_INSTALL_LIBDIR is.
 install(FILES packaging/systemd/farshore-observe.service packaging/systemd/farshore-wall@.service
+        packaging/systemd/farshore-rehearse.service packaging/systemd/farshore-rehearse.timer
         DESTINATION lib/systemd/system)
 install(FILES packaging/systemd/farshore.sysusers DESTINATION lib/sysusers.d RENAME farshore.conf)
 

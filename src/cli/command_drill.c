@@ -13,6 +13,7 @@
 #include "commands.h"
 #include "drill/drill_list.h"
 #include "farshore/base/assert.h"
+#include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
 #include "output.h"
 
@@ -22,7 +23,7 @@ struct drill_args {
     struct lab_options lab;
     const char *report, *compare, *dir, *account;
     struct option_list objectives;
-    bool json, has_no_kubernetes, has_no_names;
+    bool json, has_no_kubernetes, has_no_names, yes, clean;
 };
 
 #define OWN(member) OPTION_IN(struct drill_args, member)
@@ -53,6 +54,8 @@ static const struct option_spec own_table[] = {
     {"--account", "NAME",
      "canary: the account to use (default: the first login's, unless another has more space)",
      OWN(account)},
+    {"--yes", NULL, "streams: start without a confirmation, as from a timer", OWN(yes)},
+    {"--clean", NULL, "streams: only delete what a killed rehearsal left", OWN(clean)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -61,25 +64,51 @@ static const struct option_group own_options = {.table = own_table,
                                                 .misplaced_rank = 13};
 
 static const struct option_spec live_table[] = {
-    {"--confirm", "PHRASE", "canary: the confirmation phrase that it prints", SHARED(confirm)},
-    {"--reason", "TEXT", "canary: the reason, which is written to the journal", SHARED(reason)},
+    {"--confirm", "PHRASE", "canary, streams: the confirmation phrase that it prints",
+     SHARED(confirm)},
+    {"--reason", "TEXT", "canary, streams: the reason, which is written to the journal",
+     SHARED(reason)},
     {"--waive", "ID", "canary: accept this guard's WARN in both moves; may be repeated",
      SHARED(waive)},
+    {"--streams", "A,B", "streams: only these, as STREAM or ACCOUNT/STREAM; may be repeated",
+     SHARED(stream_names)},
     {0},
 };
 static const struct option_group live_options = {.table = live_table};
 
-/* The first option that this kind of drill does not take, or NULL. */
-static const char *misplaced_option(const struct options *options, bool is_live)
+static bool takes(const struct drill_kind *kind, const char *option)
+{
+    const char *const *name = kind->options;
+    while (name != NULL && *name != NULL && !text_equal(*name, option)) {
+        name++;
+    }
+    return name != NULL && *name != NULL;
+}
+
+/* Refuse an option that belongs to other drills. Returns 0, or the exit code. */
+static int check_placement(const struct options *options, const struct drill_kind *kind)
 {
     const struct drill_args *args = options->own;
-    if (is_live) {
-        return option_first_given(own_table, args,
-                                  (const char *const[]){"--auth", "--tls", "--accounts",
-                                                        "--kubernetes", "--no-kubernetes",
-                                                        "--no-gate", "--server", "--dir", NULL});
+    const char *of_lab = option_first_given(
+        own_table, args,
+        (const char *const[]){"--auth", "--tls", "--accounts", "--kubernetes", "--no-kubernetes",
+                              "--no-gate", "--server", "--dir", NULL});
+    if (kind->is_live && of_lab != NULL) {
+        return usage_error("%s is an option of the lab, and the drill %s uses no lab", of_lab,
+                           kind->name);
     }
-    return args->account != NULL ? "--account" : option_first_given(live_table, options, NULL);
+    for (const struct drill_kind *const *other = drill_list; *other != NULL; other++) {
+        for (const char *const *name = (*other)->options; name != NULL && *name != NULL; name++) {
+            const char *const one[] = {*name, NULL};
+            if (!takes(kind, *name) && (option_first_given(own_table, args, one) != NULL ||
+                                        option_first_given(live_table, options, one) != NULL)) {
+                return usage_error("%s is an option of the drill %s", *name, (*other)->name);
+            }
+        }
+    }
+    return args->clean && options->stream_names.count > 0
+               ? usage_error("--clean deletes every leftover, and takes no --streams")
+               : 0;
 }
 
 static bool ends_with(const char *text, const char *ending)
@@ -114,12 +143,9 @@ static int choose_drills(const struct options *options, struct drill_session *se
         !ends_with(args->report, ".json")) {
         return usage_error("--report %s: the file name must end in .md or .json", args->report);
     }
-    const char *misplaced = misplaced_option(options, session->kinds[0]->is_live);
-    if (misplaced != NULL) {
-        return session->kinds[0]->is_live
-                   ? usage_error("%s is an option of the lab, and the drill %s uses no lab",
-                                 misplaced, session->kinds[0]->name)
-                   : usage_error("%s is an option of the drill canary", misplaced);
+    int code = check_placement(options, session->kinds[0]);
+    if (code != 0) {
+        return code;
     }
     if (args->lab.has_kubernetes && args->has_no_kubernetes) {
         return usage_error("--kubernetes and --no-kubernetes cannot be used together");
@@ -132,6 +158,8 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .has_no_names = args->has_no_names,
                                                 .has_no_gate = args->lab.has_no_gate,
                                                 .account = args->account,
+                                                .is_confirmed = args->yes,
+                                                .only_cleans = args->clean,
                                                 .has_kubernetes = args->lab.has_kubernetes,
                                                 .has_no_kubernetes = args->has_no_kubernetes,
                                                 .options = options};
@@ -281,6 +309,9 @@ static int run_drill(const struct options *options)
                    ? run_session(options, &session)
                    : command_fail(drill_exit_code(DRILL_RESULT_INCONCLUSIVE), "out of memory");
     }
+    for (size_t i = 0; session.suite.entries != NULL && i < session.suite.count; i++) {
+        drill_report_end(&session.suite.entries[i].report);
+    }
     free(session.suite.entries);
     config_destroy(&config);
     return code;
@@ -305,9 +336,10 @@ const struct command cmd_drill = {
         "with\n"
         "the objectives of the configuration or of --objective. `all` runs every lab drill, and\n"
         "`list` names the drills and their objectives. See docs/DRILLS.md.\n"
-        "`canary` changes the configured deployment: it moves a temporary stream of its own, after "
-        "a\n"
-        "preview and a confirmation. Exit codes:\n"
+        "Two drills use the configured deployment, after a preview and a confirmation: `canary` "
+        "moves\n"
+        "a stream of its own, and `streams` fails over a temporary copy of each stream. Exit "
+        "codes:\n"
         "  0  every phase succeeded, and the objectives were met\n"
         "  2  a phase failed or an objective was missed; the report says which\n"
         "  3  a drill could not run, or could not measure on this machine\n",

@@ -17,8 +17,8 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/canary.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
 
@@ -224,7 +224,7 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
         jsz->account->has_lock = true;
         text_copy(found->lock_region, sizeof(found->lock_region), found->regions[jsz->region].name);
     }
-    if (coverage_is_own(name) || canary_is_stream(name)) {
+    if (coverage_is_own(name) || rehearsal_hides(name)) {
         return;
     }
     struct discovery_stream *rows =

@@ -14,6 +14,7 @@
     DRILL(drill_latency_spike) \
     DRILL(drill_secret_rotation) \
     DRILL(drill_canary) \
+    DRILL(drill_streams) \
     /* end of the list */
 /* clang-format on */
 

@@ -30,7 +30,7 @@ struct session_options {
     bool is_view_only;   /* reads the state bucket as `view`; no local journals or recordings */
     bool is_observer;    /* writes the state bucket */
     bool is_brief;       /* the first probes and DNS queries are sent at once, not spread out */
-    bool is_canary;      /* for `drill canary`: sees its streams; leaves nats.c open */
+    bool is_canary;      /* for live drills: sees the canary; leaves nats.c open */
     bool is_recorded;    /* record every event on the bus */
     const char *record_file; /* NULL: a new file in the configured folder */
 };

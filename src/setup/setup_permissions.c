@@ -2,7 +2,7 @@
  * setup_permissions.c - the subjects that each of farshore's logins publishes and subscribes to.
  *
  * Rules: the operator's subjects are those that the steps declare (core/step_subjects.h). Only what
- *        monitoring, the observer and the canary need is listed here.
+ *        monitoring, the observer and the drills need is listed here.
  * See:   setup_permissions.h; docs/SETUP.md "Least-privilege users"
  */
 #include "setup_permissions.h"
@@ -11,6 +11,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
@@ -22,6 +23,10 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>\n"                               \
     "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"
+#define REHEARSING                                                                                 \
+    CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \
+                          "\n" REHEARSAL_LOCK_GET "\n" REHEARSAL_RESULT_SUBJECT                    \
+                          "\n" REHEARSAL_RESULT_GET "\n"
 
 static const struct {
     const char *always;
@@ -32,7 +37,7 @@ static const struct {
     [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
     [SETUP_OBSERVE] = {PROBING, OBSERVING},
-    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n"},
+    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
 };
 
 /* Unless an earlier line covers it. */

@@ -49,8 +49,9 @@ enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err);
 
 struct lock_options {
-    struct api *api;    /* outlives the lock */
-    const char *region; /* as for lock_read(); CONFIG.md `lock.region` */
+    struct api *api;     /* outlives the lock */
+    const char *region;  /* as for lock_read(); CONFIG.md `lock.region` */
+    const char *subject; /* of another key, which locks something else; NULL: the run lock */
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
 };

@@ -30,10 +30,13 @@ enum fs_status permit_make(struct permit **out, const struct permit_grounds *gro
 /* Limit a new permit, for good, to the lock and to what canary_may_send() allows. */
 void permit_limit_to_canary(struct permit *permit);
 
+/* Likewise for rehearsal_may_send(). `readable` must outlive the permit. */
+void permit_limit_to_rehearsal(struct permit *permit, const char *const *readable);
+
 /* ST_REFUSED if revoked, expired or NULL. This check is enough only to take the lock. */
 enum fs_status permit_check_valid(const struct permit *permit, struct err *err);
 
-/* Check that the permit is valid for every kind of change. A canary's permit is not. */
+/* Check that the permit is valid for every kind of change. A limited permit is not. */
 enum fs_status permit_check(const struct permit *permit, struct err *err);
 
 /* Check that the permit is valid for this NATS request. body may be NULL. */

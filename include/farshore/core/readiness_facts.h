@@ -22,6 +22,7 @@
 #include "farshore/core/readiness_control_plane.h"
 #include "farshore/core/readiness_plan.h"
 #include "farshore/core/readiness_replica.h"
+#include "farshore/core/rehearsal.h"
 
 /* The steps of failover.steps, switchover.steps and failback.steps. */
 struct ready_custom_steps {
@@ -151,7 +152,7 @@ enum ready_rehearsal {
     READY_REHEARSAL_UNASKED,
     READY_REHEARSAL_UNKNOWN, /* no reply, or a value that cannot be read */
     READY_REHEARSAL_NEVER,
-    READY_REHEARSAL_PASSED,
+    READY_REHEARSAL_PASSED, /* a result is stored; that of `drill streams` may have failures */
 };
 
 struct ready_facts {
@@ -170,6 +171,9 @@ struct ready_facts {
     enum ready_rehearsal rehearsal;
     struct canary_result last_rehearsal;
     struct ready_plan plan;
+    enum ready_rehearsal streams_rehearsal;
+    struct rehearsal_result last_streams_rehearsal;
+    bool has_rehearsal_streams; /* the rows leave them out */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
     struct ready_stream *streams;

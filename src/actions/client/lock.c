@@ -43,6 +43,7 @@ struct lock {
     pthread_t thread;
     bool has_thread, is_stopping;
     struct api *api;
+    const char *subject;
     char region[LOCK_WORD_BYTES], operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES],
         run[LOCK_WORD_BYTES], holding[LOCK_WORD_BYTES];
     bool is_followed; /* only watched, not held (lock_follow()) */
@@ -82,7 +83,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
     put_value(lock, is_held, &text);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", number};
     const struct api_request request = {.region = region_of(lock),
-                                        .subject = LOCK_SUBJECT,
+                                        .subject = lock->subject,
                                         .body = text.text,
                                         .headers = &header,
                                         .header_count = 1,
@@ -127,7 +128,7 @@ static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
             return status == ST_OK ? ST_OK
                                    : err_set(err, status, "cannot write to the lock bucket");
         }
-        status = lock_read(lock->api, region_of(lock), lock->run, &view, err);
+        status = lock_read_key(lock->api, lock->subject, region_of(lock), lock->run, &view, err);
         if (status != ST_OK || view.state == LOCK_SILENT || view.state == LOCK_MISSING) {
             return err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view.why);
         }
@@ -186,7 +187,8 @@ static bool may_take(const struct lock *lock, const struct lock_view *view, uint
 
 static enum fs_status read_view(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    enum fs_status status = lock_read(lock->api, region_of(lock), lock->run, view, err);
+    enum fs_status status =
+        lock_read_key(lock->api, lock->subject, region_of(lock), lock->run, view, err);
     if (status != ST_OK) {
         return status;
     }
@@ -256,6 +258,7 @@ static struct lock *create_lock(const struct lock_options *options)
     pthread_cond_init(&lock->stop, &clock);
     pthread_condattr_destroy(&clock);
     lock->api = options->api;
+    lock->subject = options->subject != NULL ? options->subject : LOCK_SUBJECT;
     text_copy(lock->region, sizeof(lock->region), options->region);
     text_copy(lock->operator_, sizeof(lock->operator_), options->operator_);
     text_copy(lock->host, sizeof(lock->host), options->host);

@@ -3,6 +3,7 @@
  *
  * See:   include/farshore/actions/lock.h
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "api_impl.h"
@@ -52,11 +53,19 @@ static bool is_missing(struct api *api, const char *region)
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err)
 {
+    return lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
+}
+
+enum fs_status lock_read_key(struct api *api, const char *subject, const char *region,
+                             const char *run, struct lock_view *out, struct err *err)
+{
+    char get[NATS_SUBJECT_BYTES];
+    (void)snprintf(get, sizeof(get), "$JS.API.DIRECT.GET." LOCK_STREAM ".%s", subject);
     struct api_reply reply = {0};
     region = api_route_to(api, region);
     const struct api_request request = {
         .region = region,
-        .subject = "$JS.API.DIRECT.GET." LOCK_STREAM "." LOCK_SUBJECT,
+        .subject = get,
         .is_shared = true,
         .wait_ns = LOCK_WAIT_NS,
     };

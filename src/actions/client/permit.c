@@ -11,11 +11,13 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/rehearsal.h"
 
 struct permit {
     atomic_bool is_revoked;
     int64_t until_ns; /* boot clock, which counts suspend; 0 if it never expires */
-    bool is_canary;
+    bool is_limited;
+    const char *const *readable; /* of `drill streams`; NULL for the canary */
 };
 
 enum fs_status permit_make(struct permit **out, const struct permit_grounds *grounds,
@@ -40,7 +42,19 @@ enum fs_status permit_make(struct permit **out, const struct permit_grounds *gro
 
 void permit_limit_to_canary(struct permit *permit)
 {
-    permit->is_canary = true;
+    permit->is_limited = true;
+}
+
+void permit_limit_to_rehearsal(struct permit *permit, const char *const *readable)
+{
+    permit->is_limited = true;
+    permit->readable = readable;
+}
+
+static bool is_within_limit(const struct permit *permit, const char *subject, const char *body)
+{
+    return permit->readable != NULL ? rehearsal_may_send(permit->readable, subject, body)
+                                    : canary_may_send(subject, body);
 }
 
 enum fs_status permit_check_valid(const struct permit *permit, struct err *err)
@@ -60,7 +74,7 @@ enum fs_status permit_check_valid(const struct permit *permit, struct err *err)
 enum fs_status permit_check(const struct permit *permit, struct err *err)
 {
     enum fs_status status = permit_check_valid(permit, err);
-    return status == ST_OK && permit->is_canary
+    return status == ST_OK && permit->is_limited
                ? err_set(err, ST_REFUSED, "a rehearsal may change only its own streams")
                : status;
 }
@@ -69,7 +83,7 @@ enum fs_status permit_check_request(const struct permit *permit, const char *sub
                                     const char *body, struct err *err)
 {
     enum fs_status status = permit_check_valid(permit, err);
-    return status == ST_OK && permit->is_canary && !canary_may_send(subject, body)
+    return status == ST_OK && permit->is_limited && !is_within_limit(permit, subject, body)
                ? err_set(err, ST_REFUSED,
                          "a rehearsal may change only its own streams: %.200s was not sent",
                          subject)

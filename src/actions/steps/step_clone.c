@@ -22,6 +22,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "step.h"
@@ -177,7 +178,7 @@ static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                  .first = drops_oldest(config) ? clone->first_seq : 1};
     struct err err = {0};
     uint64_t all = 0, later = 0;
-    if (!drops_any(config)) {
+    if (!drops_any(config) && plan_step_value(step, REHEARSAL_UNCOUNTED) == NULL) {
         enum fs_status status = stream_reader_count(ctx->api, &range, &all, &err);
         range.first = clone->last_seq + 1;
         status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;

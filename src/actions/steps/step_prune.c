@@ -16,6 +16,8 @@
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/rehearsal.h"
+#include "farshore/core/stream_ref.h"
 #include "step.h"
 
 #define RECENT_NS (5 * NS_PER_MINUTE) /* an upload does not pause for longer */
@@ -176,8 +178,11 @@ static enum fs_status execute_prune(struct step_ctx *ctx, struct api_reply *repl
 {
     struct pruner pruner = {.ctx = ctx, .reply = reply, .err = err};
     uint64_t offset = 0;
-    (void)snprintf(pruner.prefix, sizeof(pruner.prefix), "$O.%s.",
-                   ctx->step->stream + strlen("OBJ_"));
+    char store[STREAM_NAME_BYTES];
+    text_copy(store, sizeof(store), ctx->step->stream);
+    (void)json_get_text(json_span_text(plan_step_value(ctx->step, REHEARSAL_OF)), "", store,
+                        sizeof(store));
+    (void)snprintf(pruner.prefix, sizeof(pruner.prefix), "$O.%.240s.", store + strlen("OBJ_"));
     enum fs_status status = request(&pruner, "MSG.GET", "last_by_subj", "M.>", 0, reply);
     uint64_t last_seq = json_u64(json_span_buf(&reply->body), "message.seq");
     status = status == ST_OK && last_seq > 0 ? read_objects(&pruner, last_seq) : status;

@@ -21,8 +21,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/canary.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/rehearsal.h"
 #include "step_snapshot.h"
 
 #define NAME_TAKEN 10130
@@ -76,12 +76,12 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
 }
 
 /* The lock's bucket is in the account of the first login, whichever account the step is in. A
- * canary updates its own stream instead, which needs the subjects that CONFIGURE declares. */
+ * rehearsal updates its own stream instead, which needs the subjects that CONFIGURE declares. */
 enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct api *own = ctx->api;
-    bool is_canary = ctx->proof != NULL && canary_is_stream(ctx->proof->stream);
-    ctx->api = is_canary ? api_for_step(own, DO_CONFIGURE) : api_home(own);
+    bool is_rehearsed = ctx->proof != NULL && rehearsal_hides(ctx->proof->stream);
+    ctx->api = is_rehearsed ? api_for_step(own, DO_CONFIGURE) : api_home(own);
     enum fs_status status = prove(ctx, reply, err);
     ctx->api = own;
     return status;

@@ -55,7 +55,10 @@ static enum fs_status take_batch(struct bulk *bulk, const struct consumer_skip *
 enum fs_status consumer_skip(struct api *api, const struct api_right *right,
                              const struct consumer_skip *skip, struct err *err)
 {
+    char subject[2 * NATS_SUBJECT_BYTES];
     struct bulk *bulk = NULL;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.MSG.NEXT.%s.%s", skip->stream,
+                   skip->consumer);
     uint64_t most = skip->max_batch > 0 && skip->max_batch < BATCH ? skip->max_batch : BATCH;
     int64_t begin_ns = clock_mono_ns(), contact_ns = begin_ns;
     enum fs_status status = bulk_open_reader(api, skip->region, &bulk, err);
@@ -64,7 +67,7 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
         uint64_t batch = left < most ? left : most, taken = 0;
         (void)snprintf(body, sizeof(body), "{\"batch\":%" PRIu64 ",\"expires\":%" PRId64 "}", batch,
                        CONSUMER_SKIP_EXPIRES_NS);
-        status = api_check_right(right, err);
+        status = api_check_request(right, subject, body, err);
         status =
             status == ST_OK ? bulk_pull(bulk, skip->stream, skip->consumer, body, err) : status;
         status = status == ST_OK ? take_batch(bulk, skip, batch, &taken, err) : status;

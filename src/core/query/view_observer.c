@@ -92,10 +92,12 @@ void view_observer(const struct model *model, struct observer_view *out)
     /* Runs write to the bucket too. If the bucket names no observer, the writer was a run. */
     bool is_by_run = row->is_asked && row->host == NULL &&
                      (view_run(model, RUN_HERE, &run) || view_run(model, RUN_ELSEWHERE, &run));
-    /* An observer writes several keys, and a rehearsal one. */
-    bool is_one_key = bucket != NULL && bucket->msgs == 1;
+    /* An observer writes several keys, and each of the two live drills one. */
+    bool is_by_drill =
+        bucket != NULL &&
+        (bucket->msgs == 1 || (bucket->msgs == 2 && row->is_asked && row->host == NULL));
     if (bucket != NULL && bucket->last_seq > 0 && bucket->last_ts_ns > 0 && !is_by_run &&
-        !is_one_key) {
+        !is_by_drill) {
         int64_t written_ns = wide_count(wide_add(model->at_ns, -bucket->last_ts_ns));
         age_ns = age_ns < 0 || written_ns < age_ns ? written_ns : age_ns;
     }

@@ -260,3 +260,55 @@ const struct ready_check_def ready_check_rehearsal = {
     .applies = has_state_bucket,
     .run = check_rehearsal,
 };
+
+static bool has_read_streams_rehearsal(const struct ready_ctx *ctx)
+{
+    return ctx->facts->streams_rehearsal != READY_REHEARSAL_UNASKED;
+}
+
+static void report_streams_rehearsal(struct ready_ctx *ctx, const struct rehearsal_result *last)
+{
+    struct ready_number age, passed, failed, skipped, time;
+    int64_t now_ns = model_at_ns(ctx->model);
+    int64_t age_ns = now_ns > last->at_ns ? now_ns - last->at_ns : 0;
+    ready_note_age(ctx, age_ns);
+    (void)duration_print_age(age.text, age_ns);
+    EVIDENCE(ctx, age.text, " ago: ", ready_print(&passed, last->passed), " passed in ",
+             ready_print_time(&time, last->estimate_ms * NS_PER_MS), ", ",
+             ready_print(&failed, last->failed), " failed, ", ready_print(&skipped, last->skipped),
+             " not rehearsed");
+    for (size_t i = 0; i < last->problem_count; i++) {
+        const struct rehearsal_problem *problem = &last->problems[i];
+        ITEM(ctx, problem->has_failed ? READY_WARN : READY_GO, problem->stream,
+             problem->has_failed ? "failed: " : "not rehearsed: ", problem->text);
+    }
+    ctx->check->is_unchecked = last->failed == 0 && last->skipped > 0;
+    if (last->failed > 0) {
+        ready_raise(ctx, READY_WARN);
+        REMEDY(ctx, "remove the cause, and run `farshore drill streams` again");
+    }
+}
+
+static void check_rehearsed(struct ready_ctx *ctx)
+{
+    const struct ready_facts *facts = ctx->facts;
+    if (facts->streams_rehearsal == READY_REHEARSAL_PASSED) {
+        report_streams_rehearsal(ctx, &facts->last_streams_rehearsal);
+    } else {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, facts->streams_rehearsal == READY_REHEARSAL_NEVER
+                          ? "never rehearsed; run `farshore drill streams`"
+                          : "cannot read the last rehearsal from FARSHORE_STATE");
+    }
+    if (facts->has_rehearsal_streams) {
+        EVIDENCE(ctx, "; temporary streams exist: unless a rehearsal is running, run `farshore "
+                      "drill streams --clean`");
+    }
+}
+
+const struct ready_check_def ready_check_rehearsed = {
+    .id = "rehearsed",
+    .title = "a copy of each stream has failed over in a rehearsal",
+    .applies = has_read_streams_rehearsal,
+    .run = check_rehearsed,
+};

@@ -47,6 +47,7 @@
     X(ready_check_buckets)                                                                         \
     X(ready_check_observer)                                                                        \
     X(ready_check_rehearsal)                                                                       \
+    X(ready_check_rehearsed)                                                                       \
     X(ready_check_places)                                                                          \
     X(ready_check_control_plane)                                                                   \
     X(ready_check_custom_steps)                                                                    \

@@ -22,8 +22,8 @@
 #include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/canary.h"
 #include "farshore/core/home_marker.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/view_account.h"
@@ -222,7 +222,7 @@ static void add_discards(struct plan_ctx *ctx, const struct plan_assigned *assig
         (void)json_get_text(list.item, "", raw, sizeof(raw));
         char name[NAME_MAX_BYTES];
         text_clean(name, sizeof(name), raw, strlen(raw));
-        if (canary_is_stream(name) || move_is_trial(name) ||
+        if (rehearsal_hides(name) || move_is_trial(name) ||
             is_running(ctx, find_row(ctx->model, account, name))) {
             continue;
         }

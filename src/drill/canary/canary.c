@@ -261,6 +261,7 @@ const struct drill_kind drill_canary = {
     .title = "a switchover of a canary stream on the real deployment",
     .summary = "move a temporary stream to the standby and back, on the real deployment",
     .is_live = true,
+    .options = (const char *const[]){"--confirm", "--reason", "--account", "--waive", NULL},
     .objectives = (const struct drill_objective_spec[]){DRILL_STREAM_RTO, {0}},
     .phases =
         (const struct drill_step[]){

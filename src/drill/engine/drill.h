@@ -57,6 +57,7 @@ struct drill_kind {
     const char *title;   /* completes "Drill: " in the report */
     const char *summary; /* one line for `drill list` */
     bool is_live; /* uses the configured deployment: no lab starts, and `drill all` leaves it out */
+    const char *const *options; /* the live drills' options that it takes; NULL ends the list */
     struct drill_lab_needs lab;
     const struct drill_objective_spec *objectives; /* may be NULL */
     const struct drill_step *phases;
@@ -84,6 +85,7 @@ struct drill_settings {
     struct option_number accounts;
     bool has_no_names, has_no_gate, has_kubernetes, has_no_kubernetes;
     const char *account; /* of a live drill; NULL: that of the first operator.app login */
+    bool is_confirmed, only_cleans; /* --yes, --clean */
     struct drill_objective_value {
         const char *key;
         int64_t value;

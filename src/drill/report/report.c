@@ -7,6 +7,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/assert.h"
@@ -87,15 +88,36 @@ struct drill_table *drill_table(struct drill_report *report, const char *key, co
     return table;
 }
 
+void drill_table_reserve(struct drill_table *table, size_t rows)
+{
+    table->more = rows > DRILL_ROWS ? calloc(rows - DRILL_ROWS, sizeof(*table->more)) : NULL;
+    table->more_capacity = table->more != NULL ? rows - DRILL_ROWS : 0;
+}
+
+void drill_report_end(struct drill_report *report)
+{
+    for (size_t i = 0; i < report->table_count; i++) {
+        free(report->tables[i].more);
+    }
+    report->table_count = 0;
+}
+
+const struct drill_cell *drill_table_row(const struct drill_table *table, size_t row)
+{
+    return row < DRILL_ROWS ? table->rows[row] : table->more[row - DRILL_ROWS];
+}
+
 void drill_table_add(struct drill_table *table, const struct drill_cell *cells)
 {
-    if (table->row_count == DRILL_ROWS) {
+    size_t at = table->row_count;
+    if (at == DRILL_ROWS + table->more_capacity) {
         table->dropped_rows++;
         return;
     }
+    struct drill_cell *row = at < DRILL_ROWS ? table->rows[at] : table->more[at - DRILL_ROWS];
     for (size_t i = 0; table->columns[i].key != NULL; i++) {
         FS_ASSERT(i < DRILL_COLUMNS);
-        table->rows[table->row_count][i] = cells[i];
+        row[i] = cells[i];
     }
     table->row_count++;
 }

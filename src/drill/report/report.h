@@ -20,7 +20,7 @@
 #define DRILL_TABLES 4
 #define DRILL_COLUMNS 10
 #define DRILL_ROWS 24
-#define DRILL_CELL_BYTES 128
+#define DRILL_CELL_BYTES 320
 #define DRILL_GAPS 18 /* two moves of the nine origins of a lab with eight accounts */
 #define DRILL_RUNS 8
 #define DRILL_WAIVERS 48
@@ -102,7 +102,8 @@ struct drill_table {
     const char *key, *title;
     const struct drill_column *columns;
     struct drill_cell rows[DRILL_ROWS][DRILL_COLUMNS];
-    size_t row_count, dropped_rows;
+    struct drill_cell (*more)[DRILL_COLUMNS]; /* further rows, from drill_table_reserve() */
+    size_t row_count, more_capacity, dropped_rows;
 };
 
 /* ---- what drills that move streams add ---- */
@@ -219,6 +220,12 @@ void drill_measure(struct drill_report *report, const struct drill_phase *phase,
 /* The table with this key; the first call adds it. All arguments must outlive the report. */
 struct drill_table *drill_table(struct drill_report *report, const char *key, const char *title,
                                 const struct drill_column *columns);
+
+/* Make room for this many rows in an empty table. Then the report needs drill_report_end(). */
+void drill_table_reserve(struct drill_table *table, size_t rows);
+void drill_report_end(struct drill_report *report);
+
+const struct drill_cell *drill_table_row(const struct drill_table *table, size_t row);
 
 /* Add a row, with one cell for each column. A row that does not fit is counted in the report. */
 void drill_table_add(struct drill_table *table, const struct drill_cell *cells);

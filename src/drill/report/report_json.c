@@ -65,7 +65,7 @@ static void put_table(struct json_out *out, const struct drill_table *table)
     json_text(out, "title", table->title);
     json_open(out, "rows", '[');
     for (size_t row = 0; row < table->row_count; row++) {
-        const struct drill_cell *cell = table->rows[row];
+        const struct drill_cell *cell = drill_table_row(table, row);
         json_open(out, NULL, '{');
         for (const struct drill_column *column = table->columns; column->key != NULL;
              column++, cell++) {

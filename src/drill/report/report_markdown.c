@@ -51,7 +51,10 @@ static void put_head(const struct drill_report *report, struct strbuf *out)
     (void)time_print_iso(time, report->at_ns);
     strbuf_put(out, "\nnats-server ");
     markdown_text(out, report->server[0] != '\0' ? report->server : "?");
-    strbuf_printf(out, ", %lld messages per second, %s\n", (long long)report->rate_per_s, time);
+    if (report->rate_per_s > 0) {
+        strbuf_printf(out, ", %lld messages per second", (long long)report->rate_per_s);
+    }
+    strbuf_printf(out, ", %s\n", time);
     if (report->names != DRILL_NAMES_UNUSED) {
         strbuf_printf(out, "\n%s\n", drill_names_text(report->names));
     }
@@ -131,7 +134,7 @@ static void put_table(const struct drill_table *table, struct strbuf *out)
     }
     for (size_t row = 0; row < table->row_count; row++) {
         for (size_t i = 0; i < count; i++) {
-            const struct drill_cell *cell = &table->rows[row][i];
+            const struct drill_cell *cell = &drill_table_row(table, row)[i];
             enum drill_unit unit = table->columns[i].unit;
             grid_add(&grid,
                      unit == DRILL_TEXT ? cell->text : drill_value_text(value, unit, cell->value));

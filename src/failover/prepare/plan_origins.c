@@ -12,8 +12,8 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/canary.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 #include "plan_each.h"
@@ -88,7 +88,7 @@ static void take_names(struct rows *rows, const char *account, struct json_list 
     while (json_list_string(list)) {
         char name[STREAM_NAME_BYTES];
         (void)json_get_text(list->item, "", name, sizeof(name));
-        if (!canary_is_stream(name)) {
+        if (!rehearsal_hides(name)) {
             add_row(rows, account, name, true);
         }
     }

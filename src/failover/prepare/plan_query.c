@@ -191,7 +191,7 @@ bool plan_live_facts_has_login(const struct plan_live_facts *received,
                                const struct plan_stream *stream)
 {
     for (size_t i = 0; i < received->logins.count; i++) {
-        if (text_equal(received->keys[i], stream->account_key)) {
+        if (text_equal(received->logins.keys[i], stream->account_key)) {
             return true;
         }
     }

@@ -53,7 +53,8 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
         link->has_user = link->is_user_info_denied = true;
     } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
-    } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0) { /* also optional */
+    } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0 ||
+               strcmp(error->denied_subject, REHEARSAL_RESULT_GET) == 0) { /* also optional */
         link->survey->open_rehearsal_reads -= link->survey->open_rehearsal_reads > 0 ? 1 : 0;
     } else if (error->kind == NATS_FAULT_PERMISSION && !link->is_forbidden) {
         link->is_forbidden = true;
@@ -335,15 +336,21 @@ static void request_rehearsal(struct survey *survey, enum survey_use use)
 {
     for (size_t i = 0; i < survey->options->login_count; i++) {
         struct survey_link *link = &survey->links[i];
-        if (link->is_up && link->login->use == use && link->login->index == 0 &&
-            survey_send(link, CANARY_RESULT_GET, NULL,
+        if (!link->is_up || link->login->use != use || link->login->index != 0) {
+            continue;
+        }
+        if (survey_send(link, CANARY_RESULT_GET, NULL,
                         &(struct survey_request){.kind = SURVEY_REHEARSAL})) {
+            survey->open_rehearsal_reads++;
+        }
+        if (survey_send(link, REHEARSAL_RESULT_GET, NULL,
+                        &(struct survey_request){.kind = SURVEY_STREAMS_REHEARSAL})) {
             survey->open_rehearsal_reads++;
         }
     }
 }
 
-/* Every observe login may read the state bucket. Older operator logins may not read this key. */
+/* Every observe login may read the state bucket. Older operator logins may not read these keys. */
 static void read_rehearsal(struct survey *survey)
 {
     struct ready_facts *facts = survey->facts;
@@ -355,12 +362,14 @@ static void read_rehearsal(struct survey *survey)
     if (!has_bucket) {
         return;
     }
-    facts->rehearsal = READY_REHEARSAL_UNKNOWN;
+    facts->rehearsal = facts->streams_rehearsal = READY_REHEARSAL_UNKNOWN;
     request_rehearsal(survey, SURVEY_OBSERVE);
     if (survey->open_rehearsal_reads == 0) {
         request_rehearsal(survey, SURVEY_APP);
     }
-    while (survey->open_rehearsal_reads > 0 && facts->rehearsal == READY_REHEARSAL_UNKNOWN &&
+    while (survey->open_rehearsal_reads > 0 &&
+           (facts->rehearsal == READY_REHEARSAL_UNKNOWN ||
+            facts->streams_rehearsal == READY_REHEARSAL_UNKNOWN) &&
            clock_mono_ns() < end_ns && !is_stopping(survey)) {
         take_events(survey, end_ns);
     }

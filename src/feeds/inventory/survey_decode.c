@@ -14,10 +14,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/core/canary.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
 #include "farshore/core/permission.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/tail_mirror.h"
 
 const char *survey_copy_json(struct ready_facts *facts, struct json_span json)
@@ -70,6 +70,12 @@ struct jsz {
     int64_t at_ns;                /* of the reply, by the server's clock */
     const char *region, *account; /* strings owned by the facts */
 };
+
+static bool is_left_out(struct ready_facts *facts, const char *stream)
+{
+    facts->has_rehearsal_streams = facts->has_rehearsal_streams || rehearsal_is_stream(stream);
+    return rehearsal_hides(stream);
+}
 
 static const char *text_or_null(struct ready_facts *facts, const char *text)
 {
@@ -276,7 +282,7 @@ static void on_stream(void *context, const struct jsz_account *account, struct j
     struct jsz_stream stream;
     struct json_reader start = *in;
     (void)account;
-    if (!jsz_read_stream(in, &stream) || canary_is_stream(stream.name)) {
+    if (!jsz_read_stream(in, &stream) || is_left_out(jsz->facts, stream.name)) {
         return;
     }
     add_replica(jsz, &stream);
@@ -375,15 +381,15 @@ size_t survey_decode_list(struct json_span page, const char *account, struct rea
     char name[JSZ_NAME_BYTES];
     size_t count = 0;
     for (struct json_list list = json_list(page, "streams"); json_list_object(&list); count++) {
-        bool is_canary =
-            json_get_text(list.item, "config.name", name, sizeof(name)) && canary_is_stream(name);
-        if (!is_canary && survey_decode_stream(list.item, account, facts) == NULL) {
+        bool is_hidden =
+            json_get_text(list.item, "config.name", name, sizeof(name)) && is_left_out(facts, name);
+        if (!is_hidden && survey_decode_stream(list.item, account, facts) == NULL) {
             text_copy(why, ERR_TEXT_BYTES, "STREAM.LIST returned a stream without a config");
         }
     }
     for (struct json_list list = json_list(page, "missing"); json_list_string(&list); count++) {
         (void)json_get_text(list.item, "", name, sizeof(name));
-        if (!canary_is_stream(name)) {
+        if (!rehearsal_hides(name)) {
             (void)snprintf(why, ERR_TEXT_BYTES, "the stream %s did not respond", name);
         }
     }

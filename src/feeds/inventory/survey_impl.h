@@ -28,7 +28,8 @@ enum survey_kind {
     SURVEY_USER,     /* USER.INFO, by the login itself */
     SURVEY_CONNZ,    /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
-    SURVEY_REHEARSAL, /* the result of the last `drill canary` */
+    SURVEY_REHEARSAL,         /* the result of the last `drill canary` */
+    SURVEY_STREAMS_REHEARSAL, /* of the last `drill streams` */
     SURVEY_INFO,
     SURVEY_NAMES
 };

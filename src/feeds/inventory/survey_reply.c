@@ -106,6 +106,20 @@ static void take_rehearsal(struct survey *survey, const struct nats_message *mes
     }
 }
 
+static void take_streams_rehearsal(struct survey *survey, const struct nats_message *message)
+{
+    struct ready_facts *facts = survey->facts;
+    struct rehearsal_result result;
+    survey->open_rehearsal_reads -= survey->open_rehearsal_reads > 0 ? 1 : 0;
+    if (rehearsal_result_read(json_span(message->data, message->length), &result)) {
+        facts->streams_rehearsal = READY_REHEARSAL_PASSED;
+        facts->last_streams_rehearsal = result;
+    } else if (message->status == KEY_NOT_FOUND &&
+               facts->streams_rehearsal != READY_REHEARSAL_PASSED) {
+        facts->streams_rehearsal = READY_REHEARSAL_NEVER;
+    }
+}
+
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message)
 {
@@ -153,6 +167,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         return;
     case SURVEY_REHEARSAL:
         take_rehearsal(link->survey, message);
+        return;
+    case SURVEY_STREAMS_REHEARSAL:
+        take_streams_rehearsal(link->survey, message);
         return;
     case SURVEY_INFO:
         link->has_info = true;

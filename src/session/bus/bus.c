@@ -19,6 +19,7 @@
 #include "farshore/core/canary.h"
 #include "farshore/core/event_table.h"
 #include "farshore/core/move.h"
+#include "farshore/core/rehearsal.h"
 
 #define STAMP_NS NS_PER_MS
 #define WALL_SET_NS (2 * NS_PER_MS) /* a larger shift means that the wall clock was set */
@@ -82,9 +83,10 @@ static const char *stream_of(const struct event *event)
 
 void bus_put(struct bus *bus, const struct event *event)
 {
-    /* Hide canary and trial streams, whose changes would look like a real failover. */
+    /* Hide the drills' streams and trial streams, whose changes would look like a real failover. */
     const char *stream = stream_of(event);
-    if (move_is_trial(stream) || (!bus->shows_canary && canary_is_stream(stream))) {
+    if (move_is_trial(stream) || rehearsal_is_stream(stream) ||
+        (!bus->shows_canary && canary_is_stream(stream))) {
         return;
     }
     struct event stamped = *event;

@@ -154,7 +154,8 @@ def from_init_to_check(scenario):
     report = scenario.json("check")
     check("check passes", report["exit_code"] == 0, [one for one in report["checks"] if one["result"] != "GO"])
     unchecked = {one["id"] for one in report["checks"] if one["check"] == "NOT_CHECKED"}
-    check("it names what it could not check", unchecked == {"quorum", "versions", "reclaim", "clock", "limits", "rehearsal"}, unchecked)
+    check("it names what it could not check", unchecked == {"quorum", "versions", "reclaim", "clock", "limits", "rehearsal", "rehearsed"},
+          unchecked)
     east.add("BARE", "east", subjects=["bare.>"])
     east.publish("bare.a", 1)
     coverage = scenario.checks()["coverage"]

@@ -13,6 +13,8 @@ SHIPPED = (
     "bin/farshore",
     "bin/farshore-lab",
     "lib/systemd/system/farshore-observe.service",
+    "lib/systemd/system/farshore-rehearse.service",
+    "lib/systemd/system/farshore-rehearse.timer",
     "lib/systemd/system/farshore-wall@.service",
     "lib/sysusers.d/farshore.conf",
     "share/bash-completion/completions/farshore",

@@ -70,7 +70,7 @@ def check_notices_each_missing_subject(scenario):
         print("servers before 2.10 do not report permissions")
         return
     app, system = deploy(scenario)
-    app = [subject for subject in app if "canary" not in subject]  # no failover needs them; drills/canary.py does
+    app = [subject for subject in app if not re.search("canary|rehearsal", subject)]  # only the drills need them
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
                   for subject in app for stream in ("ORDERS", "ORDERS_MIRROR", "FARSHORE_TAIL_ORDERS", "KV_FARSHORE_LOCK",
                                                     "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")]

@@ -1,0 +1,1 @@
+fs_test(rehearsal SUPPORT core/plan_world core/world)
