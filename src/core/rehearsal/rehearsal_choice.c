@@ -37,8 +37,8 @@ static const char *find_obstacle(const struct rehearsal_stream *stream)
     if (real->lack != NULL) {
         return real->lack;
     }
-    if (real->mirror == NULL) {
-        return "the stream has no mirror to copy";
+    if (real->mirror == NULL || real->naming.emptied != EMPTY_NOT_CHOSEN) {
+        return "the failover creates this stream empty, so there is nothing to copy";
     }
     if (real->is_promoted || plan_continues(real)) {
         return "the stream is already failed over";
@@ -181,7 +181,7 @@ static void draw(struct pool *pool, const struct plan_stream *stream, struct nee
 static struct need reclaim_need(const struct plan_stream *stream, bool is_reserved)
 {
     const struct plan_naming *naming = &stream->naming;
-    return (struct need){plan_reclaims(stream) ? naming->replicas : 0,
+    return (struct need){stream->lack == NULL && naming->is_reclaimed ? naming->replicas : 0,
                          wide_later(naming->bytes, is_reserved ? naming->max_bytes : 0),
                          naming->is_in_memory};
 }

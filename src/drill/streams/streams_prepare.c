@@ -132,6 +132,7 @@ static enum fs_status observe(struct drill *drill, struct ev_loop *loop,
                                                     .is_canary = true,
                                                     .is_brief = true};
     request.stream_count = 0;
+    request.assumes_death = true;
     enum fs_status status = session_open(&session_options, &session, err);
     const struct first_look_options look_options = {.loop = loop,
                                                     .session = session,

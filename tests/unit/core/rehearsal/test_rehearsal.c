@@ -21,6 +21,7 @@ static const char *const readable[] = {"X_M", NULL};
 static struct plan *plan, *steps;
 static struct rehearsal rehearsal;
 static struct err err;
+static bool is_emptying;
 
 /* Both streams have 1,000 bytes. */
 static void put_pair(const char *name, const char *own, const char *copy)
@@ -63,7 +64,11 @@ static void put_x(void)
 
 static enum fs_status make(bool keeps_names, const char *ref)
 {
-    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = keeps_names};
+    const struct plan_request request = {.verb = VERB_FAILOVER,
+                                         .keeps_names = keeps_names,
+                                         .assumes_death = true,
+                                         .empties = (const char *const[]){"EMPTIED"},
+                                         .empty_count = is_emptying ? 1 : 0};
     plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
     return rehearsal_begin(&rehearsal, world.model, plan, &ref, ref != NULL ? 1 : 0, 10, &err);
 }
@@ -179,6 +184,21 @@ static void batches_leave_the_space_of_the_whole_failover(void **state)
     assert_string_equal(rehearsal.streams[1].text, "");
 }
 
+static void a_stream_that_is_created_empty_is_skipped(void **state)
+{
+    (void)state;
+    is_emptying = true;
+    world_second(&world);
+    struct event event = world_stream("APP", "EMPTIED", 0, 100);
+    world_post(&world, &event);
+    plan_world_config("EMPTIED", "rg1-n1", NULL, "e",
+                      "{\"name\":\"EMPTIED\",\"subjects\":[\"e\"]}");
+    put_x();
+    assert_int_equal(make(true, "EMPTIED"), ST_OK);
+    assert_int_equal(rehearsal.streams[0].state, REHEARSAL_SKIPPED);
+    assert_non_null(strstr(rehearsal.streams[0].text, "creates this stream empty"));
+}
+
 static void an_unknown_stream_is_refused(void **state)
 {
     (void)state;
@@ -251,6 +271,7 @@ static int begin(void **state)
     world.version = "2.12.15";
     world_seconds(&world, 5);
     err_reset(&err);
+    is_emptying = false;
     return 0;
 }
 
@@ -273,6 +294,7 @@ int main(void)
         TEST(the_permit_refuses_whatever_an_application_could_notice),
         TEST(a_mirror_that_reading_could_harm_is_skipped),
         TEST(batches_leave_the_space_of_the_whole_failover),
+        TEST(a_stream_that_is_created_empty_is_skipped),
         TEST(an_unknown_stream_is_refused),
         TEST(older_servers_are_refused),
         TEST(a_dropped_setting_or_a_skipped_message_fails),
