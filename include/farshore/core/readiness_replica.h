@@ -31,7 +31,8 @@ struct ready_facts;
 struct ready_replica *ready_add_replica(struct ready_facts *facts);
 
 /* The rows of one stream, which follow each other; *count may be 0. */
-const struct ready_replica *ready_find_replicas(const struct ready_facts *facts, const char *account,
-                                                const char *stream, uint32_t *count);
+const struct ready_replica *ready_find_replicas(const struct ready_facts *facts,
+                                                const char *account, const char *stream,
+                                                uint32_t *count);
 
 #endif

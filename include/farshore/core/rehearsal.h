@@ -53,7 +53,7 @@ struct rehearsal_result {
     char operator_[64], run[64];
     struct rehearsal_problem {
         char stream[128], text[256];
-        bool has_failed; /* else it was skipped */
+        bool has_failed;            /* else it was skipped */
     } problems[REHEARSAL_PROBLEMS]; /* the first few; failed streams come first */
     size_t problem_count;
 };

@@ -7,10 +7,10 @@
 #include "core/health/judge.h"
 #include "core/util/line.h"
 #include "core/util/shell_word.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_names.h"
+#include "farshore/core/wide.h"
 
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))

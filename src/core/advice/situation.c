@@ -13,7 +13,6 @@
 #include "core/model/model_impl.h"
 #include "core/readiness/writers.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_names.h"
@@ -21,6 +20,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 #include "next_step.h"
 #include "topology_advice.h"
 

@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "core/model/stream_traits.h"
-#include "core/util/wide.h"
 #include "core/util/wildcard.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/wide.h"
 
 #define FILTER_BYTES 1024
 #define QUICK_SHARE 10 /* up to a tenth of the most that can be skipped, skipping is quick */

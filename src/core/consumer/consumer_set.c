@@ -11,10 +11,10 @@
 #include "core/model/model_impl.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/wide.h"
 
 #define NAME_BYTES (4 * STREAM_NAME_BYTES) /* each byte may be shown as \xNN */
 

@@ -139,11 +139,13 @@ static void check_replicas(struct ready_ctx *ctx)
              ahead == 1 ? " consumer is ahead" : " consumers are ahead");
     ctx->check->is_unchecked = compared < facts->stream_count;
     if (differing > 0) {
-        ADD_REMEDY(ctx, "make the replica with the right messages the leader, and replace the other "
-                        "one with `nats stream cluster peer-remove`");
+        ADD_REMEDY(ctx,
+                   "make the replica with the right messages the leader, and replace the other "
+                   "one with `nats stream cluster peer-remove`");
     }
     if (ahead > 0) {
-        ADD_REMEDY(ctx, "recreate each consumer that is ahead, at the first message that it missed");
+        ADD_REMEDY(ctx,
+                   "recreate each consumer that is ahead, at the first message that it missed");
     }
 }
 

@@ -137,7 +137,8 @@ static const char *describe(struct plan *plan, const struct plan_copy *copy, boo
 }
 
 /* Erase from a mirror and a tail mirror, and then update the mirror. */
-DEFINE_STEP_KIND(repair, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = STEP_ERASES_COPY);
+DEFINE_STEP_KIND(repair, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_ERASES_COPY);
 
 static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const struct plan_copy *copy)
 {

@@ -10,12 +10,12 @@
 #include "core/plan/plan_unfinished.h"
 #include "core/plan/plan_unseen.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "empty.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
                                        const char *name)

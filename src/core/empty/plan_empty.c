@@ -13,13 +13,13 @@
  */
 #include "core/plan/plan_relocate.h"
 #include "core/plan/plan_unfinished.h"
-#include "core/util/wide.h"
 #include "empty.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/tail_record.h"
+#include "farshore/core/wide.h"
 
 /* Covers the clock of the servers, and the interval at which consumers are sampled. */
 #define SESSION_MARGIN_NS (10 * NS_PER_MINUTE)

@@ -18,8 +18,8 @@
 #include "core/plan/plan_select.h"
 #include "core/plan/plan_unfinished.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 
 /* The estimate of the unreplicated messages misses a burst after the last sample. */
 #define MARGIN_FACTOR 2

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "core/health/origin_break.h"
-#include "core/util/wide.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 #include "fate_impl.h"
 #include "shortfall.h"
 

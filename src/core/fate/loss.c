@@ -15,10 +15,10 @@
 
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 #include "shortfall.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)

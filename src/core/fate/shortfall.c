@@ -12,7 +12,7 @@
 
 #include "core/model/holes.h"
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 
 #define CLOCKS_APART_NS (2 * NS_PER_S)
 

@@ -15,9 +15,9 @@
 
 #include "core/health/judge.h"
 #include "core/health/witness_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "loss.h"
 
 #define PATTERN_BYTES 256

@@ -11,13 +11,13 @@
 
 #include "core/health/judge.h"
 #include "core/util/store.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
+#include "farshore/core/wide.h"
 
 const char *forecast_primary(const struct model *model)
 {

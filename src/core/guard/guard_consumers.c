@@ -5,7 +5,7 @@
  */
 #include "core/consumer/consumer_text.h"
 #include "core/plan/plan_impl.h"
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "guard_impl.h"
 
 struct tally {

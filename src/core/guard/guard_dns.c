@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "core/readiness/writers.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
+#include "farshore/core/wide.h"
 #include "guard_impl.h"
 
 #define TTL_MOST_S 60

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/wide.h"
 #include "guard_impl.h"
 
 static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stream *stream)

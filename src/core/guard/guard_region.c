@@ -11,8 +11,8 @@
 #include "core/health/hold_served.h"
 #include "core/health/witness_impl.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/wide.h"
 #include "guard_impl.h"
 
 #define FRESH_NS (5 * NS_PER_S)

@@ -63,7 +63,8 @@ const struct guard guard_calm = {
     .verbs = VERB_REPAIRS,
     .before = STEP_ERASES_COPY,
     .is_root_cause = true,
-    .remedy = "Wait until `farshore status` shows both regions as OK, and finish the move that it names.",
+    .remedy =
+        "Wait until `farshore status` shows both regions as OK, and finish the move that it names.",
     .go = "Both regions are OK, and no move is unfinished.",
     .stop = "A region is not OK, or a move is unfinished.",
 };

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_kept.h"
+#include "farshore/core/wide.h"
 #include "guard_impl.h"
 
 #define FLOOR_SAMPLE_NS (10 * NS_PER_S) /* consumers are sampled this often */

@@ -11,10 +11,10 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/stream_alarms.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/wide.h"
 #include "harm.h"
 
 #define SHOWN_NS (60 * NS_PER_MINUTE)

@@ -9,8 +9,8 @@
  */
 #include "core/health/judge.h"
 #include "core/health/stream_alarms.h"
-#include "core/util/wide.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "harm.h"
 
 #define ROUND_NS (10 * NS_PER_S)          /* the shortest polling interval of consumers */

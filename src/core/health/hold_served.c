@@ -5,7 +5,7 @@
  */
 #include "hold_served.h"
 
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "witness_impl.h"
 
 const struct claim *hold_leader_claim(const struct model *model)

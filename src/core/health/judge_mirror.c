@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 #include "witness_impl.h"
 
 /* Interpolate a stream's sequence between its last two samples. */

@@ -12,9 +12,9 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "witness_impl.h"
 
 #define FLAPS_MANY 3

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -25,6 +24,7 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
+#include "farshore/core/wide.h"
 #include "witness_impl.h"
 
 #define HANDOVER_AGE_MAX_NS (30 * NS_PER_S) /* of a healthy observer's numbers */

@@ -13,11 +13,11 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 
 #define ASKED_AFTER_NS (200 * NS_PER_MS) /* in addition to the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)

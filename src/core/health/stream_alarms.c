@@ -11,13 +11,13 @@
 #include <string.h>
 
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/wide.h"
 #include "judge.h"
 #include "moved.h"
 

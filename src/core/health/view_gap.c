@@ -10,8 +10,8 @@
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "core/util/store.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 
 static const struct run_row *pausing_run(const struct model *model, enum run_place place)
 {

@@ -12,8 +12,8 @@
 
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 #include "subject_drift.h"
 #include "witness_impl.h"
 

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 #include "witness_impl.h"
 
 static bool has_just_returned(const struct model *model, uint32_t region)

@@ -3,9 +3,9 @@
  *
  * Both tables are sorted, so one merge pairs them. A cursor holds the position in each.
  */
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "kube_impl.h"
 
 #define CURSOR_BASE ((size_t)KUBE_OBJECTS_MOST + 1)

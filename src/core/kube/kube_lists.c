@@ -1,7 +1,7 @@
 /*
  * kube_lists.c - a cluster's role, its lists with their age and trust, and its objects.
  */
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "kube_impl.h"
 
 const struct evt_kube_config *view_kube_config(const struct model *model)

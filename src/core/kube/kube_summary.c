@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
+#include "farshore/core/wide.h"
 #include "kube_impl.h"
 
 static int64_t age_since(const struct model *model, int64_t mono_ns)

@@ -1,9 +1,9 @@
 /*
  * kube_velero.c - a region's last good backup, its location, and whether the standby sees it.
  */
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "kube_impl.h"
 
 #define BACKUP_SYNC_NS (3 * NS_PER_MINUTE) /* Velero syncs a location once a minute by default */

@@ -12,7 +12,7 @@
  */
 #include "holes.h"
 
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 
 int64_t holes_inner(const struct holes_side *side)
 {

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 #include "model_impl.h"
 
 void model_note_gap(struct model *model, int64_t begin_ns, int64_t end_ns)

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 
 #define PATTERN_BYTES 1024
 

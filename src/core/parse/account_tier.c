@@ -5,7 +5,7 @@
  */
 #include "farshore/core/account_tier.h"
 
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 
 static int64_t free_bytes_of(struct json_span usage, bool is_in_memory, int64_t factor)
 {

@@ -9,9 +9,9 @@
 
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 
 #define RATE_LEAST_NS (500 * NS_PER_MS) /* the replies of one poll are closer together */
 

@@ -156,8 +156,9 @@ bool copy_compare_settings(struct json_span origin_config, struct json_span mirr
         if (has == wanted || !is_shared(origin_config, mirror_config, i)) {
             continue;
         }
-        keeps_more = keeps_more || settings[i].kind == SETTING_FEATURE ||
-                     (settings[i].kind == SETTING_LIMIT && wanted > 0 && (has == 0 || has > wanted));
+        keeps_more =
+            keeps_more || settings[i].kind == SETTING_FEATURE ||
+            (settings[i].kind == SETTING_LIMIT && wanted > 0 && (has == 0 || has > wanted));
         if (members != NULL) {
             out = count == 0 ? json_out_object(members) : out;
             put_member(&out, i, wanted);

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
+#include "farshore/core/wide.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
 

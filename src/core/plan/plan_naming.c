@@ -10,10 +10,10 @@
 
 #include "core/health/origin_break.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/wide.h"
 #include "plan_unfinished.h"
 #include "plan_unseen.h"
 

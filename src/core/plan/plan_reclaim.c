@@ -19,13 +19,13 @@
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
+#include "farshore/core/wide.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unseen.h"

@@ -15,10 +15,10 @@
 #include "plan_relocate.h"
 
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/wide.h"
 #include "plan_accounts.h"
 #include "plan_unfinished.h"
 

@@ -10,11 +10,11 @@
 #include "core/health/judge.h"
 #include "core/health/sourcing_rows.h"
 #include "core/health/witness_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 
 #define DOWN_FRESH_NS (3 * NS_PER_S) /* during an outage the observer saves every second */
 #define OK_FRESH_NS (12 * NS_PER_S)  /* otherwise every 10 s, and at once after a change */

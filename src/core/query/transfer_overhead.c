@@ -18,9 +18,9 @@
 
 #include "core/health/sourcing_rows.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 
 #define LENGTH(text) ((int64_t)sizeof(text) - 1)
 #define FRAME_BYTES LENGTH("RMSG   \r\n\r\n") /* without the account, subjects and size */

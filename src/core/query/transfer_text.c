@@ -2,11 +2,11 @@
  * transfer_text.c - the data transfer's figures and notes, for both the links page and `status`.
  */
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_transfer.h"
+#include "farshore/core/wide.h"
 
 #define MICRO_DECIMALS 6
 #define CURRENCY_BYTES 13

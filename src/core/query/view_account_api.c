@@ -4,7 +4,7 @@
 #include "farshore/core/view_account_api.h"
 
 #include "core/health/judge.h"
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 
 bool view_has_system_account(const struct model *model)
 {

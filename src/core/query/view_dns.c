@@ -9,8 +9,8 @@
 
 #include "core/health/judge.h"
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 
 bool view_kept_config(const struct model *model, const char *account, const char *stream,
                       struct kept_config *out)

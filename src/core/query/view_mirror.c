@@ -10,8 +10,8 @@
 #include "core/fate/loss.h"
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 

@@ -11,11 +11,11 @@
 
 #include "core/health/judge.h"
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 
 static const char *const state_words[] = {
     [OBSERVER_UNKNOWN] = "UNKNOWN",

@@ -11,11 +11,11 @@
 
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
+#include "farshore/core/wide.h"
 
 /* What farshore's own polls say. The servers of a region that it cannot see may be alive. */
 static enum raft_member_state polled_state(const struct model *model, uint32_t server)

@@ -9,11 +9,11 @@
 
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_names.h"
+#include "farshore/core/wide.h"
 
 static const char *const act_words[] = {
     [ACT_RUNNING] = "RUNNING", [ACT_DONE] = "DONE",         [ACT_STOPPED] = "STOPPED",

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_raft.h"
+#include "farshore/core/wide.h"
 
 #define CONSUMERS_EVERY_NS (10 * NS_PER_S) /* they come with the configs */
 

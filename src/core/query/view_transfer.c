@@ -7,7 +7,7 @@
  */
 #include "farshore/core/view_transfer.h"
 
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "transfer_overhead.h"
 
 #define DAY_NS (24 * 60 * NS_PER_MINUTE)

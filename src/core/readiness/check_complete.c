@@ -4,10 +4,10 @@
  *
  * See: include/farshore/core/fate.h; tests/unit/core/readiness/test_readiness_complete.c
  */
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define COPIED_NS (10 * NS_PER_S) /* after which a mirror that is in contact has a message */

@@ -10,9 +10,9 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define FENCE_NS (25 * NS_PER_MS)

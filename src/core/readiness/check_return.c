@@ -7,12 +7,12 @@
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
  */
 #include "core/model/model_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_return.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 /* A source has a heartbeat each second, and reconnects after 10 s without one. */

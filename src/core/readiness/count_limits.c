@@ -7,9 +7,9 @@
  * See:   nats-server jetstream_cluster.go (jsClusteredConsumerRequest, jsClusteredStreamLimitsCheck);
  *        tests/unit/core/access/test_count_limits.c
  */
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define TIERS 6 /* R1 to R5; 0 is the whole account */

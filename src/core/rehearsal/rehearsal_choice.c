@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "core/plan/plan_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/wide.h"
 #include "rehearsal_impl.h"
 
 #define NEEDS 3

@@ -12,8 +12,8 @@
 #include "core/plan/plan_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_limits.h"
 #include "farshore/core/step_stream.h"
+#include "farshore/core/stream_limits.h"
 #include "rehearsal_impl.h"
 
 #define NEVER_RESUMED "\"2200-01-01T00:00:00Z\""
@@ -183,9 +183,10 @@ static void add_rewritten(struct plan_ctx *ctx, const struct rehearsal_stream *s
     step->undo_body = rewrite_config(plan, stream, step->stream, real->undo_body);
     rewrite_values(plan, stream, step);
     if (real->body != NULL && !is_proof) {
-        step->body = real->kind == DO_TRIAL   ? rewrite_trial(plan, stream, real->body)
-                     : real->consumer != NULL ? rewrite_consumer(plan, step)
-                                              : rewrite_config(plan, stream, step->stream, real->body);
+        step->body = real->kind == DO_TRIAL ? rewrite_trial(plan, stream, real->body)
+                     : real->consumer != NULL
+                         ? rewrite_consumer(plan, step)
+                         : rewrite_config(plan, stream, step->stream, real->body);
     }
 }
 
@@ -199,9 +200,9 @@ static bool is_of(const struct plan_step *step, const struct plan_stream *stream
 static void take_step(struct plan_ctx *ctx, struct rehearsal_stream *stream,
                       const struct plan_step *step)
 {
-    static const enum plan_kind kinds[] = {
-        DO_PROMOTE, DO_VERIFY, DO_TRIAL,    DO_CLONE,     DO_PRUNE, DO_FENCE, DO_ALIGN,
-        DO_DRAIN,   DO_ADOPT,  DO_CONSUMER, DO_CONFIGURE, DO_PROVE, DO_REMOVE};
+    static const enum plan_kind kinds[] = {DO_PROMOTE,   DO_VERIFY, DO_TRIAL, DO_CLONE, DO_PRUNE,
+                                           DO_FENCE,     DO_ALIGN,  DO_DRAIN, DO_ADOPT, DO_CONSUMER,
+                                           DO_CONFIGURE, DO_PROVE,  DO_REMOVE};
     bool is_in_primary = step->kind == DO_HOLD || step->kind == DO_ERASE ||
                          (step->kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) == NULL);
     if (is_in_primary || plan_step_value(step, PLAN_READER) != NULL) {

@@ -19,7 +19,6 @@
 #include "core/plan/plan_relocate.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
@@ -28,6 +27,7 @@
 #include "farshore/core/tail_record.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/wide.h"
 
 #define PEER_ID_BYTES 64
 

@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "core/sources/source.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
+#include "farshore/core/wide.h"
 
 /* Times are clamped so that their sums cannot overflow. */
 static bool take_signed(const struct json_reader *in, enum json_token token,

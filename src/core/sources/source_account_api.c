@@ -7,8 +7,8 @@
  * See:   core/health/witness_streams.c; tests/unit/core/health/test_account_api.c
  */
 #include "core/health/witness_impl.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 #define ELECTION_NS (15 * NS_PER_S)

@@ -11,8 +11,8 @@
 
 #include "core/harm/harm.h"
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 #define LATE_NS (5 * NS_PER_S) /* longer than any timeout, so this process was stalled */

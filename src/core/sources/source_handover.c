@@ -12,9 +12,9 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 

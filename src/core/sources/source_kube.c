@@ -9,8 +9,8 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "kube_log.h"
 #include "kube_tables.h"
 

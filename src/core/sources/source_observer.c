@@ -3,8 +3,8 @@
  *
  * See: core/query/view_observer.c
  */
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 static void apply_observer(struct model *model, const struct event *any)

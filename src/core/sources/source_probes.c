@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 static struct probe_row *probe_of(struct model *model, const char *region, const char *name)

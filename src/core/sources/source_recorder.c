@@ -4,8 +4,8 @@
  * Why:   screens are drawn from the model alone, so a replay needs these to show the same.
  * Rules: the screen's state affects no health rule, and triggers no redraw.
  */
-#include "core/util/wide.h"
 #include "farshore/base/number.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 static void note_health(struct model *model, enum recorder_health before,

@@ -4,7 +4,7 @@
  * See: core/health/judge_region.c reaches the verdicts
  */
 #include "core/health/judge.h"
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 /* Every ordered pair of configured regions should have a link. */

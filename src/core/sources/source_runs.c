@@ -10,11 +10,11 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 #define LOG_AGE_MAX_NS (10 * NS_PER_S) /* older reports are applied, but not logged */

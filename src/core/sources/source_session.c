@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/array.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 static void apply_start(struct model *model, const struct event *any)

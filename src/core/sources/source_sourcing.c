@@ -7,9 +7,9 @@
  */
 #include "core/fate/sourcing.h"
 #include "core/health/judge.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 #define SAMPLE_BLUR_NS NS_PER_S /* a sample may have been taken so long before it arrived */

@@ -12,8 +12,8 @@
 
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 #define LISTS_COUNTED 2

@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "core/util/wide.h"
+#include "farshore/core/wide.h"
 #include "forget.h"
 #include "source.h"
 

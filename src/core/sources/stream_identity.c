@@ -26,10 +26,10 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
-#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/wide.h"
 #include "source.h"
 
 /* A restarted server reports when it created its own replica, a moment after the stream's time. */

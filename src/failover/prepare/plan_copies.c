@@ -47,19 +47,20 @@ static int compare(const void *a, const void *b)
 static void take_scan(struct plan_live_facts *received, const struct plan_stream *stream,
                       const struct copy_scan *scan)
 {
-    const struct plan_copy row = {
-        .account = keep(received, stream->account),
-        .mirror = keep(received, stream->mirror),
-        .tail = keep(received, scan->tail),
-        .settings = keep(received, scan->settings.text),
-        .differences = keep(received, scan->differences.text),
-        .keeps_more = scan->keeps_more,
-        .messages = scan->mirror.msgs,
-        .excess = scan->excess.total,
-        .tail_excess = scan->tail_excess.total,
-        .obstacle = scan->obstacle.status != ST_OK ? ready_text(&received->texts, scan->obstacle.text)
-                                                   : NULL,
-        .is_trusted = scan->is_trusted};
+    const struct plan_copy row = {.account = keep(received, stream->account),
+                                  .mirror = keep(received, stream->mirror),
+                                  .tail = keep(received, scan->tail),
+                                  .settings = keep(received, scan->settings.text),
+                                  .differences = keep(received, scan->differences.text),
+                                  .keeps_more = scan->keeps_more,
+                                  .messages = scan->mirror.msgs,
+                                  .excess = scan->excess.total,
+                                  .tail_excess = scan->tail_excess.total,
+                                  .obstacle =
+                                      scan->obstacle.status != ST_OK
+                                          ? ready_text(&received->texts, scan->obstacle.text)
+                                          : NULL,
+                                  .is_trusted = scan->is_trusted};
     if (!received->texts.has_failed) {
         received->copy_rows[received->copies.count++] = row;
     }

@@ -10,8 +10,8 @@
 #include "farshore/core/guard.h"
 
 enum summary_kind {
-    SUMMARY_FACT,  /* "This will", "You lose", "Undo" */
-    SUMMARY_NAMES, /* the fact that depends on keep_names */
+    SUMMARY_FACT,       /* "This will", "You lose", "Undo" */
+    SUMMARY_NAMES,      /* the fact that depends on keep_names */
     SUMMARY_AFTERWARDS, /* what to do after the run, which NEXT repeats then */
     SUMMARY_FINDING,
     SUMMARY_PASSED,

@@ -92,7 +92,8 @@ static void who_is_led_home_need_not_be(void **state)
     assert_string_equal(step_of(now).text,
                         "repair rg1, and follow `farshore plan return` to start its servers");
     assert_string_equal(step_of(now).cost,
-                        "rg2 serves the streams since 13:00Z, and DNS points there; stop frozen or cut-off servers before they wake");
+                        "rg2 serves the streams since 13:00Z, and DNS points there; stop frozen or "
+                        "cut-off servers before they wake");
 }
 
 /* After a switchover rg1 is well, and stands by. */
