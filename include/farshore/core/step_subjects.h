@@ -66,6 +66,8 @@ struct subject_names {
     const char *account;                    /* its key */
     const char *origin, *interim, *tail;    /* the step's values of these names */
     const char *trial;                      /* move_trial_name() of `stream` */
+    const char
+        *source; /* a stream that `stream` sources from, or its mirror; the step looks it up */
 };
 
 /* Fill in a pattern; with names NULL, each placeholder becomes `*`. False: a value is NULL. */

@@ -145,11 +145,11 @@ DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
                     APP(SOMETIMES, "_FENCED.{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
                     STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(fill,
-        LIST(UPDATES, STREAM(SOMETIMES, "INFO.*"), FETCHES("*"),
+        LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source}"),
              STREAM(SOMETIMES, "PURGE.{stream}"), APP(SOMETIMES, "_RESTORED.{stream}.fill.>")));
 DECLARE(relink, LIST(STREAM(REQUIRED, "INFO.{expect}"), STREAM(REQUIRED, "UPDATE.{expect}"),
                      FETCHES("{expect}")));
-DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.*"), FETCHES("{expect}")));
+DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{expect}")));
 DECLARE(adopt,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{interim}"),
              CONSUMER(REQUIRED, "INFO.{interim}.{consumer}"),

@@ -94,7 +94,8 @@ static bool is_denied_for_pair(struct search *search, const char *pattern, const
                                             .interim = mirror->name,
                                             .origin = search->is_failover ? NULL : other,
                                             .tail = can_have_tail ? tail : NULL,
-                                            .trial = trial};
+                                            .trial = trial,
+                                            .source = streams[i]};
         if ((roles & (1U << i)) != 0 &&
             is_denied_for(search, pattern, group, names, ready_origin_of(search->ctx, mirror))) {
             return true;

@@ -67,7 +67,8 @@ def stuck_mirror(farshore):
     with Deployment(farshore, origins=ORIGINS) as site:
         site.ask("STREAM.UPDATE.LOG_MIRROR", {**site.info("LOG_MIRROR")["config"], "max_msgs": 2, "discard": "new"})
         site.publish("log.a", ["one", "two", "three"], "east")
-        wait_for_status(site, "NEXT says why the mirror is stuck", lambda status: "LOG_MIRROR: it is stuck, and full" in status["next"]["text"])
+        wait_for_status(site, "NEXT says why the mirror is stuck",
+                        lambda status: "LOG_MIRROR: it is stuck, and full" in status["next"]["text"])
 
 
 def lame_duck(farshore):

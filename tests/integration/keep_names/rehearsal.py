@@ -10,7 +10,6 @@ import sys
 import time
 
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from operator_mode import retry
 
 PREFIX = "FARSHORE_REHEARSAL_"
 STREAMS = {

@@ -73,7 +73,8 @@ def erased_data_stays_erased(farshore):
         update(site, "KV_PREFS", max_msgs_per_subject=2)
         found = findings(site, "copies")
         check("check reports the limits and the removed messages",
-              all(part in found for part in ("max_age unlimited instead of 3d", "at least 301 messages", "subject 5 instead of 2", TAIL)), found)
+              all(part in found for part in ("max_age unlimited instead of 3d", "at least 301 messages", "subject 5 instead of 2", TAIL)),
+              found)
         done = site.farshore("setup", "--yes")
         check("setup shows them, and erases nothing",
               done.returncode == 0 and "ORDERS_MIRROR differs" in done.stdout and count(site, "ORDERS_MIRROR") == 305, done)
@@ -115,7 +116,8 @@ def refusals(farshore):
         site.publish("again", range(1, 9), "east")
         for name in ("AGAIN", "DENIED", "ARCHIVED"):
             site.ask("STREAM.PURGE." + name)
-        for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"), ("JOBS", (), "nothing to repair"),
+        for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"),
+                                      ("JOBS", (), "nothing to repair"),
                                       ("ARCHIVED", ("--max-erase", "4"), "exceed --max-erase")):
             check(f"{name}: {reason}", reason in (found := lack(site, "--streams", name, *options)), found)
         check("a whole purge is planned", site.plan("repair", "--streams", "ARCHIVED")["erases"] == 5)
@@ -190,7 +192,8 @@ def observed(farshore):
         check("but no purge above its limit", count(site, "EVENTS_MIRROR") == 9)
         site.children[-1].terminate()
         done = site.farshore("setup", "--repair", "--yes", "--max-erase", "9")
-        check("which setup repeats on request", done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
+        check("which setup repeats on request",
+              done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
 
 
 if __name__ == "__main__":

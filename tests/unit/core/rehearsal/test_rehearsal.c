@@ -188,6 +188,12 @@ static void a_stream_that_is_created_empty_is_skipped(void **state)
 {
     (void)state;
     is_emptying = true;
+    for (unsigned server = 3; server < 6; server++) {
+        world_post(&world, &(struct event){.type = EVT_STREAMS,
+                                           .u.streams = {.server = world_server_name(server),
+                                                         .cluster = "rg2",
+                                                         .is_complete = true}});
+    }
     world_second(&world);
     struct event event = world_stream("APP", "EMPTIED", 0, 100);
     world_post(&world, &event);
