@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/assert.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/home_marker.h"
@@ -109,18 +110,25 @@ static const struct guard_finding *finding(const char *id)
     return NULL;
 }
 
+static const struct guard_finding *required_finding(const char *id)
+{
+    const struct guard_finding *found = finding(id);
+    FS_ASSERT(found != NULL);
+    return found;
+}
+
 static void expect_in(const char *text, const char *words)
 {
-    if (text == NULL || strstr(text, words) == NULL) {
-        fail_msg("\"%s\" is not in: %s", words, text != NULL ? text : "NULL");
+    FS_ASSERT(text != NULL);
+    if (strstr(text, words) == NULL) {
+        fail_msg("\"%s\" is not in: %s", words, text);
     }
 }
 
 static void expect(const char *id, enum guard_state state, const char *words)
 {
-    assert_non_null(finding(id));
-    expect_in(finding(id)->text, words);
-    assert_int_equal(finding(id)->state, state);
+    expect_in(required_finding(id)->text, words);
+    assert_int_equal(required_finding(id)->state, state);
 }
 
 static struct stream_fate fate_of(const char *stream)
@@ -174,8 +182,8 @@ static void without_a_choice_nothing_is_deleted_and_g4_offers_both(void **state)
     make();
     assert_null(plan_find_stream(plan, "APP", "X"));
     expect("G4", GUARD_WARN, "X has no mirror");
-    expect_in(finding("G4")->remedy, "--create-empty STREAM");
-    expect_in(finding("G4")->remedy, "--waive G4");
+    expect_in(required_finding("G4")->remedy, "--create-empty STREAM");
+    expect_in(required_finding("G4")->remedy, "--waive G4");
 }
 
 static void the_stream_opens_after_its_consumers_and_above_its_old_sequences(void **state)
@@ -197,7 +205,7 @@ static void the_stream_opens_after_its_consumers_and_above_its_old_sequences(voi
                                "\"placement\":{\"cluster\":\"rg2\"}"));
     expect_in(plan_world_step(plan, "empty-mark.X")->body, "{\\\"cluster\\\":\\\"rg1\\\"}");
     expect("G54:X", GUARD_GO, "messages are lost, and cannot be recovered (--create-empty)");
-    assert_int_equal(finding("G4")->state, GUARD_GO);
+    assert_int_equal(required_finding("G4")->state, GUARD_GO);
     assert_null(finding("G23:X"));
     assert_null(finding("G33:X"));
     assert_true(plan->loss.high >= 10);

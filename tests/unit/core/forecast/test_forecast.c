@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/guard/guard_impl.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/forecast.h"
 #include "support/core/ready_world.h"
@@ -43,6 +44,13 @@ static const struct ready_item *find_item(const char *id, const char *guard)
     return NULL;
 }
 
+static const struct ready_item *required_item(const char *id, const char *guard)
+{
+    const struct ready_item *found = find_item(id, guard);
+    FS_ASSERT(found != NULL);
+    return found;
+}
+
 /* How often people read a finding of this guard in the last report. */
 static unsigned count_shown(const char *guard)
 {
@@ -71,8 +79,7 @@ static void a_finding_is_shown_once_with_the_entry_that_accepts_it(void **state)
 {
     (void)state;
     expect_text("plan", READY_WARN, "\"failover rg2 1 delete-origins waive G33:AGENTESE\"");
-    const struct ready_item *item = find_item("tails", "G33");
-    assert_non_null(item);
+    const struct ready_item *item = required_item("tails", "G33");
     assert_string_equal(item->guard_title, "Recovery of unreplicated data");
     assert_string_equal(item->accept,
                         "{stream: \"APP/AGENTESE\", risk: unrecoverable, limit: 100, reason: WHY}");
@@ -118,7 +125,7 @@ static void a_busy_queue_needs_a_waiver_although_nothing_is_pending_now(void **s
     (void)state;
     make_queue();
     expect_text("retention", READY_WARN, "up to 11 messages after the last known ack floor");
-    assert_string_equal(find_item("plan", "G23")->kind, "after-floor");
+    assert_string_equal(required_item("plan", "G23")->kind, "after-floor");
     for (unsigned i = 0; i < 130; i++) {
         world_second(&world);
         post_mirror(1016, 1016, 100 * WORLD_MS);
@@ -134,7 +141,7 @@ static void what_dies_with_the_primary_refuses_the_plan(void **state)
     assert_null(report.confirm);
     stream("KV_FARSHORE_LOCK")->region = "rg2";
     stream("FARSHORE_JOURNAL")->region = "rg1";
-    assert_string_equal(find_item("plan", "G15")->kind, "no-store");
+    assert_string_equal(required_item("plan", "G15")->kind, "no-store");
 }
 
 static void a_quorum_that_needs_the_primary_stops_unless_it_can_be_rescued(void **state)
@@ -154,7 +161,7 @@ static void who_holds_the_lock_now_does_not_matter(void **state)
     night_facts.lock.state = LOCK_OTHERS;
     assert_null(find_item("plan", "G6"));
     night_facts.lock.state = LOCK_SILENT;
-    assert_int_equal(find_item("plan", "G6")->result, READY_STOP);
+    assert_int_equal(required_item("plan", "G6")->result, READY_STOP);
 }
 
 static void a_login_whose_account_is_unknown_does_not_stop_coverage(void **state)
@@ -162,7 +169,7 @@ static void a_login_whose_account_is_unknown_does_not_stop_coverage(void **state
     (void)state;
     night_facts.logins = (struct plan_logins){.is_asked = true, .unknown = "USER.INFO is denied"};
     expect("coverage", READY_GO);
-    assert_int_equal(find_item("logins", "G7")->result, READY_UNKNOWN);
+    assert_int_equal(required_item("logins", "G7")->result, READY_UNKNOWN);
 }
 
 static void kill_primary(void)

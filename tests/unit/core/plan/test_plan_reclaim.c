@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/base/assert.h"
 #include "farshore/core/guard_accepted.h"
 #include "support/core/plan_world.h"
 
@@ -106,6 +107,13 @@ static const struct guard_finding *finding(const char *id)
         }
     }
     return NULL;
+}
+
+static const struct guard_finding *required_finding(const char *id)
+{
+    const struct guard_finding *found = finding(id);
+    FS_ASSERT(found != NULL);
+    return found;
 }
 
 static void expect(const char *id, enum guard_state state, const char *words)
@@ -265,7 +273,7 @@ static void a_risk_is_accepted_only_for_its_stream_and_within_its_limit(void **s
     make_accepting(&within);
     expect("G23:X", GUARD_GO, "may be delivered again (accepted: idempotent)");
     assert_string_equal(guard_result_name(finding("G23:X")), "ACCEPTED");
-    assert_false(finding("G23:X")->is_waivable);
+    assert_false(required_finding("G23:X")->is_waivable);
     guard_accepted_add(&confirmed, world.model, &report);
     make_accepting(&other_stream);
     expect("G23:X", GUARD_WARN, "up to 6 messages");
@@ -275,8 +283,8 @@ static void a_risk_is_accepted_only_for_its_stream_and_within_its_limit(void **s
     expect("G23:X", GUARD_WARN, "(failover.accept covers at most 5)");
 
     guard_accepted_keep_risks(&confirmed, world.model, &report);
-    assert_true(finding("G23:X")->is_waived);
-    assert_false(finding("G33:X")->is_waived);
+    assert_true(required_finding("G23:X")->is_waived);
+    assert_false(required_finding("G33:X")->is_waived);
     guard_accepted_end(&confirmed);
     assert_false(accept_covers(&within, -1));
 }

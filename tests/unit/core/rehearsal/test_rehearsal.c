@@ -188,18 +188,25 @@ static void a_stream_that_is_created_empty_is_skipped(void **state)
 {
     (void)state;
     is_emptying = true;
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = 10 * NS_PER_S,
+                                                      .clear_ns = 10 * NS_PER_S,
+                                                      .keeps_names = true}});
     for (unsigned server = 3; server < 6; server++) {
         world_post(&world, &(struct event){.type = EVT_STREAMS,
                                            .u.streams = {.server = world_server_name(server),
                                                          .cluster = "rg2",
                                                          .is_complete = true}});
     }
-    world_second(&world);
-    struct event event = world_stream("APP", "EMPTIED", 0, 100);
-    world_post(&world, &event);
+    put_x();
+    for (int second = 0; second < 3; second++) {
+        struct event event = world_stream("APP", "EMPTIED", 0, 100);
+        world_second(&world);
+        world_post(&world, &event);
+    }
     plan_world_config("EMPTIED", "rg1-n1", NULL, "e",
                       "{\"name\":\"EMPTIED\",\"subjects\":[\"e\"]}");
-    put_x();
     assert_int_equal(make(true, "EMPTIED"), ST_OK);
     assert_int_equal(rehearsal.streams[0].state, REHEARSAL_SKIPPED);
     assert_non_null(strstr(rehearsal.streams[0].text, "creates this stream empty"));
