@@ -208,7 +208,35 @@ static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_
                     unsampled);
 }
 
-/* sampled: how many unreplicated messages the origin was seen to hold. */
+/* Has the tail mirror kept everything that it was offered after that sequence of its origin? */
+static bool reaches_back(const struct stream_row *tail, const char *config, uint64_t seq)
+{
+    struct json_list sources = json_list(json_span_text(config), "sources");
+    return tail != NULL && tail->first_seq <= 1 && json_list_object(&sources) &&
+           json_u64(sources.item, "opt_start_seq") <= seq + 1;
+}
+
+/* How many unreplicated messages the origin was seen to hold, and its tail mirror must have. */
+static int64_t count_sampled(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const struct stream_row *origin, bool is_tail_whole)
+{
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    int64_t count = stream->loss.low;
+    if (origin == NULL) {
+        return 0;
+    }
+    /* loss.low allows for what a connected mirror may have copied since, so it is lower by day. */
+    if (stream->loss.is_known && !stream->is_promoted && origin->last_seq > replicated) {
+        count = wide_later(count, wide_signed(origin->last_seq - replicated));
+    }
+    /* Neither copy gets a message that the origin has removed, such as a finished job. */
+    if (is_tail_whole && origin->last_seq >= origin->first_seq) {
+        int64_t span = wide_add(wide_signed(origin->last_seq - origin->first_seq), 1);
+        count -= wide_count(span - origin->msgs);
+    }
+    return wide_clamp(count, 0, origin->msgs);
+}
+
 static enum plan_tail_state evaluate_tail(const struct stream_row *origin,
                                           const struct stream_row *tail, const char *config,
                                           int64_t unreplicated, int64_t sampled)
@@ -254,7 +282,8 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
     const struct stream_row *tail = name != NULL ? row_of(ctx, stream->account, name) : NULL;
     int64_t all = count_unreplicated(ctx, stream, origin);
-    int64_t sampled = origin != NULL ? wide_clamp(stream->loss.low, 0, origin->msgs) : 0;
+    int64_t sampled = count_sampled(ctx, stream, origin,
+                                    reaches_back(tail, config, plan_replicated_seq(ctx, stream)));
     naming->has_tail_mirror = name != NULL;
     /* A stream in memory leaves no files for a gate to set aside. */
     naming->tail = ctx->plan->has_gates && !naming->is_in_memory ? PLAN_TAIL_GATE

@@ -376,6 +376,51 @@ static void each_fault_of_a_tail_mirror_is_a_warning_with_a_count(void **state)
     }
 }
 
+/* An idle origin whose last sequence is one past its mirror's, and a tail mirror that is empty. */
+static void put_idle(int64_t origin_msgs, const char *tail_config)
+{
+    for (int second = 0; second < 3; second++) {
+        struct event link = world_mirror("APP", "X_M", "X", WORLD_MS);
+        struct event origin = world_stream("APP", "X", 0, 91);
+        struct event tail = world_stream("APP", "FARSHORE_TAIL_X", 0, 0);
+        origin.u.stream.first_seq = 1;
+        origin.u.stream.msgs = origin_msgs;
+        origin.u.stream.created_ns = 1;
+        origin.u.stream.last_ts_ns = tail.u.stream.created_ns = 91 * NS_PER_S;
+        world_second(&world);
+        put_stream("X_M", 3, 1, 90);
+        world_post(&world, &link);
+        world_post(&world, &origin);
+        world_post(&world, &tail);
+    }
+    plan_world_config("X_M", "rg2-n1", "X", NULL, MIRROR("X", ""));
+    plan_world_config("X", "rg1-n1", NULL, "s.X", ORIGIN("X", LIMITS));
+    plan_world_config("FARSHORE_TAIL_X", "rg1-n1", NULL, NULL, tail_config);
+}
+
+static void a_tail_mirror_needs_only_what_its_origin_holds_by_day_and_by_night(void **state)
+{
+    static const struct {
+        int64_t origin_msgs;
+        const char *config;
+        enum plan_tail_state tail;
+    } rows[] = {{90, "{\"sources\":[{\"opt_start_seq\":91}]}", PLAN_TAIL_FOLLOWING},
+                {90, "{\"sources\":[{\"opt_start_seq\":92}]}", PLAN_TAIL_SMALL},
+                {91, TAIL, PLAN_TAIL_SMALL}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        put_idle(rows[i].origin_msgs, rows[i].config);
+        world_pass(&world, 100 * WORLD_MS);
+        world_tick(&world);
+        make(VERB_FAILOVER, true);
+        assert_int_equal(plan->streams[0].naming.tail, rows[i].tail);
+        kill_primary();
+        make(VERB_FAILOVER, true);
+        assert_int_equal(plan->streams[0].naming.tail, rows[i].tail);
+        end(state);
+        begin(state);
+    }
+}
+
 static void kill_gated_primary(unsigned gates)
 {
     for (unsigned i = 0; i < gates; i++) {
@@ -769,6 +814,7 @@ int main(void)
         TEST(a_bucket_serves_nothing_while_it_copies),
         TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
+        TEST(a_tail_mirror_needs_only_what_its_origin_holds_by_day_and_by_night),
         TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
         TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
         TEST(a_mirror_that_is_ahead_fills_the_promoted_one),
