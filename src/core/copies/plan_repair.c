@@ -67,8 +67,9 @@ static void take_mirrors(struct plan_ctx *ctx)
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];
         const struct stream_row *origin = &model->streams[mirror->origin];
+        /* A queue lacks what is finished, and its limits would push waiting jobs out of a mirror. */
         if (row->region == ctx->to && origin->region != ctx->to && row->gone_mono_ns == NEVER &&
-            row->account != NULL && mirror->external == NULL &&
+            !origin->traits.drops_consumed && row->account != NULL && mirror->external == NULL &&
             !priority_lists(model, &ctx->request->repair.archives, row->account, row->stream) &&
             (plan_is_asked(ctx, row) || plan_is_asked(ctx, origin))) {
             add_mirror(ctx, mirror);
@@ -86,7 +87,7 @@ static void take_mirrors(struct plan_ctx *ctx)
         if (!plan_resolve(plan, ctx->request->streams[i])) {
             plan->lack = JOIN(plan, "no mirror in ", plan->to, " is named or mirrors ",
                               plan_keep_clean(plan, ctx->request->streams[i]),
-                              ", apart from those under copies.archives");
+                              ", apart from mirrors of queues and those under copies.archives");
         }
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {

@@ -260,6 +260,9 @@ const char *copy_find_obstacle(struct json_span origin_info, struct json_span mi
         config_is_fenced(origin_config.text, origin_config.length)) {
         return "its origin is fenced, or is a mirror itself";
     }
+    if (!json_is_text(origin_config, "retention", "limits")) {
+        return "its origin is a work queue or an interest stream";
+    }
     if (json_is_true(mirror_config, "sealed")) {
         return "it is sealed";
     }

@@ -92,6 +92,19 @@ static void an_archive_and_the_mirror_of_a_doubtful_origin_are_left_alone(void *
     assert_string_equal(plan->lack, "EVENTS_MIRROR cannot be repaired: recreated");
 }
 
+static void the_mirror_of_a_queue_is_neither_repaired_nor_reported(void **state)
+{
+    (void)state;
+    static const char *const configs[] = {"{\"name\":\"EVENTS\",\"retention\":\"workqueue\"}",
+                                          "{\"name\":\"EVENTS\",\"retention\":\"interest\"}"};
+    for (size_t i = 0; i < 2; i++) {
+        plan_world_config("EVENTS", "rg1-n1", NULL, "events", configs[i]);
+        copies[1].obstacle = i == 0 ? NULL : "it cannot be queried";
+        assert_string_equal(make((struct repair_request){0}), "repair.AGENTESE_MIRROR");
+        assert_int_equal(state_of("G58", GUARD_ALL), GUARD_GO);
+    }
+}
+
 static void an_outage_stops_the_next_step(void **state)
 {
     (void)state;
@@ -113,6 +126,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             an_archive_and_the_mirror_of_a_doubtful_origin_are_left_alone, begin, end),
+        cmocka_unit_test_setup_teardown(the_mirror_of_a_queue_is_neither_repaired_nor_reported,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(an_outage_stops_the_next_step, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,8 @@
         "T00:00:00Z\",\"cluster\":{\"name\":\"a\",\"leader\":\"n1\",\"replicas\":[" peers          \
         "]},\"state\":{\"messages\":1,\"first_seq\":1,\"last_seq\":" last                          \
         ",\"first_ts\":\"2026-01-03T00:00:00Z\"" state "}}")
-#define ORIGIN "\"name\":\"S\""
+#define ORIGIN_OF(retention) "\"name\":\"S\",\"retention\":\"" retention "\""
+#define ORIGIN ORIGIN_OF("limits")
 #define MIRROR "\"name\":\"M\",\"mirror\":{\"name\":\"S\"}"
 
 static void expect_settings(struct json_span origin, struct json_span mirror, const char *members,
@@ -88,6 +89,8 @@ static void a_doubtful_origin_is_an_obstacle(void **state)
         {INFO(ORIGIN ",\"subjects\":[\"_FENCED.S.>\"]", "1", "9", "{}", ""), mirror, "fenced"},
         {INFO(ORIGIN, "1", "9", "{}", ",\"lost\":{}"), mirror, "disk"},
         {origin, INFO("\"name\":\"M\"", "2", "9", "{}", ""), "no longer a mirror"},
+        {INFO(ORIGIN_OF("workqueue"), "1", "9", "{}", ""), mirror, "work queue"},
+        {INFO(ORIGIN_OF("interest"), "1", "9", "{}", ""), mirror, "interest stream"},
         {json_span_text("{}"), mirror, "did not report"},
     };
     assert_null(copy_find_obstacle(origin, mirror));
