@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "farshore/core/json_decode.h"
+
 #define MQTT_PREFIX "$MQTT_"
 #define MQTT_SESSIONS "$MQTT_sess"
 #define MQTT_RETAINED "$MQTT_rmsgs"
@@ -28,5 +30,13 @@ static inline bool mqtt_is_handshake(const char *stream)
 {
     return strcmp(stream, MQTT_RELEASES) == 0 || strcmp(stream, MQTT_INBOUND) == 0;
 }
+
+/* Returns false to end the iteration. The name is safe to use as one token of a subject. */
+typedef bool mqtt_consumer_fn(void *context, const char *stream, const char *name,
+                              struct json_span config);
+
+/* Visit the consumers that a message of MQTT_SESSIONS names. False if the session is a clean one,
+ * which ended with its connection. */
+bool mqtt_read_session(struct json_span record, mqtt_consumer_fn *visit, void *context);
 
 #endif

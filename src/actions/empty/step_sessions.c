@@ -6,13 +6,11 @@
  * See:   core/empty/plan_empty.c; tests/integration/keep_names/empty.py
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "actions/steps/step.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/mqtt.h"
-#include "farshore/core/stream_ref.h"
 
 #define NO_CONSUMER 10014
 
@@ -20,6 +18,7 @@ struct repair {
     struct step_ctx *ctx;
     struct api_reply *reply;
     struct err *err;
+    enum fs_status status;
     size_t sessions, created;
 };
 
@@ -52,42 +51,18 @@ static enum fs_status create(struct repair *repair, const char *stream, const ch
     return status;
 }
 
-static enum fs_status ensure(struct repair *repair, const char *stream, struct json_span config)
+static bool ensure(void *context, const char *stream, const char *name, struct json_span config)
 {
-    char name[STREAM_NAME_BYTES], subject[STEP_SUBJECT_BYTES];
-    /* No server writes such a name, and it would change the request's subject. */
-    if (!json_get_text(config, "durable_name", name, sizeof(name)) || name[0] == '\0' ||
-        strpbrk(name, " .*>\\") != NULL) {
-        return ST_OK;
-    }
+    struct repair *repair = context;
+    char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", stream, name);
-    if (step_query(repair->ctx, subject, NULL, repair->reply) == STEP_CHECK_YES) {
-        return ST_OK;
+    if (step_query(repair->ctx, subject, NULL, repair->reply) != STEP_CHECK_YES) {
+        repair->status = repair->reply->code == NO_CONSUMER
+                             ? create(repair, stream, name, config)
+                             : err_set(repair->err, ST_TIMEOUT, "consumer %.200s of %s: %.200s",
+                                       name, stream, repair->ctx->text);
     }
-    return repair->reply->code == NO_CONSUMER
-               ? create(repair, stream, name, config)
-               : err_set(repair->err, ST_TIMEOUT, "consumer %.200s of %s: %.200s", name, stream,
-                         repair->ctx->text);
-}
-
-static enum fs_status repair_session(struct repair *repair, struct json_span record)
-{
-    struct json_span consumers = json_get(record, "cons"), config;
-    struct json_reader in;
-    if (json_is_true(record, "clean")) { /* it ended with its connection */
-        return ST_OK;
-    }
-    repair->sessions++;
-    enum fs_status status = ensure(repair, MQTT_RELEASES, json_get(record, "pubrel"));
-    if (json_type(consumers, "") != JSON_OBJECT) {
-        return status;
-    }
-    json_begin(&in, consumers.text, consumers.length);
-    (void)json_next(&in);
-    while (status == ST_OK && json_key(&in) && json_read_raw(&in, &config.text, &config.length)) {
-        status = ensure(repair, MQTT_MESSAGES, config);
-    }
-    return status;
+    return repair->status == ST_OK;
 }
 
 static enum fs_status repair_all(struct repair *repair, uint64_t last_seq)
@@ -101,7 +76,9 @@ static enum fs_status repair_all(struct repair *repair, uint64_t last_seq)
     enum fs_status status = stream_reader_open(&reader, repair->ctx->api, &range, repair->err);
     while (status == ST_OK &&
            (status = stream_reader_next(reader, &message, repair->err)) == ST_OK) {
-        status = repair_session(repair, json_span(message.body, message.length));
+        struct json_span record = json_span(message.body, message.length);
+        repair->sessions += mqtt_read_session(record, ensure, repair) ? 1 : 0;
+        status = repair->status;
     }
     stream_reader_close(reader);
     return status == ST_END ? ST_OK : status == ST_IO ? ST_TIMEOUT : status;

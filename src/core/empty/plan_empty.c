@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/step_kind.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
 

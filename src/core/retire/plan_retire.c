@@ -12,6 +12,7 @@
  *        tests/unit/core/retire/test_plan_retire.c
  */
 #include "farshore/core/plan_retire.h"
+#include "farshore/core/step_kind.h"
 
 #include <string.h>
 
