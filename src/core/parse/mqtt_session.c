@@ -14,7 +14,7 @@ static bool visit_config(const char *stream, struct json_span config, mqtt_consu
     char name[STREAM_NAME_BYTES];
     /* No server writes such a name, and it would change a request's subject. */
     if (!json_get_text(config, "durable_name", name, sizeof(name)) || name[0] == '\0' ||
-        strpbrk(name, " \t\r\n.*>\\") != NULL) {
+        name[strcspn(name, " \t\r\n.*>\\")] != '\0') {
         return true;
     }
     return visit(context, stream, name, config);
