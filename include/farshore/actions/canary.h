@@ -48,9 +48,9 @@ enum fs_status canary_create(struct api *api, const struct api_right *right,
 enum fs_status canary_remove(struct api *api, const struct api_right *right, bool is_own,
                              struct err *err);
 
-/* Write the result to the state bucket. api: the root handle. */
+/* Write a rehearsal's printed result to its key in the state bucket. api: the root handle. */
 enum fs_status canary_store_result(struct api *api, const struct api_right *right,
-                                   const struct canary_result *result, struct err *err);
+                                   const char *subject, const struct strbuf *body, struct err *err);
 
 /* ---- canary_load.c ---- */
 

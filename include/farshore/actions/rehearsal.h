@@ -25,7 +25,4 @@ enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *strea
 enum fs_status rehearsal_remove(struct api *api, const struct api_right *right, const char *region,
                                 size_t *count, struct err *err);
 
-enum fs_status rehearsal_store_result(struct api *api, const struct api_right *right,
-                                      const struct rehearsal_result *result, struct err *err);
-
 #endif

@@ -235,20 +235,16 @@ enum fs_status canary_remove(struct api *api, const struct api_right *right, boo
 }
 
 enum fs_status canary_store_result(struct api *api, const struct api_right *right,
-                                   const struct canary_result *result, struct err *err)
+                                   const char *subject, const struct strbuf *body, struct err *err)
 {
     struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    canary_result_print(result, &body);
-    const struct api_request request = {.subject = CANARY_RESULT_SUBJECT, .body = body.text};
-    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : api_change(api, right, &request, &reply, err);
+    const struct api_request request = {.subject = subject, .body = body->text};
+    enum fs_status status = body->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                             : api_change(api, right, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, ST_TIMEOUT, "cannot store the result in FARSHORE_STATE: %.400s",
                          reply.text);
     }
     api_reply_end(&reply);
-    strbuf_destroy(&body);
     return status;
 }

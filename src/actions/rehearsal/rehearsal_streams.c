@@ -229,22 +229,3 @@ enum fs_status rehearsal_remove(struct api *api, const struct api_right *right, 
     strbuf_destroy(&accounts.keys);
     return status;
 }
-
-enum fs_status rehearsal_store_result(struct api *api, const struct api_right *right,
-                                      const struct rehearsal_result *result, struct err *err)
-{
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    rehearsal_result_print(result, &body);
-    const struct api_request request = {.subject = REHEARSAL_RESULT_SUBJECT, .body = body.text};
-    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : api_change(api, right, &request, &reply, err);
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = err_set(err, ST_TIMEOUT, "cannot store the result in FARSHORE_STATE: %.400s",
-                         reply.text);
-    }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
-}

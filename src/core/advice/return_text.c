@@ -206,7 +206,7 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
 {
     STRBUF_PUT(
         out, "\n1. Stop each server of ", view->region,
-        " that is frozen or cut off, before it wakes: it would pass no gate.\n"
+        " that is frozen or cut off, before it wakes: it would pass no gate.\n",
         "2. Start the servers, in any order. Their gates set the old streams aside.\n",
         return_has_exports(view)
             ? "3. Run `farshore gate export` on each server, and give every file to\n"

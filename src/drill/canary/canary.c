@@ -224,8 +224,12 @@ static void store_result(struct drill *drill)
     text_copy(result.run, sizeof(result.run), canary->run);
     text_copy(result.operator_, sizeof(result.operator_), canary->user);
     text_copy(result.account, sizeof(result.account), canary->account->name);
-    enum fs_status status =
-        canary_store_result(canary->root, right_for(canary, CANARY_STEP_STORE), &result, &err);
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    canary_result_print(&result, &body);
+    enum fs_status status = canary_store_result(canary->root, right_for(canary, CANARY_STEP_STORE),
+                                                CANARY_RESULT_SUBJECT, &body, &err);
+    strbuf_destroy(&body);
     if (end_step(canary, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "farshore/actions/canary.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
@@ -187,8 +188,13 @@ static void store_result(struct drill *drill)
     struct err err = {0};
     const struct rehearsal_result result = summarise(own);
     own->right.step = STREAMS_STEP_STORE;
-    if (streams_end_step(own, rehearsal_store_result(own->api, &own->right, &result, &err), &err) !=
-        ST_OK) {
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    rehearsal_result_print(&result, &body);
+    enum fs_status status =
+        canary_store_result(own->api, &own->right, REHEARSAL_RESULT_SUBJECT, &body, &err);
+    strbuf_destroy(&body);
+    if (streams_end_step(own, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);
     }
