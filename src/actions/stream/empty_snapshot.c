@@ -10,11 +10,13 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
 #define BLOCK 512
 #define PATH_BYTES 1100
 #define CHUNK_WAIT_NS (4 * NS_PER_S) /* the server drops the restore after 5 s */
+#define RESEND_NS (20 * NS_PER_MS)
 #define END_WAIT_NS (30 * NS_PER_S)
 
 /* ---- the S2 stream ---- */
@@ -122,6 +124,27 @@ void empty_snapshot_finish(struct strbuf *snapshot, const char *stream)
 
 /* ---- sending ---- */
 
+/* The reply that names the subject can arrive before our server has learned of its subscriber. */
+static enum fs_status send_chunk(struct bulk *bulk, const struct api_right *right,
+                                 const char *subject, const char *bytes, size_t length,
+                                 struct err *err)
+{
+    for (int64_t until_ns = clock_mono_ns() + CHUNK_WAIT_NS;; clock_sleep_ns(RESEND_NS)) {
+        struct nats_event *ack = NULL;
+        enum fs_status status = bulk_send(bulk, right, subject, bytes, length, err);
+        status = status == ST_OK ? bulk_take(bulk, CHUNK_WAIT_NS, &ack, err) : status;
+        bool is_stored = status == ST_OK && ack->length == 0 && ack->status < 400;
+        bool is_early = status == ST_OK && ack->status == NATS_STATUS_NO_RESPONDERS;
+        free(ack);
+        if (status != ST_OK || is_stored) {
+            return status;
+        }
+        if (!is_early || clock_mono_ns() >= until_ns) {
+            return err_set(err, ST_REFUSED, "the server rejected the snapshot");
+        }
+    }
+}
+
 enum fs_status empty_snapshot_send(struct api *api, const struct api_right *right,
                                    const char *region, const char *subject,
                                    const struct strbuf *snapshot, struct api_reply *reply,
@@ -131,14 +154,8 @@ enum fs_status empty_snapshot_send(struct api *api, const struct api_right *righ
     struct bulk *bulk = NULL;
     enum fs_status status = bulk_open_writer(api, region, 1, &bulk, err);
     for (size_t at = 0, count = 0; status == ST_OK && at < snapshot->length; at += count) {
-        struct nats_event *ack = NULL;
         count = snapshot->length - at < bulk_most(bulk) ? snapshot->length - at : bulk_most(bulk);
-        status = bulk_send(bulk, right, subject, snapshot->text + at, count, err);
-        status = status == ST_OK ? bulk_take(bulk, CHUNK_WAIT_NS, &ack, err) : status;
-        if (status == ST_OK && (ack->length > 0 || ack->status >= 400)) {
-            status = err_set(err, ST_REFUSED, "the server rejected the snapshot");
-        }
-        free(ack);
+        status = send_chunk(bulk, right, subject, snapshot->text + at, count, err);
     }
     bulk_close(bulk);
     return status == ST_OK ? api_change(api, right, &end, reply, err) : status;

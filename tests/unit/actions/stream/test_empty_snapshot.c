@@ -3,8 +3,10 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "actions/client/bulk.h"
 #include "actions/stream/empty_snapshot.h"
 #include "actions/stream/snapshot_content.h"
 
@@ -49,9 +51,114 @@ static void a_long_name_is_not_cut(void **state)
     strbuf_destroy(&snapshot);
 }
 
+static struct server {
+    unsigned refused; /* the first so many chunks get this status */
+    int status;
+    unsigned sent;
+    size_t received;
+    bool is_ended;
+} server;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+enum fs_status __wrap_bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
+                                       struct bulk **out, struct err *err);
+size_t __wrap_bulk_most(const struct bulk *bulk);
+enum fs_status __wrap_bulk_send(struct bulk *bulk, const struct api_right *right,
+                                const char *subject, const char *bytes, size_t length,
+                                struct err *err);
+enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
+                                struct err *err);
+void __wrap_bulk_close(struct bulk *bulk);
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api;
+    (void)right;
+    (void)request;
+    (void)reply;
+    (void)err;
+    server.is_ended = true;
+    return ST_OK;
+}
+
+enum fs_status __wrap_bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
+                                       struct bulk **out, struct err *err)
+{
+    (void)api;
+    (void)region;
+    (void)numbers;
+    (void)err;
+    *out = NULL;
+    return ST_OK;
+}
+
+size_t __wrap_bulk_most(const struct bulk *bulk)
+{
+    (void)bulk;
+    return 1000;
+}
+
+enum fs_status __wrap_bulk_send(struct bulk *bulk, const struct api_right *right,
+                                const char *subject, const char *bytes, size_t length,
+                                struct err *err)
+{
+    (void)bulk;
+    (void)right;
+    (void)subject;
+    (void)err;
+    if (++server.sent > server.refused) {
+        assert_ptr_equal(bytes, snapshot.text + server.received);
+        server.received += length;
+    }
+    return ST_OK;
+}
+
+enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
+                                struct err *err)
+{
+    (void)bulk;
+    (void)wait_ns;
+    (void)err;
+    *out = calloc(1, sizeof(**out));
+    assert_non_null(*out);
+    (*out)->status = server.sent > server.refused ? 0 : server.status;
+    return ST_OK;
+}
+
+void __wrap_bulk_close(struct bulk *bulk)
+{
+    (void)bulk;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static void only_a_chunk_that_reached_nobody_is_sent_again(void **state)
+{
+    (void)state;
+    build("c");
+    server = (struct server){.refused = 2, .status = NATS_STATUS_NO_RESPONDERS};
+    assert_int_equal(empty_snapshot_send(NULL, NULL, "rg2", "s", &snapshot, NULL, NULL), ST_OK);
+    assert_true(server.is_ended && server.received == snapshot.length);
+    server = (struct server){.refused = 1, .status = 400};
+    assert_int_equal(empty_snapshot_send(NULL, NULL, "rg2", "s", &snapshot, NULL, NULL),
+                     ST_REFUSED);
+    assert_true(!server.is_ended && server.sent == 1);
+    server = (struct server){.refused = 1000000, .status = NATS_STATUS_NO_RESPONDERS};
+    assert_int_equal(empty_snapshot_send(NULL, NULL, "rg2", "s", &snapshot, NULL, NULL),
+                     ST_REFUSED);
+    assert_false(server.is_ended);
+    strbuf_destroy(&snapshot);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(it_is_a_whole_archive_with_the_floor),
-                                       cmocka_unit_test(a_long_name_is_not_cut)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(it_is_a_whole_archive_with_the_floor),
+        cmocka_unit_test(a_long_name_is_not_cut),
+        cmocka_unit_test(only_a_chunk_that_reached_nobody_is_sent_again)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
