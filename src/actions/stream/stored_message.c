@@ -31,15 +31,19 @@ static bool read_message(const struct strbuf *body, struct stored_message *out)
     return json_get_time(message, "time", &out->at_ns) && out->seq > 0;
 }
 
-enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
-                                    uint64_t from, struct api_reply *reply,
+enum fs_status stored_message_match(struct api *api, const char *region, const char *stream,
+                                    uint64_t from, struct json_span filter, struct api_reply *reply,
                                     struct stored_message *out, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
-    char body[96];
+    char body[SUBJECT_BYTES + 96];
     *out = (struct stored_message){0};
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.MSG.GET.%s", stream);
-    (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 ",\"next_by_subj\":\">\"}", from);
+    filter = filter.length > 2 && filter.text[0] == '"' && filter.length < SUBJECT_BYTES
+                 ? filter
+                 : json_span_text("\">\"");
+    (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 ",\"next_by_subj\":%.*s}", from,
+                   (int)filter.length, filter.text);
     const struct api_request request = {
         .region = region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
     enum fs_status status = api_read(api, &request, reply, err);
@@ -53,6 +57,13 @@ enum fs_status stored_message_query(struct api *api, const char *region, const c
                ? ST_OK
                : err_set(err, ST_TIMEOUT, "cannot read message %" PRIu64 " of %s: %.200s", from,
                          stream, reply->text);
+}
+
+enum fs_status stored_message_query(struct api *api, const char *region, const char *stream,
+                                    uint64_t from, struct api_reply *reply,
+                                    struct stored_message *out, struct err *err)
+{
+    return stored_message_match(api, region, stream, from, json_span_text(NULL), reply, out, err);
 }
 
 /* A missing value is empty. */

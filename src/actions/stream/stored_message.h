@@ -25,6 +25,11 @@ enum fs_status stored_message_query(struct api *api, const char *region, const c
                                     uint64_t from, struct api_reply *reply,
                                     struct stored_message *out, struct err *err);
 
+/* As stored_message_query(), among the messages that match filter: a JSON string, or empty for all. */
+enum fs_status stored_message_match(struct api *api, const char *region, const char *stream,
+                                    uint64_t from, struct json_span filter, struct api_reply *reply,
+                                    struct stored_message *out, struct err *err);
+
 /* As stored_message_query(), with subject, headers and payload, which point into storage. May also
  * return ST_CORRUPT or ST_NO_MEMORY. */
 enum fs_status stored_message_fetch(struct api *api, const char *region, const char *stream,

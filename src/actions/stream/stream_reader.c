@@ -4,7 +4,8 @@
  * How:   the next pull request is sent before the previous one is used up. A message's ack subject
  *        has its sequence, its time and the pending count.
  * Rules: no message may be missed, so a gap in the consumer sequence is an error. If the range's
- *        last messages were deleted, delivery just stops, and the leader must confirm the end.
+ *        last messages were deleted or are filtered out, delivery just stops, and the leader must
+ *        confirm the end.
  * Facts: servers place such a consumer on any replica. A lagging one ends too early, and if it
  *        lacks even the first message, servers before 2.11 start with whatever arrives next.
  * See:   bulk.h; docs/OPERATIONS.md "Reconcile"
@@ -54,6 +55,8 @@ struct stream_reader {
     size_t batch, pull_bytes; /* of one request */
     unsigned quiet;           /* consecutive timeouts or status messages */
     bool is_bare, is_queue;
+    bool has_asked_early;  /* for the end, without waiting for silence */
+    struct strbuf filters; /* the range's filters_of */
     struct strbuf fetched; /* with is_queue: backs the last returned message */
 };
 
@@ -95,11 +98,14 @@ static void put_config(struct strbuf *body, const struct stream_range *range,
     json_close(&json, '}');
 }
 
-static bool take_consumer(struct stream_reader *reader, const struct api_reply *reply)
+static bool take_consumer(struct stream_reader *reader, const struct stream_range *range,
+                          const struct api_reply *reply)
 {
     struct json_span info = json_span_buf(&reply->body);
     (void)json_get_text(info, "name", reader->name, sizeof(reader->name));
     reader->pending = json_u64(info, "num_pending");
+    uint64_t too_old = range->after_ns != 0 ? json_u64(info, "delivered.stream_seq") : 0;
+    reader->first = too_old >= reader->first ? too_old + 1 : reader->first;
     uint64_t most = json_u64(info, "config.max_batch"); /* the server's max_request_batch */
     reader->batch = most > 0 && most < PULL ? (size_t)most : PULL;
     return reader->name[0] != '\0';
@@ -169,7 +175,7 @@ static enum fs_status create_consumer(struct stream_reader *reader,
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                          "%s cannot be read: %.300s", range->stream, reply.text);
-    } else if (status == ST_OK && !take_consumer(reader, &reply)) {
+    } else if (status == ST_OK && !take_consumer(reader, range, &reply)) {
         status = err_set(err, ST_CORRUPT, "%s: the server returned a consumer without a name",
                          range->stream);
     }
@@ -208,10 +214,14 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
     reader->is_bare = range->is_bare;
     reader->is_queue = range->is_queue;
     strbuf_init(&reader->fetched, alloc_heap());
+    strbuf_init(&reader->filters, alloc_heap());
+    if (range->filters_of.length > 0) {
+        strbuf_put_bytes(&reader->filters, range->filters_of.text, range->filters_of.length);
+    }
     reader->pull_bytes = PULL_BYTES;
     text_copy(reader->region, sizeof(reader->region), range->region);
-    if (reader->stream == NULL) {
-        free(reader);
+    if (reader->stream == NULL || reader->filters.has_failed) {
+        stream_reader_close(reader);
         return NULL;
     }
     return reader;
@@ -256,6 +266,7 @@ void stream_reader_close(struct stream_reader *reader)
     }
     free(reader->part);
     free(reader->stream);
+    strbuf_destroy(&reader->filters);
     strbuf_destroy(&reader->fetched);
     free(reader);
 }
@@ -313,16 +324,29 @@ static enum fs_status take_status(struct stream_reader *reader, const struct nat
     return ST_OK;
 }
 
-/* True if the stream's leader has no further message within the range. */
-static bool is_end(const struct stream_reader *reader)
+static bool is_end_of(const struct stream_reader *reader, struct json_span filter)
 {
     uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
     struct stored_message message;
     struct api_reply reply = {0};
-    enum fs_status status = stored_message_query(reader->api, reader->region, reader->stream, next,
-                                                 &reply, &message, NULL);
+    enum fs_status status = stored_message_match(reader->api, reader->region, reader->stream, next,
+                                                 filter, &reply, &message, NULL);
     api_reply_end(&reply);
     return status == ST_END || (status == ST_OK && message.seq > reader->last);
+}
+
+/* True if the stream's leader has no further message within the range and its filters. */
+static bool is_end(const struct stream_reader *reader)
+{
+    struct json_span config = json_span_buf(&reader->filters);
+    bool has_list = false;
+    for (struct json_list list = json_list(config, "filter_subjects"); json_list_string(&list);) {
+        if (!is_end_of(reader, list.item)) {
+            return false;
+        }
+        has_list = true;
+    }
+    return has_list || is_end_of(reader, json_get(config, "filter_subject"));
 }
 
 /* Handle a timeout. ST_END if the range is complete. */
@@ -406,6 +430,12 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
         reader->part = NULL;
         if (reader->seq >= reader->last) {
             return ST_END;
+        }
+        if (reader->pending == 0 && !reader->has_asked_early) {
+            reader->has_asked_early = true;
+            if (is_end(reader)) {
+                return ST_END;
+            }
         }
         status = pull(reader, err);
         status = status == ST_OK ? bulk_take(reader->bulk, QUIET_NS, &reader->part, err) : status;

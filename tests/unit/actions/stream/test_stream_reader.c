@@ -22,7 +22,9 @@ static struct world {
     bool is_leader_quiet; /* it does not answer */
     bool
         is_limited; /* the account has only the tier R3, and the stream and the server set limits */
-    uint64_t sent;
+    const char *filters; /* the range's; the leader's messages have the subject "a" */
+    uint64_t too_old;    /* if not 0, the range starts at a time after this message's */
+    uint64_t sent, silences;
     char reply[128];
 } world;
 
@@ -53,8 +55,10 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
                                                                   : 0;
     reply->outcome = reply->code == 0 ? OUTCOME_OK : OUTCOME_REFUSED;
     strbuf_printf(&reply->body,
-                  "{\"name\":\"C\",\"num_pending\":0,\"config\":{\"max_batch\":%d,"
+                  "{\"name\":\"C\",\"num_pending\":%" PRIu64
+                  ",\"delivered\":{\"stream_seq\":%" PRIu64 "},\"config\":{\"max_batch\":%d,"
                   "\"num_replicas\":3,\"consumer_limits\":{\"inactive_threshold\":5000}}}",
+                  world.held + 1 > world.begin ? world.held + 1 - world.begin : 0, world.too_old,
                   world.is_limited ? 2 : 0);
     return ST_OK;
 }
@@ -71,7 +75,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     if (world.is_leader_quiet) {
         reply->outcome = OUTCOME_UNKNOWN;
-    } else if (from > world.last) {
+    } else if (from > world.last ||
+               json_is_text(json_span_text(request->body), "next_by_subj", "b") ||
+               json_is_text(json_span_text(request->body), "next_by_subj", "c")) {
         reply->outcome = OUTCOME_REFUSED;
         reply->code = 10037;
     } else {
@@ -115,6 +121,7 @@ enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_
     if (seq > world.held) {
         world.held += world.later;
         world.later = 0;
+        world.silences++;
         return ST_TIMEOUT;
     }
     struct nats_event *part = calloc(1, sizeof(*part) + 1);
@@ -138,7 +145,12 @@ void __wrap_bulk_close(struct bulk *bulk)
 /* Read 11 to 15. Returns how it ended. */
 static enum fs_status read_all(const struct world *begin, uint64_t *first, uint64_t *last)
 {
-    const struct stream_range range = {.region = "rg1", .stream = "S", .first = 11, .last = 15};
+    const struct stream_range range = {.region = "rg1",
+                                       .stream = "S",
+                                       .first = 11,
+                                       .last = 15,
+                                       .after_ns = begin->too_old > 0 ? 1 : 0,
+                                       .filters_of = json_span_text(begin->filters)};
     struct stream_reader *reader = NULL;
     struct stream_message message;
     struct err err = {0};
@@ -162,6 +174,33 @@ static void where_the_end_was_deleted_nothing_is_left(void **state)
     assert_int_equal(read_all(&(struct world){.begin = 11, .held = 13, .last = 13}, &first, &last),
                      ST_END);
     assert_int_equal(last, 13);
+}
+
+static void messages_that_the_filters_exclude_are_not_waited_for(void **state)
+{
+    static const char *const filters[] = {"{\"filter_subject\":\"b\"}",
+                                          "{\"filter_subjects\":[\"b\",\"c\"]}"};
+    struct world filtered = {.begin = 11, .held = 13, .last = 15};
+    uint64_t first = 0, last = 0;
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        filtered.filters = filters[i];
+        assert_int_equal(read_all(&filtered, &first, &last), ST_END);
+        assert_int_equal(world.silences, 0);
+    }
+    filtered.filters = "{\"filter_subjects\":[\"b\",\"a\"]}";
+    assert_int_equal(read_all(&filtered, &first, &last), ST_TIMEOUT);
+}
+
+static void messages_before_the_start_time_are_not_waited_for(void **state)
+{
+    struct world old = {.begin = 16, .held = 15, .last = 15, .too_old = 15};
+    uint64_t first = 0, last = 0;
+    (void)state;
+    assert_int_equal(read_all(&old, &first, &last), ST_END);
+    assert_int_equal(world.silences, 0);
+    old.too_old = old.held = 13; /* the replica is behind */
+    assert_int_equal(read_all(&old, &first, &last), ST_TIMEOUT);
 }
 
 /* Servers give a consumer of one replica to any of the stream's. */
@@ -212,6 +251,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(where_the_end_was_deleted_nothing_is_left),
+        cmocka_unit_test(messages_that_the_filters_exclude_are_not_waited_for),
+        cmocka_unit_test(messages_before_the_start_time_are_not_waited_for),
         cmocka_unit_test(the_end_of_a_replica_that_is_behind_is_not_the_end),
         cmocka_unit_test(the_consumer_fits_the_tier_and_the_limits),
         cmocka_unit_test(it_is_waited_for),
