@@ -19,6 +19,7 @@
 #include "core/plan/plan_unfinished.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 
 /* The estimate of the unreplicated messages misses a burst after the last sample. */
@@ -112,7 +113,7 @@ static void take_mirror(struct search *search, const struct mirror_row *mirror)
     json_open(&search->out, NULL, '{');
     json_text(&search->out, "name", row->stream);
     json_text(&search->out, "kind", "mirror");
-    json_uint(&search->out, "replicas", row->replicas);
+    json_int(&search->out, "replicas", view_stream_replicas(ctx->model, mirror->stream));
     json_close(&search->out, '}');
 }
 
@@ -265,7 +266,7 @@ static void add_nudges(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     for (struct json_list rows = list_copies(stream); json_list_object(&rows);) {
-        if (json_u64(rows.item, "replicas") <= 1) {
+        if (!json_is_text(rows.item, "kind", "mirror") || json_u64(rows.item, "replicas") == 1) {
             continue;
         }
         const char *name = plan_read_name(plan, rows.item, "name");

@@ -118,7 +118,11 @@ def ledger(farshore):
         plan = site.plan("failover", *CHOICE)
         check("no waiver is about names or copies", "G35" not in plan["confirm"] and "G36" not in plan["confirm"], plan["confirm"])
         result = site.finish("failover", *CHOICE)
-        print(*(json.dumps(line) for line in result["lines"] if "messages added" in json.dumps(line)), sep="\n")
+        steps = {line.get("step"): line for line in result["lines"]}
+        fills = [steps["fill.ORDERS"], steps["fill.BILLS"]]
+        check("fill has read every copy without waiting", [(fill["text"], fill["ms"] < 5000) for fill in fills] == [
+            (f"messages added: 3; sequences left unused: {unused}", True) for unused in (0, 3)], fills)
+        check("the second mirror is nudged", "nudge.ORDERS.ORDERS_SECOND" in steps, list(steps))
         book.publish_everywhere("west")
         stranded = [text for text in book.acknowledged[before:before + 12] if text.startswith(("bills.open", "logs."))]
         book.audit("after the failover", stranded, seconds=15)

@@ -546,6 +546,19 @@ static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
     assert_true(ahead != NULL && ahead->is_waivable);
 }
 
+static void a_further_mirror_is_nudged_unless_it_has_one_replica(void **state)
+{
+    (void)state;
+    put_far_mirror(MIRROR("X", ""));
+    assert_non_null(strstr(plan_world_ids(plan), "nudge.X.X_FAR")); /* its config is unknown */
+    plan_world_config("X_FAR", world_server_name(6), "X", NULL, "{\"num_replicas\":3}");
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(plan_world_ids(plan), "nudge.X.X_FAR"));
+    plan_world_config("X_FAR", world_server_name(6), "X", NULL, "{\"num_replicas\":1}");
+    make(VERB_FAILOVER, true);
+    assert_null(strstr(plan_world_ids(plan), "nudge."));
+}
+
 #define FAN_IN "{\"name\":\"F\"," LIMITS ",\"sources\":[{\"name\":\"X\"}]}"
 
 /* F sources X, and has no subjects. */
@@ -818,6 +831,7 @@ int main(void)
         TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
         TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
         TEST(a_mirror_that_is_ahead_fills_the_promoted_one),
+        TEST(a_further_mirror_is_nudged_unless_it_has_one_replica),
         TEST(a_fan_in_gets_its_sources_after_they_have_their_names),
         TEST(a_surviving_sourcing_stream_is_paused_while_its_source_is_copied),
         TEST(sequences_are_reserved_for_a_copy_in_the_dead_region),
