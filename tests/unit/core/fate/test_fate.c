@@ -140,6 +140,9 @@ static void a_mirror_of_a_mirror_is_left_out(void **state)
     const struct plan_request request = {
         .verb = VERB_FAILOVER, .mirrors = (const char *const[]){"FAR"}, .mirror_count = 1};
     assert_non_null(strstr(store_plan(&request)->plan->lack, "--mirror FAR: NEAR is left out"));
+    store_hand_over();
+    expect_finding(store_plan(NULL), "G7", GUARD_WARN, "NEAR is left out: it is itself a mirror");
+    expect_finding(store_plan(NULL), "G4", GUARD_WARN, "NEAR is left out: it is itself a mirror");
 }
 
 static void messages_that_expired_after_the_outage_began_are_not_missing(void **state)
