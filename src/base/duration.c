@@ -137,6 +137,21 @@ static size_t put_tenths(char *out, int64_t tenths, const char *unit)
     return length + put_number(out + length, tenths % 10, unit);
 }
 
+size_t duration_print_exact(char *out, int64_t ns)
+{
+    static const struct {
+        int64_t ns;
+        const char *unit;
+    } units[] = {{NS_PER_DAY, "d"}, {NS_PER_HOUR, "h"}, {NS_PER_MINUTE, "m"},
+                 {NS_PER_S, "s"},   {NS_PER_MS, "ms"},  {NS_PER_US, "us"},
+                 {1, "ns"}};
+    size_t i = 0;
+    while (ns % units[i].ns != 0) {
+        i++;
+    }
+    return put_number(out, ns < 0 ? 0 : ns / units[i].ns, units[i].unit);
+}
+
 size_t duration_print_age(char *out, int64_t ns)
 {
     if (ns < NS_PER_MINUTE) {

@@ -50,22 +50,9 @@ static void put_text(struct strbuf *out, const char *text)
 
 static void put_duration(struct strbuf *out, int64_t ns)
 {
-    static const struct {
-        int64_t ns;
-        const char *unit;
-    } units[] = {{24 * 60 * NS_PER_MINUTE, "d"},
-                 {60 * NS_PER_MINUTE, "h"},
-                 {NS_PER_MINUTE, "m"},
-                 {NS_PER_S, "s"},
-                 {NS_PER_MS, "ms"},
-                 {NS_PER_US, "us"},
-                 {1, "ns"}};
-    size_t i = 0;
-    while (ns % units[i].ns != 0) {
-        i++;
-    }
-    strbuf_put_i64(out, ns / units[i].ns);
-    strbuf_put(out, units[i].unit);
+    char text[DURATION_TEXT_BYTES];
+    duration_print_exact(text, ns);
+    strbuf_put(out, text);
 }
 
 static void put_size(struct strbuf *out, int64_t bytes)

@@ -32,6 +32,9 @@ bool time_parse_rfc3339(const char *text, size_t count, int64_t *out_ns);
 
 /* All that print truncate, and take a negative length for zero. out: DURATION_TEXT_BYTES. */
 
+/* In the largest unit that divides it, so nothing is cut off: "47h" "2d" "1500ms". */
+size_t duration_print_exact(char *out, int64_t ns);
+
 /* Age in at most 4 columns: "0s" "38s" "12m" "5h" "3d"; "250ms" is "0s". Returns the length. */
 size_t duration_print_age(char *out, int64_t ns);
 

@@ -7,6 +7,7 @@
  */
 #include "core/readiness/readiness_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 
 /* The reports of a stream's leader. */
@@ -84,6 +85,14 @@ static uint64_t count_deleted(const struct samples *origin, const struct samples
     return is_covered && !copy_drops_inside(origin->config) && made > copied ? made - copied : 0;
 }
 
+/* Each overwritten object is a purge, so the mirror of an object store in use never matches by counts. */
+static bool is_pruned_by_failover(const struct ready_ctx *ctx, const struct samples *origin)
+{
+    const char *name = origin->first->stream;
+    return ctx->facts->keeps_names && stream_is_bucket(name) && !stream_is_kv(name) &&
+           origin->last->state.msgs > 0;
+}
+
 static void compare(struct ready_ctx *ctx, const struct samples *origin,
                     const struct samples *mirror, const char *name)
 {
@@ -94,6 +103,13 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
                                         mirror->last->is_second);
     uint64_t deleted = count_deleted(origin, mirror);
     excess = deleted > excess ? deleted : excess;
+    if (text.length == 0 && is_pruned_by_failover(ctx, origin)) {
+        ITEM(ctx, READY_GO, name,
+             "has its origin's limits; it keeps the chunks of replaced or deleted objects until a "
+             "repair or a failover purges them");
+        strbuf_destroy(&text);
+        return;
+    }
     put_excess("the mirror", excess, origin->first->stream, &text);
     strbuf_put(&text, excess > 0 && keeps_more ? ", perhaps by its limits" : "");
     put_tail(ctx, origin, excess > 0, &text);
@@ -134,7 +150,8 @@ static void check_copies(struct ready_ctx *ctx)
     }
     ready_report_counts(ctx, "mirrors follow their origins' limits, purges and deletes");
     if (ready_count(ctx, READY_WARN) > 0) {
-        REMEDY(ctx, "run `farshore plan repair`, so that a failover brings back no erased message; "
+        REMEDY(ctx, "run `farshore plan repair`, which prints the command that repairs them, so "
+                    "that a failover brings back no erased message; "
                     "list a mirror that is meant to keep more under copies.archives");
     }
 }

@@ -108,7 +108,7 @@ static const char *print_setting(char out[VALUE_BYTES], size_t at, int64_t value
     if (value == 0) {
         return "unlimited";
     }
-    (void)(strcmp(settings[at].name, "max_age") == 0 ? duration_print_age
+    (void)(strcmp(settings[at].name, "max_age") == 0 ? duration_print_exact
                                                      : number_print_grouped)(out, value);
     return out;
 }

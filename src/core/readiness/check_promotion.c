@@ -225,15 +225,18 @@ static void judge_hazard(struct ready_ctx *ctx, const struct ready_stream *mirro
     }
     ITEM(ctx, origin->hazard.loses_messages ? READY_WARN : READY_GO,
          ready_name_item(ctx, name, mirror->account, mirror->name),
-         "it is not safe: ", origin->name, " is ", origin->hazard.why);
+         origin->hazard.loses_messages ? "it is not safe: " : "it restricts its origin: ",
+         origin->name, " is ", origin->hazard.why);
 }
 
 static void report_hazards(struct ready_ctx *ctx, const struct retention_notes *notes)
 {
     struct ready_number count;
     EVIDENCE(ctx, "; ", ready_print(&count, notes->hazards),
-             notes->hazards == 1 ? " mirror is" : " mirrors are",
-             " not safe: ", notes->harmed->name, " is ", notes->harmed->hazard.why);
+             notes->hazards == 1 ? " mirror" : " mirrors",
+             notes->harmed->hazard.loses_messages ? " can lose messages: "
+                                                  : " can restrict an origin: ",
+             notes->harmed->name, " is ", notes->harmed->hazard.why);
     if (notes->harmed->hazard.loses_messages) {
         ADD_REMEDY(ctx, "remove that cause, or delete the mirror and add the stream to "
                         "failover.accept with the risk `empty`");

@@ -167,6 +167,14 @@ static void take_numbers(struct model *model, struct stream_row *row,
     row->peak_per_s = wide_count(event->peak_per_s);
 }
 
+/* Replacing live numbers would make the stream's mirrors UNKNOWN until the next poll. */
+static bool is_sampled_here(const struct model *model, const struct stream_row *row)
+{
+    return row->sample_mono_ns != NEVER && !row->is_past && row->region != ROW_NONE &&
+           !judge_is_dying(&model->regions[row->region]) &&
+           model_age(model, row->sample_mono_ns) <= MISSES * model->interval_ns;
+}
+
 static void apply_past_stream(struct model *model, const struct event *any)
 {
     const struct evt_past_stream *event = &any->u.past_stream;
@@ -202,7 +210,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
         row->end.is_unsure = event->is_end_unsure;
         moved_settle_end(row);
     }
-    if (at_ns > row->sample_mono_ns) {
+    if (at_ns > row->sample_mono_ns && !is_sampled_here(model, row)) {
         take_numbers(model, row, event, at_ns);
         stream_evaluate_mirrors(model, stream);
     }

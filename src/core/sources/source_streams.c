@@ -72,8 +72,8 @@ static bool is_accepted(const struct model *model, const struct stream_row *row,
     }
     int64_t interval =
         row->region == ROW_NONE ? model->interval_ns : judge_streams_interval(model, row->region);
-    bool is_leader_silent =
-        !row->is_from_leader || model_age(model, row->sample_mono_ns) > MISSES * interval;
+    bool is_leader_silent = !row->is_from_leader || row->is_past ||
+                            model_age(model, row->sample_mono_ns) > MISSES * interval;
     return is_leader_silent && event->last_seq >= row->last_seq;
 }
 

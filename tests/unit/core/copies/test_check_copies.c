@@ -66,6 +66,29 @@ static void a_delete_shows_in_a_busy_stream_with_limits(void **state)
     expect_text("copies", READY_WARN, "at least 1 message that");
 }
 
+static void replaced_objects_warn_only_if_a_failover_keeps_their_chunks(void **state)
+{
+    (void)state;
+    stream("AGENTESE_MIRROR")->origin = "OBJ_FILES";
+    PUT("OBJ_FILES", "a", PLAIN, 2, 100, 2, 110);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(""), 51, 100, 56, 110);
+    expect("copies", READY_WARN);
+    facts.keeps_names = true;
+    expect_text("copies", READY_GO, "chunks of replaced or deleted objects");
+    facts.replicas.count = 0;
+    PUT("OBJ_FILES", "a", PLAIN, 0, 110, 0, 110);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(""), 56, 110, 56, 110);
+    expect("copies", READY_WARN);
+}
+
+static void a_changed_age_is_printed_exactly(void **state)
+{
+    (void)state;
+    PUT("AGENTESE", "a", "{\"retention\":\"limits\",\"max_age\":169200000000000}", 9, 9, 9, 9);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(",\"max_age\":165600000000000"), 9, 9, 9, 9);
+    expect_text("copies", READY_WARN, "max_age 46h instead of 47h");
+}
+
 static void a_mirror_that_only_lags_is_go(void **state)
 {
     (void)state;
@@ -124,6 +147,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(limits_and_removed_messages_warn_unless_it_is_an_archive,
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_delete_shows_in_a_busy_stream_with_limits, begin, end),
+        cmocka_unit_test_setup_teardown(replaced_objects_warn_only_if_a_failover_keeps_their_chunks,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_changed_age_is_printed_exactly, begin, end),
         cmocka_unit_test_setup_teardown(a_mirror_that_only_lags_is_go, begin, end),
         cmocka_unit_test_setup_teardown(replicas_disagree_only_if_no_lag_explains_it, begin, end),
         cmocka_unit_test_setup_teardown(a_consumer_is_ahead_only_of_the_later_sample, begin, end),

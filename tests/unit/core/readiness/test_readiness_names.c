@@ -70,7 +70,7 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     facts.keeps_names = true;
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
     ORIGIN->hazard = (struct queue_hazard){"an odd queue", false};
-    expect_text("retention", READY_GO, "1 mirror is not safe: ");
+    expect_text("retention", READY_GO, "1 mirror can restrict an origin: ");
     ORIGIN->hazard.loses_messages = true;
     expect_text("retention", READY_WARN, " is an odd queue");
     ORIGIN->hazard.why = NULL;

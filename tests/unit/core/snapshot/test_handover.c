@@ -263,6 +263,42 @@ static void a_calm_start_says_nothing_of_silence(void **state)
     world_end(&world);
 }
 
+static void a_slightly_newer_handover_does_not_replace_live_samples(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    begin(&seq);
+    world.now_ns += NS_PER_S / 2;
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
+                                       .u.past_stream = {.account = "APP",
+                                                         .stream = "AGENTESE",
+                                                         .cluster = "rg1",
+                                                         .last_seq = seq,
+                                                         .created_ns = 77,
+                                                         .config_age_ns = -1}});
+    assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
+    world_end(&world);
+}
+
+/* The observer may have had those numbers from a follower too. */
+static void a_handover_does_not_hide_that_a_stream_has_no_leader(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    begin(&seq);
+    tell_all(world.model);
+    begin_anew();
+    take_all(0);
+    struct event report = world_stream("APP", "AGENTESE", 1, seq);
+    report.u.stream.is_leader = false;
+    world.now_ns += NS_PER_S / 2;
+    world_post(&world, &report);
+    uint32_t row = model_find_stream(world.model, "APP", "AGENTESE");
+    assert_false(world.model->streams[row].is_from_leader);
+    strbuf_destroy(&told);
+    world_end(&world);
+}
+
 static void a_deleted_consumer_is_forgotten_after_two_lists(void **state)
 {
     (void)state;
@@ -351,6 +387,8 @@ int main(void)
         cmocka_unit_test(without_any_past_the_streams_that_live_are_asked),
         cmocka_unit_test(what_one_saw_itself_is_newer_and_stays),
         cmocka_unit_test(a_verdict_of_the_future_is_not_taken),
+        cmocka_unit_test(a_slightly_newer_handover_does_not_replace_live_samples),
+        cmocka_unit_test(a_handover_does_not_hide_that_a_stream_has_no_leader),
         cmocka_unit_test(a_calm_start_says_nothing_of_silence),
         cmocka_unit_test(a_deleted_consumer_is_forgotten_after_two_lists),
         cmocka_unit_test(hostile_words_are_taken_as_far_as_they_mean_anything),
