@@ -30,6 +30,7 @@
 #include "setup_tail.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
+#define SKIP_NS (2 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
 #define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
@@ -79,7 +80,7 @@ static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
 }
 
 /* Is the origin still what was confirmed? */
-static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped)
+static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool *is_empty)
 {
     struct ready_stream origin = read_stream(ctx, ctx->mirror->origin->name);
     struct strbuf config;
@@ -90,7 +91,8 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped)
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    setup_put_limit(&config, ctx->mirror->max_bytes) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
-    *has_dropped = origin.first_seq > 1 && origin.msgs > 0;
+    *has_dropped = origin.first_seq > 1;
+    *is_empty = origin.msgs == 0;
     strbuf_destroy(&config);
     return is_same;
 }
@@ -148,9 +150,19 @@ static bool is_out_of_storage(const struct api_reply *reply)
            (reply->code == CODE_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
 }
 
+/* Only a mirror's leader skips to the origin's first sequence. Followers that exist by then fail on
+ * the gap (2.15.3), so they are added afterwards. */
+static void await_skip(struct mirror_ctx *ctx)
+{
+    int64_t until_ns = clock_mono_ns() + SKIP_NS;
+    while (read_stream(ctx, ctx->mirror->name).last_seq == 0 && clock_mono_ns() < until_ns) {
+        clock_sleep_ns(PAUSE_NS);
+    }
+}
+
 /* Create it with one replica, and add the others once it has its first message. The tier for
  * one replica may be missing or full. */
-static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *err)
+static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty, struct err *err)
 {
     const struct strbuf *config = &ctx->mirror->config;
     const struct edit edit = {"num_replicas", "1"};
@@ -167,7 +179,11 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
     if (status != ST_OK || ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
         return status;
     }
-    (void)read_back(ctx, 1, 1); /* the origin may have become empty */
+    if (is_empty) {
+        await_skip(ctx);
+    } else {
+        (void)read_back(ctx, 1, 1); /* the origin may have become empty */
+    }
     status = change(ctx, "UPDATE", config->text, err);
     return status == ST_OK && ctx->reply.outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, ctx->mirror->region, ctx->mirror->name,
@@ -188,13 +204,13 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
     int64_t replicas = (int64_t)json_u64(json_span_buf(&mirror->config), "num_replicas");
-    bool has_dropped = false;
-    if (!is_origin_unchanged(ctx, &has_dropped)) {
+    bool has_dropped = false, is_empty = false;
+    if (!is_origin_unchanged(ctx, &has_dropped, &is_empty)) {
         set_state(mirror, SETUP_MIRROR_FAILED, ORIGIN_CHANGED);
         return ST_OK;
     }
     enum fs_status status = has_dropped && replicas > 1
-                                ? create_in_two_steps(ctx, err)
+                                ? create_in_two_steps(ctx, is_empty, err)
                                 : change(ctx, "CREATE", mirror->config.text, err);
     if (status != ST_OK) {
         return status;
