@@ -68,7 +68,7 @@ class Completion(unittest.TestCase):
                                ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"),
                                ("lab fault stop st", ""),
                                ("lab down ", "--dir --help"), ("lab up --auth ", "password operator"), ("lab --dir ", "<dirs>"),
-                               ("run re", "reopen rescue reconcile reclaim restore return"), ("plan fence re", ""),
+                               ("run re", "reopen rescue reconcile reclaim restore retire repair return"), ("plan fence re", ""),
                                ("plan --from ", "east west"),
                                ("plan --config missing.yaml --to ", ""), ("export --from ", ""), ("--format json exp", "export"),
                                ("plan --recipe ", "in-place restore sources"), ("plan --unknown-floors=", "redeliver skip"),
