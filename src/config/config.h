@@ -77,6 +77,9 @@ void config_reach(const struct config *config, struct config_problems *problems)
  */
 bool config_region_has_urls(const struct config_region *region);
 
+/* Do the regions name JetStream domains of their own? */
+bool config_has_domains(const struct config *config);
+
 /* In the problems from `first` on, replace each text that was expanded from ${NAME} as the file has it. */
 void config_mask_problems(const struct config *config, struct config_problems *problems,
                           size_t first);

@@ -130,6 +130,17 @@ static void check_nats(const struct config_nats *nats, const struct config_nats 
     }
 }
 
+bool config_has_domains(const struct config *config)
+{
+    const struct config_region *regions = config->regions.rows;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        if (regions[i].domain != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool config_region_has_urls(const struct config_region *region)
 {
     return region->nats.urls.count > 0 || region->nats.context != NULL;
@@ -164,6 +175,35 @@ static void check_names(const struct config *config, struct config_problems *pro
                                    "region \"%s\" is already on line %u",
                                    config_shown(config, region->name), other->place.line);
                 break;
+            }
+        }
+    }
+}
+
+/* The name becomes one token of $JS.DOMAIN.API. */
+static void check_domains(const struct config *config, struct config_problems *problems)
+{
+    for (size_t i = 0; i < config->regions.count && config_has_domains(config); i++) {
+        const struct config_region *region = region_at(config, i);
+        const char *domain = region->domain;
+        if (domain == NULL && region->role != ROLE_ARBITER) {
+            config_problem_add(
+                problems, CONFIG_ERROR, region->place,
+                "domain: give both the primary and the standby their JetStream domain, or neither");
+        } else if (domain != NULL &&
+                   (region->tag != NULL || domain[strcspn(domain, " \t.*>")] != '\0')) {
+            config_problem_add(
+                problems, CONFIG_ERROR, region->place, "domain \"%s\" %s",
+                config_shown(config, domain),
+                region->tag != NULL
+                    ? "cannot go with a tag: a stretch cluster is one domain"
+                    : "must be the servers' jetstream.domain, which has no space, dot, * or >");
+        }
+        for (size_t k = 0; k < i && domain != NULL; k++) {
+            if (text_equal(region_at(config, k)->domain, domain)) {
+                config_problem_add(problems, CONFIG_ERROR, region->place,
+                                   "domain \"%s\" is already on line %u: each region needs its own",
+                                   config_shown(config, domain), region_at(config, k)->place.line);
             }
         }
     }
@@ -237,6 +277,7 @@ static void check_regions(const struct config *config, struct config_problems *p
     }
     check_names(config, problems);
     check_tags(config, problems);
+    check_domains(config, problems);
     check_roles(config, problems);
     check_urls(config, problems);
     check_no_system_account(config, problems);

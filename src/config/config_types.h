@@ -74,6 +74,7 @@ struct config_region {
     const char *name;
     unsigned role;          /* enum region_role */
     const char *tag;        /* of its servers, in a stretch cluster; NULL none */
+    const char *domain;     /* its JetStream domain, where leaf nodes join the regions; NULL none */
     const char *aws_region; /* or "none"; NULL not given */
     struct config_nats nats;
     struct config_list probes; /* struct config_probe */

@@ -95,7 +95,8 @@ static enum fs_status connect_all(struct operator_link *link,
                                   const struct operator_options *options, struct api_login *logins,
                                   struct err *err)
 {
-    const struct api_options wanted = {options->name, options->run, logins, link->count};
+    const struct api_options wanted = {options->name, options->run, logins, link->count,
+                                       config_has_domains(options->config)};
     const struct login *failed = NULL;
     bool is_any_usable = false;
     for (size_t i = 0; i < link->count; i++) {

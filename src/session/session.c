@@ -198,7 +198,8 @@ static void put_first_events(struct session *session)
         struct event region = {.type = EVT_REGION,
                                .u.region = {.region = regions[i].name,
                                             .role = (enum region_role)regions[i].role,
-                                            .tag = regions[i].tag}};
+                                            .tag = regions[i].tag,
+                                            .domain = regions[i].domain}};
         bus_put(&session->bus, &region);
     }
     for (size_t i = 0; i < config->regions.count; i++) {

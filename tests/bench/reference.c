@@ -263,7 +263,7 @@ void reference_begin(struct reference *reference)
                                              i == 0   ? ROLE_PRIMARY
                                              : i == 1 ? ROLE_STANDBY
                                                       : ROLE_ARBITER,
-                                             NULL};
+                                             NULL, NULL};
         ref_put_at(reference, 0, &event);
         event = (struct event){.type = EVT_CONN};
         event.u.conn = (struct evt_conn){.region = ref_regions[i],

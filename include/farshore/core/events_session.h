@@ -39,7 +39,8 @@ struct evt_settings {
 struct evt_region {
     const char *region; /* also its NATS cluster, unless it has a tag */
     enum region_role role;
-    const char *tag; /* that its servers have, in a stretch cluster; NULL none */
+    const char *tag;    /* that its servers have, in a stretch cluster; NULL none */
+    const char *domain; /* its configured JetStream domain; NULL none */
 };
 
 struct evt_tick {

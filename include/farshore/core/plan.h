@@ -154,9 +154,10 @@ struct plan {
     struct plan_retirement retirement;
     struct plan_repair repair;
     bool is_without_dns, is_without_kubernetes, keeps_names;
-    bool assumes_death; /* as requested */
-    bool has_gates;     /* every JetStream server of `from` starts through a gate */
-    bool is_virtual;    /* a failover of virtual streams; `streams` are the writable ones in `to` */
+    bool assumes_death;     /* as requested */
+    bool is_across_domains; /* `from` and `to` are JetStream domains of their own */
+    bool has_gates;         /* every JetStream server of `from` starts through a gate */
+    bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
     bool has_failed;       /* out of memory; the plan must not be run */
 };

@@ -135,7 +135,9 @@ struct plan_step {
     const char *body;    /* template of the request body; NULL if empty */
     const char *request; /* for display, if the request does not go to NATS; else NULL */
     const char *expect;  /* what the step verifies, usually a stream name; see above */
-    const char *undo;    /* describes how to undo the step; NULL if irreversible */
+    const char
+        *expect_region; /* across domains: the region of the stream `expect`; NULL: `region` */
+    const char *undo;   /* describes how to undo the step; NULL if irreversible */
     /* NULL if no single request undoes the step */
     const char *undo_subject, *undo_body;
     /* values known at planning time */

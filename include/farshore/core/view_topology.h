@@ -45,6 +45,9 @@ const char *topology_region_loss(enum topology topology);
 /* Why farshore cannot move streams between these regions; NULL if it can. */
 const char *view_topology_refusal(const struct model *model);
 
+/* Do streams move between configured JetStream domains, where a name may exist in both regions? */
+bool view_is_across_domains(const struct model *model);
+
 /* ---- links, by the index of view_link() ---- */
 
 enum link_kind view_link_kind(const struct model *model, size_t index);

@@ -124,6 +124,7 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     pthread_cond_init(&pool->changed, &clock);
     pthread_condattr_destroy(&clock);
     pool->opened_ns = clock_mono_ns();
+    pool->has_domains = options->has_domains;
     pool->first.pool = pool;
     pool->nowhere = (struct api){.pool = pool, .key = "\n"}; /* no cleaned key has a control byte */
     enum fs_status status = open_links(pool, options, err);
@@ -133,6 +134,11 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     }
     *out = &pool->first;
     return ST_OK;
+}
+
+bool api_has_domains(const struct api *api)
+{
+    return api->pool->has_domains;
 }
 
 void api_close(struct api *api)

@@ -61,6 +61,7 @@ struct api_pool {
     int64_t opened_ns;
     struct api_flight *flights; /* shared reads that have not ended */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
+    bool has_domains;
     struct api first;   /* the other handles are listed after it */
     struct api nowhere; /* a handle that matches no account and sends nothing */
     size_t link_count;

@@ -44,10 +44,11 @@ const struct journal_member journal_head_members[] = {
 const size_t journal_head_member_count = ARRAY_COUNT(journal_head_members);
 
 const struct journal_member journal_step_members[] = {
-    STEP(id, false),          STEP(title, false),  STEP(account, false),     STEP(stream, false),
-    STEP(consumer, false),    STEP(region, false), STEP(subject, true),      STEP(body, true),
-    STEP(expect, false),      STEP(undo, false),   STEP(undo_subject, true), STEP(undo_body, true),
-    STEP(account_key, false),
+    STEP(id, false),          STEP(title, false),         STEP(account, false),
+    STEP(stream, false),      STEP(consumer, false),      STEP(region, false),
+    STEP(subject, true),      STEP(body, true),           STEP(expect, false),
+    STEP(undo, false),        STEP(undo_subject, true),   STEP(undo_body, true),
+    STEP(account_key, false), STEP(expect_region, false),
 };
 const size_t journal_step_member_count = ARRAY_COUNT(journal_step_members);
 

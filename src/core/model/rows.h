@@ -70,8 +70,9 @@ struct domain_meta {
 
 /* How a region is joined to the others; see wiring.h. All 0 until a server reports it. */
 struct region_wiring {
-    char *tag;         /* from the configuration; NULL none */
-    char *domain_name; /* NULL none */
+    char *tag;               /* from the configuration; NULL none */
+    char *domain_name;       /* NULL none */
+    char *configured_domain; /* NULL none */
     uint32_t domain;
     bool is_known, is_clustered, has_gateway, has_leaf_nodes;
     struct domain_meta meta; /* in the first region of a domain */

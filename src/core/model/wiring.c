@@ -13,7 +13,17 @@
 
 static bool lacks_gateway(const struct region_row *row)
 {
-    return row->wiring.is_known && !row->wiring.has_gateway;
+    return row->wiring.is_known ? !row->wiring.has_gateway : row->wiring.configured_domain != NULL;
+}
+
+bool wiring_has_configured_domains(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].wiring.configured_domain != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum link_kind wiring_link_kind(const struct model *model, uint32_t from, uint32_t to)
@@ -52,7 +62,9 @@ bool wiring_is_leaf(const struct model *model)
     uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
     bool has_pair = primary != ROW_NONE && standby != ROW_NONE;
     for (uint32_t i = 0; i < model->region_count; i++) {
-        if (model->regions[i].wiring.has_leaf_nodes && model->region_count > 1 &&
+        const struct region_wiring *wiring = &model->regions[i].wiring;
+        if ((wiring->has_leaf_nodes || wiring->configured_domain != NULL) &&
+            model->region_count > 1 &&
             wiring_link_kind(model, has_pair ? primary : i, has_pair ? standby : i) ==
                 LINK_BY_LEAF_NODES) {
             return true;
@@ -97,10 +109,12 @@ uint32_t wiring_first_region(const struct model *model, uint32_t domain)
 const char *wiring_domain_name(const struct model *model, uint32_t region)
 {
     const struct region_row *row = &model->regions[region];
-    return row->wiring.domain_name != NULL ? row->wiring.domain_name : row->name;
+    return row->wiring.domain_name != NULL         ? row->wiring.domain_name
+           : row->wiring.configured_domain != NULL ? row->wiring.configured_domain
+                                                   : row->name;
 }
 
-/* A region that has not reported its domain is taken to have the one of its own name. */
+/* A region that has not reported its domain is taken to have the configured one, or that of its own name. */
 uint32_t wiring_region_of_api(const struct model *model, const char *prefix)
 {
     static const char head[] = "$JS.";
@@ -110,7 +124,8 @@ uint32_t wiring_region_of_api(const struct model *model, const char *prefix)
     const char *domain = prefix + sizeof(head) - 1;
     for (uint32_t i = 0; i < model->region_count; i++) {
         const struct region_row *row = &model->regions[i];
-        const char *name = row->wiring.is_known ? row->wiring.domain_name : row->name;
+        const char *name =
+            row->wiring.is_known ? row->wiring.domain_name : wiring_domain_name(model, i);
         size_t length = name != NULL ? strlen(name) : 0;
         if (length > 0 && strncmp(domain, name, length) == 0 &&
             strcmp(domain + length, ".API") == 0) {

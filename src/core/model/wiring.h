@@ -18,6 +18,9 @@ void wiring_number_domains(struct model *model);
 /* Is there more than one JetStream? */
 bool wiring_has_domains(const struct model *model);
 
+/* Does the configuration name the regions' domains? Only then does farshore move streams between them. */
+bool wiring_has_configured_domains(const struct model *model);
+
 /* The first region of a domain, which holds the state of its meta group. */
 uint32_t wiring_first_region(const struct model *model, uint32_t domain);
 

@@ -9,6 +9,7 @@
  * See:   include/farshore/core/plan.h; tests/unit/core/plan/test_plan.c
  */
 #include "farshore/core/plan.h"
+#include "farshore/core/view_topology.h"
 
 #include <string.h>
 
@@ -210,6 +211,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->assumes_death = request->assumes_death;
+    plan->is_across_domains = view_is_across_domains(model);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
     plan->accept = request->accept;

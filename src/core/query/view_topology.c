@@ -9,6 +9,7 @@
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
+#include "farshore/base/text.h"
 #include "shown_links.h"
 
 static const char *const topology_words[] = {
@@ -82,6 +83,27 @@ enum topology view_topology(const struct model *model)
     return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
 }
 
+bool view_is_across_domains(const struct model *model)
+{
+    return wiring_has_configured_domains(model);
+}
+
+static const char *find_wrong_domain(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_wiring *wiring = &model->regions[i].wiring;
+        if (wiring->is_known && wiring->configured_domain != NULL &&
+            (wiring->has_gateway || !text_equal(wiring->domain_name, wiring->configured_domain))) {
+            return wiring->has_gateway
+                       ? "a region has a `domain` in the configuration, but its servers have a "
+                         "gateway: remove `domain` for a super-cluster"
+                       : "a region's `domain` in the configuration is not the jetstream.domain "
+                         "that its servers report: `farshore status` lists theirs";
+        }
+    }
+    return NULL;
+}
+
 const char *view_topology_refusal(const struct model *model)
 {
     enum topology topology = view_topology(model);
@@ -96,10 +118,12 @@ const char *view_topology_refusal(const struct model *model)
     if (topology == TOPOLOGY_SINGLE_CLUSTER) {
         return "this is a single cluster: there is no standby region to move streams to";
     }
+    if (wiring_has_configured_domains(model)) {
+        return find_wrong_domain(model);
+    }
     if (wiring_is_leaf(model)) {
-        return "the regions are joined by leaf nodes: farshore fences and promotes streams only in "
-               "a "
-               "super-cluster, and cannot do so across JetStream domains";
+        return "the regions are joined by leaf nodes: to move streams across JetStream domains, "
+               "give the primary and the standby their `domain` in the configuration";
     }
     uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
     uint32_t standby = model_region_of_role(model, ROLE_STANDBY);

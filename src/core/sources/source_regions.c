@@ -4,6 +4,7 @@
  * See: core/health/judge_region.c reaches the verdicts
  */
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 
@@ -28,6 +29,10 @@ static void apply_region(struct model *model, const struct event *any)
     model->regions[region].role = event->role;
     model->regions[region].is_configured = true;
     model_set_text(model, &model->regions[region].wiring.tag, event->tag);
+    model_set_text(model, &model->regions[region].wiring.configured_domain, event->domain);
+    if (event->domain != NULL) {
+        wiring_number_domains(model);
+    }
     expect_links(model, region);
 }
 
@@ -87,6 +92,7 @@ static const struct event_field region_fields[] = {
     KEY_TEXT("region", region.region),
     ENUM("role", region.role, names_region_role),
     TEXT("tag", region.tag),
+    TEXT("domain", region.domain),
 };
 
 static const struct event_field conn_fields[] = {
@@ -207,6 +213,7 @@ static const struct state_field region_columns[] = {
     COLUMN_OF("meta_has_quorum", wiring.meta.has_quorum, STATE_NUMBER, .count = 1,
               .limit = TRI_YES + 1, .is_added = true),
     COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
+    COLUMN_ADDED("configured_domain", wiring.configured_domain, STATE_TEXT),
 };
 #undef ROW
 

@@ -29,7 +29,7 @@ int main(int count, char **words)
                                         .urls = &url,
                                         .url_count = 1,
                                         .login = {.user = "sys", .password = "sys"}}};
-    const struct api_options options = {"o", "hear", logins, 2};
+    const struct api_options options = {"o", "hear", logins, 2, false};
     (void)snprintf(mirror, sizeof(mirror), "%s_DR", words[2]);
     struct plan_stream stream = {.account = "APP",
                                  .account_key = "APP",

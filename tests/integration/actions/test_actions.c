@@ -130,7 +130,7 @@ int main(int count, char **words)
                                     .urls = &url,
                                     .url_count = 1,
                                     .login = {.user = words[4], .password = words[4]}};
-    const struct api_options options = {"o", words[2], &login, 1};
+    const struct api_options options = {"o", words[2], &login, 1, false};
     const struct plan_step step = {.kind = DO_FENCE, .id = "s", .title = "t"};
     const struct journal_head head = {.run = words[2], .verb = "fence"};
     if (nats_lib_open(&err) != ST_OK || api_open(&test.api, &options, &err) != ST_OK ||

@@ -126,7 +126,7 @@ int main(int count, char **words)
                                         .urls = &url,
                                         .url_count = 1,
                                         .login = {.user = "view", .password = "view"}}};
-    const struct api_options options = {"o", words[2], logins, 2};
+    const struct api_options options = {"o", words[2], logins, 2, false};
     const struct plan_step step = {.kind = DO_COPY,
                                    .id = "copy.OLD",
                                    .title = "t",

@@ -205,7 +205,7 @@ int main(int count, char **words)
                                         .urls = &url,
                                         .url_count = 1,
                                         .login = {.user = "view", .password = "view"}}};
-    const struct api_options options = {"o", words[2], logins, 2};
+    const struct api_options options = {"o", words[2], logins, 2, false};
     stop_at = strtol(words[6], NULL, 10);
     if (nats_lib_open(&err) != ST_OK || api_open(&api, &options, &err) != ST_OK) {
         (void)printf("ERROR %s\n", err.text);

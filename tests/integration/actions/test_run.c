@@ -193,7 +193,7 @@ int main(int count, char **words)
                                         .urls = &url,
                                         .url_count = 1,
                                         .login = {.user = "view", .password = "view"}}};
-    const struct api_options options = {"o", words[2], logins, 2};
+    const struct api_options options = {"o", words[2], logins, 2, false};
     test.stop = strtol(words[6], NULL, 10);
     test.late = strcmp(words[6], "late") == 0 || strcmp(words[6], "early") == 0 ? 3 : 0;
     test.late_step = strcmp(words[6], "late") == 0 ? 1 : 0;

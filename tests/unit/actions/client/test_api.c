@@ -73,7 +73,7 @@ static struct api_reply ask(const char *first, const char *second, bool (*seen)(
 {
     const char *url = "nats://x";
     const struct api_login login = {.region = "rg2", .urls = &url, .url_count = 1};
-    const struct api_options options = {"o", "r", &login, 1};
+    const struct api_options options = {"o", "r", &login, 1, false};
     const struct api_request request = {.subject = "$JS.API.STREAM.NAMES", .is_seen = seen};
     struct api_reply reply = {0};
     struct api *api = NULL;

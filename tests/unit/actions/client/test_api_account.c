@@ -99,7 +99,7 @@ static struct api *open_api(bool has_user_info, bool has_connz, const char *firs
         {.region = "rg2", .urls = &url, .url_count = 1, .failure = first_failure},
         {.region = "rg2", .urls = &url, .url_count = 1},
         {.region = "rg2", .use = API_USE_LOOKUP, .urls = &url, .url_count = 1}};
-    const struct api_options options = {"o", "r", logins, CONNECTIONS};
+    const struct api_options options = {"o", "r", logins, CONNECTIONS, false};
     struct api *api = NULL;
     conns[0] = (struct nats_conn){.key = "AORDERS", .answers = has_user_info};
     conns[1] = (struct nats_conn){.key = "ABILLING", .answers = has_user_info};

@@ -75,7 +75,9 @@ static int begin(void **state)
     const struct api_login login = {
         .region = "rg2", .urls = &url, .url_count = 1, .inbox_prefix = LONG_PREFIX};
     memset(&test, 0, sizeof(test));
-    return api_open(&test.api, &(struct api_options){"o", "r", &login, 1}, NULL) == ST_OK ? 0 : -1;
+    return api_open(&test.api, &(struct api_options){"o", "r", &login, 1, false}, NULL) == ST_OK
+               ? 0
+               : -1;
 }
 
 static int end(void **state)

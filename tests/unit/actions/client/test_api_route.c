@@ -51,7 +51,7 @@ static void the_region_that_is_named_is_asked_while_it_is_up(void **state)
     const char *url = "nats://x";
     const struct api_login logins[] = {{.region = "rg1", .urls = &url, .url_count = 1},
                                        {.region = "rg2", .urls = &url, .url_count = 1}};
-    const struct api_options options = {"o", "r", logins, 2};
+    const struct api_options options = {"o", "r", logins, 2, false};
     struct api *api = NULL;
     (void)state;
     assert_int_equal(api_open(&api, &options, NULL), ST_OK);
