@@ -28,11 +28,16 @@ struct kept_config {
 bool view_kept_config(const struct model *model, const char *account, const char *stream,
                       struct kept_config *out);
 
+/* The same for the stream that the name means in a region; across domains each region has its own. */
+bool view_kept_config_in(const struct model *model, const char *region, const char *account,
+                         const char *stream, struct kept_config *out);
+
 /* The creation time (UTC) of the first stream of this name in any account; 0 if never seen. */
 int64_t view_stream_created(const struct model *model, const char *stream);
 
 struct kept_consumer {
     const char *account, *stream, *consumer;
+    const char *region;              /* of its stream; NULL unknown */
     const char *raw;                 /* its config; NULL unknown */
     uint64_t ack_seq, delivered_seq; /* of the stream */
     int64_t unacked, pending;

@@ -234,6 +234,12 @@ void streams_rename_account(struct model *model, const char *from, const char *t
 
 /* The stream of that name, preferably the one in the current event's JetStream domain; ROW_NONE. */
 uint32_t model_find_stream(const struct model *model, const char *account, const char *stream);
+/*
+ * The stream that a name means in a region. Across configured domains that is never the other region's.
+ * Otherwise a name has one stream, wherever it is, and this is model_find_stream().
+ */
+uint32_t model_find_stream_in(const struct model *model, uint32_t region, const char *account,
+                              const char *stream);
 uint32_t stream_find_in(const struct model *model, uint32_t domain, const char *account,
                         const char *stream);
 uint32_t stream_take_in(struct model *model, uint32_t domain, const char *account,

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
-#include "model_impl.h"
+#include "wiring.h"
 
 struct stream_key {
     const struct model *model;
@@ -50,6 +50,14 @@ uint32_t model_find_stream(const struct model *model, const char *account, const
     uint32_t found =
         stream_find_in(model, model_domain(model, model->event_region), account, stream);
     return found != ROW_NONE ? found : stream_find_in(model, ROW_NONE, account, stream);
+}
+
+uint32_t model_find_stream_in(const struct model *model, uint32_t region, const char *account,
+                              const char *stream)
+{
+    return wiring_has_configured_domains(model)
+               ? stream_find_in(model, model_domain(model, region), account, stream)
+               : model_find_stream(model, account, stream);
 }
 
 /* Both names in one block. */

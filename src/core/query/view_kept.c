@@ -10,10 +10,8 @@
 #include "core/model/model_impl.h"
 #include "farshore/core/wide.h"
 
-bool view_kept_config(const struct model *model, const char *account, const char *stream,
-                      struct kept_config *out)
+static bool view_config_of(const struct model *model, uint32_t row, struct kept_config *out)
 {
-    uint32_t row = model_find_stream(model, account, stream);
     if (row == ROW_NONE || model->streams[row].raw_config == NULL) {
         return false;
     }
@@ -24,6 +22,19 @@ bool view_kept_config(const struct model *model, const char *account, const char
         .successor = model->streams[row].successor,
         .successor_seq = model->streams[row].successor_seq};
     return true;
+}
+
+bool view_kept_config(const struct model *model, const char *account, const char *stream,
+                      struct kept_config *out)
+{
+    return view_config_of(model, model_find_stream(model, account, stream), out);
+}
+
+bool view_kept_config_in(const struct model *model, const char *region, const char *account,
+                         const char *stream, struct kept_config *out)
+{
+    uint32_t in = region != NULL ? model_find_region(model, region) : ROW_NONE;
+    return view_config_of(model, model_find_stream_in(model, in, account, stream), out);
 }
 
 int64_t view_stream_created(const struct model *model, const char *stream)
@@ -48,17 +59,19 @@ void view_kept_consumer(const struct model *model, size_t index, struct kept_con
 {
     const struct consumer_row *row = &model->consumers[index];
     const struct stream_row *stream = &model->streams[row->stream];
-    *out = (struct kept_consumer){.account = stream->account,
-                                  .stream = stream->stream,
-                                  .consumer = row->name,
-                                  .raw = row->raw,
-                                  .ack_seq = row->ack_seq,
-                                  .delivered_seq = row->delivered_seq,
-                                  .unacked = row->unacked,
-                                  .pending = row->pending,
-                                  .created_ns = row->created_ns,
-                                  .age_ns = wide_count(model->mono_ns - row->mono_ns),
-                                  .is_from_leader = row->is_from_leader};
+    *out = (struct kept_consumer){
+        .account = stream->account,
+        .stream = stream->stream,
+        .consumer = row->name,
+        .region = stream->region != ROW_NONE ? model->regions[stream->region].name : NULL,
+        .raw = row->raw,
+        .ack_seq = row->ack_seq,
+        .delivered_seq = row->delivered_seq,
+        .unacked = row->unacked,
+        .pending = row->pending,
+        .created_ns = row->created_ns,
+        .age_ns = wide_count(model->mono_ns - row->mono_ns),
+        .is_from_leader = row->is_from_leader};
 }
 
 void view_recorder(const struct model *model, struct recorder_view *out)
