@@ -207,9 +207,9 @@ class Deployment(SuperCluster):
     def names(self):
         return self.ask("STREAM.NAMES")["streams"]
 
-    def payloads(self, stream):
+    def payloads(self, stream, region="west"):
         """Of all messages, as text, in order."""
-        client, found, seq = self.client(ACCOUNT, "west"), [], 1
+        client, found, seq = self.client(ACCOUNT, region), [], 1
         while "message" in (reply := client.request("$JS.API.STREAM.MSG.GET." + stream, {"seq": seq, "next_by_subj": ">"}) or {}):
             found.append(base64.b64decode(reply["message"].get("data", "")).decode())
             seq = reply["message"]["seq"] + 1
@@ -304,7 +304,7 @@ class Deployment(SuperCluster):
         check(f"{verb} is DONE", result.get("result") == "DONE", result)
         return result
 
-    def audit(self, *all_apps):
+    def audit(self, *all_apps, region="west"):
         """Every acknowledged publish is in ORDERS, and was delivered; every acknowledged job was delivered."""
         def ids(client):
             return {name for apps in all_apps for name in apps.ids(client)}
@@ -319,5 +319,5 @@ class Deployment(SuperCluster):
             publisher, consumer = CLIENTS[name]
             acknowledged = ids(publisher)
             retry(f"the delivery of all of {name}", lambda wanted=acknowledged, consumer=consumer: are_delivered(wanted, consumer))
-            missing = acknowledged - set(self.payloads(name)) if name == "ORDERS" else set()
+            missing = acknowledged - set(self.payloads(name, region)) if name == "ORDERS" else set()
             check(f"all {len(acknowledged)} acknowledged messages of {name} are accounted for", acknowledged and not missing, missing)
