@@ -1,5 +1,6 @@
 /*
- * session_ports.c - with one region: probe its NATS ports while the connection is down.
+ * session_ports.c - probe a region's NATS ports while its connection is down, if it is the only
+ * region or a JetStream domain of its own.
  *
  * Why:   no other region can confirm that it is down, and nats.c does not say why a connect failed. A
  *        host that refuses the connection shows that our own link works and that no server listens.
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
@@ -20,14 +22,20 @@
 #define PORTS_MOST 16
 #define NAME_BYTES 320
 
-struct session_ports {
+struct region_ports {
+    const char *region;
     struct probe_feed *feed; /* NULL while the connection is up */
     bool is_down, is_stopped;
     size_t count;
     char names[PORTS_MOST][NAME_BYTES]; /* PORT_PROBE_PREFIX, then host:port */
 };
 
-static void add_port(struct session_ports *ports, const char *url)
+struct session_ports {
+    size_t count;
+    struct region_ports regions[];
+};
+
+static void add_port(struct region_ports *ports, const char *url)
 {
     char host[NAME_BYTES - 32];
     char name[NAME_BYTES];
@@ -51,27 +59,29 @@ static void add_port(struct session_ports *ports, const char *url)
 /* The URLs of a nats CLI context are known only once they were connected to. */
 static void on_event(void *context, const struct event *event)
 {
-    struct session_ports *ports = context;
-    if (event->type != EVT_CONN) {
-        return;
-    }
+    struct session_ports *all = context;
     const struct evt_conn *conn = &event->u.conn;
-    ports->is_down =
-        conn->state == CONN_LOST || (conn->state == CONN_CONNECTING && conn->reason != NULL);
-    if (conn->url != NULL && conn->url[0] != '\0') {
-        add_port(ports, conn->url);
+    for (size_t i = 0; i < all->count && event->type == EVT_CONN; i++) {
+        struct region_ports *ports = &all->regions[i];
+        if (!text_equal(ports->region, conn->region)) {
+            continue;
+        }
+        ports->is_down =
+            conn->state == CONN_LOST || (conn->state == CONN_CONNECTING && conn->reason != NULL);
+        if (conn->url != NULL && conn->url[0] != '\0') {
+            add_port(ports, conn->url);
+        }
     }
 }
 
-static void start_probes(struct session_ports *ports, const struct feed_env *env)
+static void start_probes(struct region_ports *ports, const struct feed_env *env)
 {
-    const struct config_region *region = env->config->regions.rows;
     struct probe_feed_target targets[PORTS_MOST];
     struct err err = {0};
     for (size_t i = 0; i < ports->count; i++) {
         targets[i] =
             (struct probe_feed_target){.name = ports->names[i],
-                                       .region = region->name,
+                                       .region = ports->region,
                                        .kind = PROBE_TCP,
                                        .address = ports->names[i] + strlen(PORT_PROBE_PREFIX),
                                        .interval_ns = NS_PER_S,
@@ -88,40 +98,51 @@ static void start_probes(struct session_ports *ports, const struct feed_env *env
 
 static void tick_ports(void *state, const struct feed_env *env)
 {
-    struct session_ports *ports = state;
-    bool is_wanted = ports->is_down && !ports->is_stopped && view_regions(env->model) == 1;
-    if (is_wanted && ports->feed == NULL && ports->count > 0) {
-        start_probes(ports, env);
-    } else if (!is_wanted) {
-        probe_feed_close(ports->feed);
-        ports->feed = NULL;
+    struct session_ports *all = state;
+    bool is_useful = view_regions(env->model) == 1 || view_is_across_domains(env->model);
+    for (size_t i = 0; i < all->count; i++) {
+        struct region_ports *ports = &all->regions[i];
+        bool is_wanted = is_useful && ports->is_down && !ports->is_stopped;
+        if (is_wanted && ports->feed == NULL && ports->count > 0) {
+            start_probes(ports, env);
+        } else if (!is_wanted) {
+            probe_feed_close(ports->feed);
+            ports->feed = NULL;
+        }
     }
 }
 
 static enum fs_status open_ports(const struct feed_env *env, void **out, struct err *err)
 {
-    const struct config_region *region = env->config->regions.rows;
-    if (env->config->regions.count != 1) {
+    const struct config_region *regions = env->config->regions.rows;
+    size_t count = env->config->regions.count;
+    if (count != 1 && !config_has_domains(env->config)) {
         return ST_OK;
     }
-    struct session_ports *ports = calloc(1, sizeof(*ports));
-    if (ports == NULL) {
+    struct session_ports *all = calloc(1, sizeof(*all) + count * sizeof(all->regions[0]));
+    if (all == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    *out = ports;
-    const char *const *urls = region->nats.urls.rows;
-    for (size_t i = 0; i < region->nats.urls.count; i++) {
-        add_port(ports, urls[i]);
+    *out = all;
+    for (; all->count < count; all->count++) {
+        const struct config_region *region = &regions[all->count];
+        const char *const *urls = region->nats.urls.rows;
+        all->regions[all->count].region = region->name;
+        for (size_t i = 0; i < region->nats.urls.count; i++) {
+            add_port(&all->regions[all->count], urls[i]);
+        }
     }
-    return bus_add_sink(env->bus, (struct event_sink){ports, on_event}, err);
+    return bus_add_sink(env->bus, (struct event_sink){all, on_event}, err);
 }
 
 static void stop_ports(void *state)
 {
-    struct session_ports *ports = state;
-    ports->is_stopped = true;
-    probe_feed_close(ports->feed);
-    ports->feed = NULL;
+    struct session_ports *all = state;
+    for (size_t i = 0; i < all->count; i++) {
+        all->regions[i].is_stopped = true;
+        probe_feed_close(all->regions[i].feed);
+        all->regions[i].feed = NULL;
+    }
 }
 
 const struct session_feed feed_ports = {

@@ -208,3 +208,7 @@ endif()
 add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
          ${CMAKE_CURRENT_SOURCE_DIR}/situations/replay_situations.py $<TARGET_FILE:farshore>)
 set_tests_properties(recorded_situations PROPERTIES LABELS "golden;not-tsan" TIMEOUT 600 ENVIRONMENT FARSHORE_TEST_CUT=full)
+
+# ---- JetStream domains ----
+fs_lab_test(domains_verdict domains/verdict.py 70 RUNS farshore PARTS)
+fs_lab_test(domains_matrix domains/generated.py 400 RUNS farshore PARTS TIMEOUT 7200)

@@ -16,6 +16,7 @@
 #define PAUSE_NS (50 * NS_PER_MS)
 #define SETTLE_NS (700 * NS_PER_MS) /* contact this long after an election proves the link */
 #define SILENT_NS (3 * NS_PER_S)
+#define FIRST_SILENT_NS (1200 * NS_PER_MS) /* one step-down too many costs less than the wait */
 #define MOST_NS (30 * NS_PER_S)
 
 struct link {
@@ -62,7 +63,7 @@ static enum fs_status step_down(struct api *api, const struct api_right *right, 
 enum fs_status mirror_link_restore(struct api *api, const struct api_right *right,
                                    const char *region, const char *mirror, struct err *err)
 {
-    int64_t elected_ns = 0;
+    int64_t elected_ns = 0, patience_ns = FIRST_SILENT_NS;
     for (int64_t until_ns = clock_mono_ns() + MOST_NS; clock_mono_ns() < until_ns;) {
         struct link link = read_link(api, region, mirror);
         int64_t now_ns = clock_mono_ns();
@@ -72,12 +73,15 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
             elected_ns = now_ns;
         } else if (link.contact_ns > elected_ns + SETTLE_NS) {
             return ST_OK;
-        } else if (link.is_current && now_ns - elected_ns > SILENT_NS) {
+        } else if (link.is_current &&
+                   now_ns - (link.contact_ns > elected_ns ? link.contact_ns : elected_ns) >
+                       patience_ns) {
             enum fs_status status = step_down(api, right, region, mirror, err);
             if (status != ST_OK) {
                 return status;
             }
             elected_ns = 0;
+            patience_ns = SILENT_NS;
         }
         clock_sleep_ns(PAUSE_NS);
     }

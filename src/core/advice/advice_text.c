@@ -180,6 +180,14 @@ void step_text_suspect(const struct situation *now, const struct step_region *re
                        struct step_view *out)
 {
     (void)now;
+    if (region->was_apart && region->is_domain) {
+        text(out, "confirm from outside the link that the servers of ");
+        text(out, region->name);
+        text(out, " are stopped, or stop them; then fail over with --assert-death");
+        cost(out, "a region that is only cut off goes on accepting writes: a failover would cause "
+                  "split brain");
+        return;
+    }
     if (region->was_apart) {
         text(out, "check ");
         text(out, region->name);

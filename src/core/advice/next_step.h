@@ -32,6 +32,7 @@ struct step_region {
     int64_t hold_left_ns, clear_left_ns; /* -1 if not running */
     bool is_starting;                    /* it was lost, and has just returned */
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
+    bool is_domain;                      /* a JetStream domain of its own */
     bool is_draining;                    /* its servers seem to be in lame duck mode */
     bool has_origins;                    /* streams of it are mirrored elsewhere */
     bool is_target;                      /* it has mirrors of another region's streams */

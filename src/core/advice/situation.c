@@ -453,6 +453,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     out->hold_left_ns = verdict.hold_left_ns;
     out->clear_left_ns = verdict.clear_left_ns;
     out->was_apart = row->verdict == VERDICT_SUSPECT && row->was_apart;
+    out->is_domain = row->wiring.configured_domain != NULL;
     out->is_starting = row->verdict == VERDICT_DEGRADED && row->back_mono_ns != NEVER &&
                        model_age(model, row->back_mono_ns) < START_NS;
     view_fence(model, index, &out->fence);

@@ -125,8 +125,17 @@ static void remedy_life(struct guard_ctx *ctx)
         SET_REMEDY(ctx, "Move a region that is alive with `farshore plan switchover`, or stop ",
                    "all of its servers first.");
     } else if (verdict == VERDICT_PARTITION) {
-        SET_REMEDY(ctx, "Repair the gateways to ", from_name(ctx),
+        SET_REMEDY(ctx,
+                   ctx->plan->is_across_domains ? "Repair the leaf node connection to "
+                                                : "Repair the gateways to ",
+                   from_name(ctx),
                    ", or stop all of its servers, so that it accepts no more writes.");
+    } else if (verdict == VERDICT_SUSPECT && ctx->plan->is_across_domains &&
+               ctx->model->regions[ctx->from].was_apart) {
+        SET_REMEDY(ctx,
+                   "A JetStream domain that is only cut off goes on accepting writes. Confirm from "
+                   "outside the link, such as in the provider's console, that the servers of ",
+                   from_name(ctx), " are stopped. Then add --assert-death REASON.");
     } else if (witness_is_draining(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, "The servers of ", from_name(ctx), " seem to be in lame duck mode. ",
                    "Restart them, or stop them so that the region becomes DOWN.");

@@ -19,6 +19,7 @@
 
 #define FLAPS_MANY 3
 #define PAST_FRESH_NS (3 * NS_PER_S)
+#define CONFIRMED_NS (5 * NS_PER_S) /* for the first probes after a connection is lost */
 #define PAST_KEPT_NS (5 * NS_PER_S)
 #define STARTS_NS (20 * NS_PER_S)      /* too short for a region to start and accept many writes */
 #define FLAP_WINDOW_NS (60 * NS_PER_S) /* at least; else ten times the hold */
@@ -205,6 +206,23 @@ static void note_apart(const struct model *model, struct region_row *row,
     } else if (now->is_seen_elsewhere || now->verdict == VERDICT_OK) {
         row->was_apart = false;
     }
+}
+
+/*
+ * No quorum stops a JetStream domain that is only cut off, so its silence proves nothing. If the outage is
+ * confirmed late, the region may have accepted writes until then: the hold and the loss count from there.
+ */
+static void note_outside_evidence(const struct model *model, struct region_row *row,
+                                  const struct conclusion *now, bool is_confirmed)
+{
+    if (row->wiring.configured_domain == NULL || now->verdict != VERDICT_SUSPECT ||
+        row->verdict == VERDICT_DOWN) {
+        return;
+    }
+    if (is_confirmed && row->was_apart && model_age(model, row->cut_mono_ns) > CONFIRMED_NS) {
+        row->watch_mono_ns = row->unseen_mono_ns = model->mono_ns;
+    }
+    row->was_apart = !is_confirmed;
 }
 
 static enum verdict verdict_of(struct model *model, struct region_row *row,
@@ -399,6 +417,8 @@ void judge_region(struct model *model, uint32_t region)
     note_edges(model, row, &now);
     row->seen_mono_ns = wide_later(row->seen_mono_ns, witness_last_life(witnesses, count));
     note_apart(model, row, &now);
+    note_outside_evidence(model, row, &now,
+                          witness_confirms_from_outside(model, region, witnesses, count));
     note_quiet(model, row, &now, witnesses, count);
     if (row->is_retired) {
         forget_troubles(row);

@@ -151,7 +151,9 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         down += is_gateway && witnesses[i].says == SAYS_SILENT ? 1 : 0;
     }
     if (row->verdict == VERDICT_SUSPECT && row->was_apart) {
-        put(row, "; was cut off from the other regions before");
+        put(row, row->wiring.configured_domain != NULL
+                     ? "; it may only be cut off"
+                     : "; was cut off from the other regions before");
     } else if (gateways > 0 && gateways == down) {
         put(row, "; ");
         put_count(row, down, gateways);

@@ -127,7 +127,9 @@ static void change_of(const struct model *model, uint32_t region, const struct w
             line_add(text, VERDICT_CHANGE_BYTES, " unless the region responds");
         } else {
             line_add(text, VERDICT_CHANGE_BYTES,
-                     row->was_apart
+                     row->was_apart && row->wiring.configured_domain != NULL
+                         ? "refused connections, a shutdown or a third party confirming the outage"
+                     : row->was_apart
                          ? "any response; the region was cut off while up, so silence does "
                            "not prove an outage"
                          : "another region or a third party confirming the outage");

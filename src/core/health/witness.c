@@ -347,7 +347,10 @@ static size_t collect_own(const struct model *model, uint32_t region,
                 witness_add(out, &count, WITNESSES_MOST, WITNESS_SERVERS, CLASS_A, region));
     for (uint32_t i = 0; i < model->probe_count && count < WITNESSES_MOST; i++) {
         const struct probe_row *probe = &model->probes[i];
-        if (probe->region == region && !probe->is_third_party) {
+        /* The kernel accepts connections for a frozen server, so beside other signals only a refusal counts. */
+        bool is_void = model->region_count > 1 && witness_is_port_probe(probe) &&
+                       (probe->result != PROBE_REFUSED || row->conn == CONN_UP);
+        if (probe->region == region && !probe->is_third_party && !is_void) {
             struct witness *witness =
                 witness_add(out, &count, WITNESSES_MOST, WITNESS_PROBE, CLASS_A, region);
             witness->index = i;

@@ -164,4 +164,11 @@ int64_t judge_hold_left_ns(const struct model *model, const struct region_row *r
 /* True if the region has recovered, but the clear time has not passed yet. */
 bool judge_is_clearing(const struct model *model, const struct region_row *row);
 
+bool witness_is_port_probe(const struct probe_row *row);
+
+/* Does something other than silence show that the region is down: its hosts, its servers' last
+ * words, or a third party? */
+bool witness_confirms_from_outside(const struct model *model, uint32_t region,
+                                   const struct witness *witnesses, size_t count);
+
 #endif

@@ -11,26 +11,49 @@
 #include "farshore/core/view_topology.h"
 #include "witness_impl.h"
 
-bool judge_is_refusing(const struct model *model, uint32_t region)
+bool witness_is_port_probe(const struct probe_row *row)
+{
+    return row->name != NULL &&
+           strncmp(row->name, PORT_PROBE_PREFIX, strlen(PORT_PROBE_PREFIX)) == 0;
+}
+
+/* The number of the region's NATS ports, if all of them refuse connections; else 0. */
+static uint32_t count_refusals(const struct model *model, uint32_t region)
 {
     uint32_t refusals = 0;
-    if (model->region_count != 1 || model->regions[region].conn == CONN_UP) {
-        return false;
-    }
-    for (uint32_t i = 0; i < model->probe_count; i++) {
+    for (uint32_t i = 0; i < model->probe_count && model->regions[region].conn != CONN_UP; i++) {
         const struct probe_row *row = &model->probes[i];
-        if (row->name == NULL ||
-            strncmp(row->name, PORT_PROBE_PREFIX, strlen(PORT_PROBE_PREFIX)) != 0) {
+        if (!witness_is_port_probe(row) || row->region != region) {
             continue;
         }
         if (row->result != PROBE_REFUSED ||
             !witness_is_within(model, witness_since_refill(model, row->mono_ns),
                                MISSES * NS_PER_S)) {
-            return false;
+            return 0;
         }
         refusals++;
     }
-    return refusals > 0;
+    return refusals;
+}
+
+bool judge_is_refusing(const struct model *model, uint32_t region)
+{
+    return model->region_count == 1 && count_refusals(model, region) > 0;
+}
+
+bool witness_confirms_from_outside(const struct model *model, uint32_t region,
+                                   const struct witness *witnesses, size_t count)
+{
+    const struct replies servers = witness_replies(model, region, false);
+    for (size_t i = 0; i < count; i++) {
+        if (witnesses[i].kind == WITNESS_PROBE && witnesses[i].class == CLASS_C &&
+            witnesses[i].says == SAYS_SILENT) {
+            return true;
+        }
+    }
+    /* The servers that no URL names could still be a quorum. */
+    return 2 * count_refusals(model, region) > servers.known ||
+           (servers.known > 0 && servers.gone == servers.known);
 }
 
 static void set_canary(const struct model *model, uint32_t region, struct witness *out)

@@ -26,7 +26,7 @@ from operator_mode import SuperCluster, retry, write_private  # noqa: E402
 from relay import Relay  # noqa: E402
 from servers import die_with_parent  # noqa: E402
 
-__all__ = ["ACCOUNT", "CLIENTS", "ORIGINS", "Domains", "check", "require_domains", "server_version"]
+__all__ = ["ACCOUNT", "CLIENTS", "ORIGINS", "DOMAINS", "Domains", "check", "require_domains", "server_version"]
 
 DOMAINS = {"east": "EAST", "west": "WEST"}  # they differ from the regions' names, so that a mix-up shows
 REPLICATION = ["$JS.M.>", "$JSC.R.>", "$JS.FC.>", *(f"$JS.{domain}.API.CONSUMER.>" for domain in DOMAINS.values())]
@@ -89,6 +89,7 @@ class Domains(Deployment):
         ports = self.ports[name]
         text = f'server_name: "{name}"\nlisten: "127.0.0.1:{ports["client"]}"\nhttp: "127.0.0.1:{ports["monitor"]}"\n'
         if region in DOMAINS:
+            text += f'server_tags: ["region:{region}"]\n'
             text += f'jetstream {{domain: {DOMAINS[region]}, store_dir: "{self.dir}/{name}", max_mem: 64MB, max_file: 2GB}}\n'
         if len(self.regions[region]) > 1:
             text += (f'cluster {{name: "{region}", listen: "127.0.0.1:{ports["route"]}", no_advertise: true, '

@@ -99,6 +99,8 @@ class Apps:
 class Deployment(SuperCluster):
     """Origins in east, and in west a mirror of each, called NAME_MIRROR, which has none of the origin's limits."""
 
+    suffix = "_MIRROR"
+
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None, jetstream=""):
         super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,), jetstream=jetstream)
         retry("a meta group of all servers", self.has_all_peers)

@@ -171,7 +171,7 @@ class Trial:
         states = self.lab.read(cases, region, may_be_offline=renamed)
         without_name = [case for case in cases if not isinstance(states[case.name], State) or (
             expected[case.name].config.get("subjects") and "mirror" in states[case.name].config)]
-        successors = self.lab.read(without_name, region, "_MIRROR", seconds=5)
+        successors = self.lab.read(without_name, region, self.lab.suffix, seconds=5)
         for name in (case.name for case in cases):
             if name in successors:
                 text = "it is a mirror" if isinstance(states[name], State) else states[name]
@@ -191,7 +191,7 @@ class Trial:
             if case.name not in named and expected[case.name].config.get("no_ack") and not is_stored:
                 return None  # nothing shows a write to it but storing one, which the failback would then be blamed for
             try:
-                stream = case.name if case.name in named else case.name + "_MIRROR"
+                stream = case.name if case.name in named else case.name + self.lab.suffix
                 return self.lab.write(connection, case, expected[case.name], stream, verb, is_stored)
             except ApiError as error:
                 return str(error)
@@ -286,14 +286,14 @@ class Trial:
         return not self.findings and not self.failures
 
 
-def play(farshore, label):
+def play(farshore, label, make_lab, make_trial):
     seed, count = (QUICK_SEED, QUICK_STREAMS) if label == "quick" else (int(label.removeprefix("seed-")), STREAMS)
     cases = restrict(generate(seed, count, server_version()))
     if not cases:
         sys.exit(f"FARSHORE_MATRIX_STREAMS matches none of the {count} streams of {label}")
     log(f"{label}: {len(cases)} streams on nats-server {'.'.join(map(str, server_version()))}")
-    with Lab(farshore) as lab:
-        trial = Trial(lab, label, cases)
+    with make_lab(farshore) as lab:
+        trial = make_trial(lab, label, cases)
         try:
             trial.play()
         finally:
@@ -302,14 +302,14 @@ def play(farshore, label):
     return has_passed
 
 
-def main():
+def main(make_lab=Lab, make_trial=Trial):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # reports what it has, and ends the run and its keeper
     given = [word if word == "quick" else f"seed-{int(word)}" for word in sys.argv[2:]]
     labels = parts.select(given or ["quick", *(f"seed-{seed}" for seed in range(1, 11))])
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    results = [play(sys.argv[1], label) for label in labels]
+    results = [play(sys.argv[1], label, make_lab, make_trial) for label in labels]
     sys.exit(0 if all(results) else 1)
 
 

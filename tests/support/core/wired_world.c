@@ -51,7 +51,7 @@ void wired_begin(struct wired_world *wired)
         }
         POST(wired, .type = EVT_REGION,
              .u.region = {server->region, (enum region_role)regions++,
-                          wired->is_stretched ? server->region : NULL});
+                          wired->is_stretched ? server->region : NULL, NULL});
         POST(wired, .type = EVT_CONN,
              .u.conn = {.region = server->region,
                         .state = server->is_dead ? CONN_CONNECTING : CONN_UP,

@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""The generated streams and consumers of keep_names/matrix.py, across two JetStream domains. It takes the same arguments."""
+import time
+
+from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
+
+import matrix
+from matrix_lab import Lab
+from operator_mode import ApiError, retry
+
+
+class DomainLab(Domains, Lab):
+    """Only `setup` creates mirrors, so a stream that it leaves out has none."""
+
+    def __init__(self, farshore):
+        super().__init__(farshore, servers=3, origins={"PLAIN": {"subjects": ["plain.>"], "num_replicas": 1}})
+        self.refusals = []
+
+    def leave_arbiter(self):
+        return True
+
+    def add_mirrors(self, cases):
+        def set_up():
+            done = self.farshore("setup", "--mirrors", "--yes")
+            if done.returncode != 0:
+                raise ApiError(done.stdout[-2000:] + done.stderr)
+            return True
+
+        retry("setup", set_up, 60)
+
+    def wait_for_mirrors(self, cases, seconds=8):
+        def read(connection, case):
+            try:
+                return connection.api("STREAM.INFO." + case.name, seconds=3)
+            except ApiError:
+                return None
+
+        until = time.monotonic() + seconds
+        while cases and time.monotonic() < until:
+            origins, mirrors = (self.each(region, read, cases) for region in DOMAINS)
+            cases = [case for case in cases if (mirror := mirrors[case.name]) and (origin := origins[case.name]) and (
+                mirror.get("mirror", {}).get("active", -1) < 0
+                or (origin["state"]["messages"] > 0 and mirror["state"]["last_seq"] < origin["state"]["last_seq"]))]
+            time.sleep(.3)
+
+    def copies(self, cases):
+        def find(connection, case):
+            try:
+                config = connection.api("STREAM.INFO." + case.name, seconds=3)["config"]
+            except ApiError:
+                return {}
+            return {"mirror": "west"} if config.get("mirror", {}).get("external") else {}
+        return self.each("west", find, cases)
+
+
+class DomainTrial(matrix.Trial):
+    def return_east(self):
+        self.lab.bring_back("east")
+        retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in self.lab.json("status")["regions"]))
+
+
+if __name__ == "__main__":
+    require_domains()
+    matrix.main(DomainLab, DomainTrial)
