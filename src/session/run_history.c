@@ -48,7 +48,8 @@ static bool has_original(const struct plan_past *past, const struct plan_step *s
 {
     for (size_t i = 0; i < past->original_count; i++) {
         if (strcmp(past->originals[i].stream, step->stream) == 0 &&
-            strcmp(past->originals[i].account, step->account) == 0) {
+            strcmp(past->originals[i].account, step->account) == 0 &&
+            text_equal(past->originals[i].region, step->region)) {
             return true;
         }
     }
@@ -63,7 +64,7 @@ static void take_originals(struct plan_past *past, const struct journal_state *l
             step->account != NULL && step->stream != NULL && step->undo_body != NULL &&
             past->original_count < PAST_ORIGINALS_MOST && !has_original(past, step)) {
             past->originals[past->original_count++] =
-                (struct plan_original){step->account, step->stream, step->undo_body};
+                (struct plan_original){step->account, step->stream, step->undo_body, step->region};
         }
     }
 }

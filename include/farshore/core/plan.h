@@ -98,7 +98,9 @@ struct plan_stream {
     const char *name;      /* used in step ids: "ORDERS", or "APP/ORDERS" with several accounts */
     const char *mirror;    /* in `to`, or the home marker (home_marker.h); NULL if none */
     const char *successor; /* the stream that finally accepts the writes; usually the mirror */
-    const char *subjects;  /* JSON array of the subjects that clients publish to; NULL if unknown */
+    /* Across domains, where `origin` and `mirror` (or `successor`) are; else both are NULL. */
+    const char *origin_region, *mirror_region;
+    const char *subjects; /* JSON array of the subjects that clients publish to; NULL if unknown */
     enum plan_recipe recipe;
     struct loss_view loss;
     int64_t holes;    /* messages missing inside the mirror, on top of `loss`; -1 if unknown */
@@ -116,6 +118,7 @@ struct plan_stream {
     bool is_left_out;  /* `lack` comes from the stream's fate, so waiting will not clear it */
     bool is_relocated; /* NATS moves the stream and its mirror; no fence or promotion */
     bool is_detached;  /* the mirror is deleted for the relocation, and then recreated */
+    bool is_reversed;  /* only while steps are added: the writes move back, from `to` to `from` */
     uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
     struct plan_unseen unseen;
     struct plan_naming naming;
@@ -200,6 +203,8 @@ void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, si
 /* The order of plan_facts.configs: as strcmp(), by account and then by stream. */
 int plan_compare_names(const char *account, const char *stream, const char *other_account,
                        const char *other_stream);
+/* The order of two streams of one name. NULL sorts first. */
+int plan_compare_regions(const char *region, const char *other);
 
 /* Build a plan with only `leads`: one for each record, in order, as for a flip to region `to`.
  * Returns NULL if out of memory. Free it with plan_destroy(). */

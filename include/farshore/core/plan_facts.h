@@ -51,6 +51,7 @@ struct plan_last_run {
 /* A stream's config: journaled before a fence, or just read from a server. */
 struct plan_original {
     const char *account, *stream, *raw;
+    const char *region; /* of the stream; used only across domains */
 };
 
 /* A durable consumer, as just read from the server. */
@@ -59,6 +60,7 @@ struct plan_consumer {
     const char *consumer; /* NULL in a stream's first row, which marks the stream as queried */
     const char *raw;      /* its config */
     int64_t created_ns;   /* UTC */
+    const char *region;   /* of the stream, across domains; else NULL */
 };
 
 /* A STREAM.NAMES result: one row for each stream that owns the subject. */
@@ -123,7 +125,8 @@ struct plan_facts {
     struct plan_last_run last_run;
     const struct plan_original *originals; /* pre-fence configs from the journal */
     size_t original_count;
-    /* Fresh configs, which take precedence over the model's. Sorted by plan_compare_names(). */
+    /* Fresh configs, which take precedence over the model's. Sorted by plan_compare_names(), then
+     * by plan_compare_regions(). */
     const struct plan_original *configs;
     size_t config_count;
     /* Consumers of the streams that move. Sorted like `configs`, then by consumer name. */

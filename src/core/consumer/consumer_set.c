@@ -18,10 +18,11 @@
 
 #define NAME_BYTES (4 * STREAM_NAME_BYTES) /* each byte may be shown as \xNN */
 
-static const struct stream_row *find_row(const struct model *model, const char *account,
-                                         const char *stream)
+static const struct stream_row *find_row(const struct model *model, const char *region,
+                                         const char *account, const char *stream)
 {
-    uint32_t row = stream != NULL ? model_find_stream(model, account, stream) : ROW_NONE;
+    uint32_t in = region != NULL ? model_find_region(model, region) : ROW_NONE;
+    uint32_t row = model_find_stream_in(model, in, account, stream);
     return row != ROW_NONE ? &model->streams[row] : NULL;
 }
 
@@ -69,8 +70,10 @@ static void take_origin(struct consumer_set *set, const struct stream_row *origi
 void consumer_set_begin(struct consumer_set *set, const struct model *model,
                         const struct consumer_pair *pair, const struct fs_alloc *alloc)
 {
-    const struct stream_row *origin = find_row(model, pair->account, pair->origin);
-    const struct stream_row *mirror = find_row(model, pair->account, pair->mirror);
+    const struct stream_row *origin =
+        find_row(model, pair->origin_region, pair->account, pair->origin);
+    const struct stream_row *mirror =
+        find_row(model, pair->mirror_region, pair->account, pair->mirror);
     struct consumer_target *target = &set->target;
     *set = (struct consumer_set){.model = model,
                                  .alloc = alloc,
@@ -159,7 +162,8 @@ static uint64_t done_of(const struct consumer_row *row)
 void consumer_set_add_sampled(struct consumer_set *set)
 {
     const struct model *model = set->model;
-    const struct stream_row *origin = find_row(model, set->pair.account, set->pair.origin);
+    const struct stream_row *origin =
+        find_row(model, set->pair.origin_region, set->pair.account, set->pair.origin);
     for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
          at = model->consumers[at].next) {
         const struct consumer_row *row = &model->consumers[at];
@@ -191,10 +195,10 @@ void consumer_set_fit(struct consumer_set *set)
     }
 }
 
-bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
-                           const char **server)
+bool consumers_are_sampled(const struct model *model, const char *region, const char *account,
+                           const char *stream, const char **server)
 {
-    const struct stream_row *row = find_row(model, account, stream);
+    const struct stream_row *row = find_row(model, region, account, stream);
     const char *missing = NULL;
     bool has_any = false;
     *server = NULL;

@@ -17,7 +17,8 @@
 
 struct consumer_pair {
     const char *account, *origin, *mirror;
-    const char *mirror_config; /* raw JSON; NULL to use the model's */
+    const char *origin_region, *mirror_region; /* across domains; else NULL */
+    const char *mirror_config;                 /* raw JSON; NULL to use the model's */
     bool is_promoted;
     bool keeps_name;
 };
@@ -49,8 +50,8 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs);
 void consumer_set_fit(struct consumer_set *set);
 
 /* True if every server that may host one of the stream's consumers has listed its consumers. If
- * only some have, *server names one that has not; otherwise it is NULL. */
-bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
-                           const char **server);
+ * only some have, *server names one that has not; otherwise it is NULL. `region` is as in a pair. */
+bool consumers_are_sampled(const struct model *model, const char *region, const char *account,
+                           const char *stream, const char **server);
 
 #endif

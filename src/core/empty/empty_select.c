@@ -144,7 +144,8 @@ static struct plan_stream *add_stream(struct plan_ctx *ctx, const struct stream_
     stream->retention = plan_read_name(plan, json_span_text(raws->own), "retention");
     plan_take_unseen(ctx, stream, raws);
     struct kept_config kept = {.age_ns = -1};
-    (void)view_kept_config(ctx->model, stream->account, stream->origin, &kept);
+    (void)view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
+                              &kept);
     stream->config_age_ns = kept.age_ns;
     stream->lack = find_lack(ctx, stream, raws);
     return stream->lack == NULL ? stream : NULL;

@@ -218,7 +218,8 @@ static int64_t sampled_until_ns(const struct plan_ctx *ctx, const struct plan_st
     struct consumer_set set;
     plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
     bool is_known = !plan_continues(stream) && set.age_ns >= 0 &&
-                    consumers_are_sampled(ctx->model, stream->account, stream->origin, &server);
+                    consumers_are_sampled(ctx->model, stream->origin_region, stream->account,
+                                          stream->origin, &server);
     int64_t until_ns = is_known ? ctx->model->at_ns - set.age_ns - SESSION_MARGIN_NS : 0;
     consumer_set_end(&set);
     return wide_count(until_ns);

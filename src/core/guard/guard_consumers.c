@@ -47,7 +47,7 @@ static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream 
 static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stream,
                            const char *server, uint32_t known)
 {
-    uint32_t row = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t row = plan_origin_row(ctx->model, stream);
     bool has_more = row != ROW_NONE && ctx->model->streams[row].consumers > known;
     bool is_deleted = stream->naming.is_reclaimed;
     bool is_warning = server == NULL && (has_more || is_deleted);
@@ -72,7 +72,8 @@ static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_strea
 {
     const char *server = NULL;
     if (!stream->unseen.is_unseen) {
-        if (consumers_are_sampled(ctx->model, stream->account, stream->origin, &server)) {
+        if (consumers_are_sampled(ctx->model, stream->origin_region, stream->account,
+                                  stream->origin, &server)) {
             return true;
         }
         find_unsampled(ctx, stream, server, known);

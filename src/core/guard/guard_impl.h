@@ -16,6 +16,7 @@
 
 #include "core/health/judge.h"
 #include "core/model/model_impl.h"
+#include "core/plan/plan_impl.h"
 #include "core/readiness/readiness_impl.h"
 #include "core/util/line.h"
 #include "farshore/core/guard.h"

@@ -461,7 +461,7 @@ static void check_detached(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         const struct stream_row *rows = ctx->model->streams;
-        uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+        uint32_t origin = plan_origin_row(ctx->model, stream);
         bool is_fragile = is_old && stream->is_relocated && stream->lack == NULL &&
                           origin != ROW_NONE &&
                           json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
@@ -472,7 +472,7 @@ static void check_detached(struct guard_ctx *ctx)
         if (!stream->is_detached) {
             continue;
         }
-        uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
+        uint32_t mirror = plan_mirror_row(ctx->model, stream);
         int64_t own = origin != ROW_NONE ? rows[origin].msgs : 0;
         int64_t copied = mirror != ROW_NONE ? rows[mirror].msgs : 0;
         struct ready_number count;

@@ -326,9 +326,7 @@ static bool find_obsolete_run(struct guard_ctx *ctx, const struct plan_stream *s
                               const struct stream_row *origin)
 {
     const struct model *model = ctx->model;
-    uint32_t copy = stream->mirror != NULL
-                        ? model_find_stream(model, stream->account, stream->mirror)
-                        : ROW_NONE;
+    uint32_t copy = plan_mirror_row(model, stream);
     bool is_copy = copy != ROW_NONE && model->streams[copy].mirror != ROW_NONE;
     if (ctx->step == GUARD_ALL || !guard_is_about(ctx, stream) || !is_copy ||
         !has_fresh_config(ctx, origin) || config_is_parked(origin->raw_config)) {
@@ -370,7 +368,7 @@ static void check_return(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        uint32_t row = model_find_stream(model, stream->account, stream->origin);
+        uint32_t row = plan_origin_row(model, stream);
         if (row != ROW_NONE && !plan_is_past_origin(stream) &&
             (find_obsolete_run(ctx, stream, &model->streams[row]) ||
              find_split_brain(ctx, stream, &model->streams[row]))) {

@@ -168,7 +168,8 @@ static void check_fence_window(struct guard_ctx *ctx)
 static bool is_known_parked(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct kept_config config = {0};
-    return view_kept_config(ctx->model, stream->account, stream->origin, &config) &&
+    return view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
+                               &config) &&
            config_is_parked(config.raw);
 }
 
@@ -368,8 +369,8 @@ static int64_t count_unsampled(const struct guard_ctx *ctx, const struct stream_
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
-    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
-    uint32_t mirror = model_find_stream(model, stream->account, stream->mirror);
+    uint32_t origin = plan_origin_row(model, stream);
+    uint32_t mirror = plan_mirror_row(model, stream);
     struct ready_number again;
     int64_t count = mirror != ROW_NONE ? model->streams[mirror].msgs : 0;
     if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
@@ -447,9 +448,8 @@ const struct guard guard_retention = {
             "shows their number, and is waived for each stream.",
 };
 
-static int64_t bytes_of(const struct guard_ctx *ctx, const char *account, const char *name)
+static int64_t bytes_of(const struct guard_ctx *ctx, uint32_t row)
 {
-    uint32_t row = model_find_stream(ctx->model, account, name);
     return row != ROW_NONE ? ctx->model->streams[row].bytes : 0;
 }
 
@@ -461,9 +461,10 @@ static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream
     bool is_saved = verb_has(verb, VERB_DEMOTES);
     bool is_restored = stream->recipe == RECIPE_RESTORE && (is_moving_home || !stream->is_promoted);
     bool is_swapped = stream->recipe == RECIPE_RESTORE && stream->naming.is_reclaimed;
-    return (is_saved ? bytes_of(ctx, stream->account, stream->origin) : 0) +
-           (is_restored && !stream->naming.is_left ? bytes_of(ctx, stream->account, stream->mirror)
-                                                   : 0) +
+    return (is_saved ? bytes_of(ctx, plan_origin_row(ctx->model, stream)) : 0) +
+           (is_restored && !stream->naming.is_left
+                ? bytes_of(ctx, plan_mirror_row(ctx->model, stream))
+                : 0) +
            (is_swapped ? stream->naming.bytes : 0);
 }
 
@@ -566,7 +567,7 @@ static void check_following(struct guard_ctx *ctx)
     int64_t following = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        uint32_t row = model_find_stream(model, stream->account, stream->mirror);
+        uint32_t row = plan_mirror_row(model, stream);
         uint32_t mirror = row != ROW_NONE ? model->streams[row].mirror : ROW_NONE;
         if (stream->lack != NULL || stream->is_promoted || stream->is_relocated ||
             !guard_is_about(ctx, stream)) {

@@ -165,6 +165,8 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
     const struct consumer_pair pair = {.account = stream->account,
                                        .origin = stream->origin,
                                        .mirror = stream->mirror,
+                                       .origin_region = stream->origin_region,
+                                       .mirror_region = stream->mirror_region,
                                        .mirror_config = stream->read_config,
                                        .is_promoted = stream->is_promoted,
                                        .keeps_name = stream->naming.is_reclaimed};
@@ -234,7 +236,7 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan *plan = ctx->plan;
     struct consumer_set set;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t origin = plan_origin_row(ctx->model, stream);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {

@@ -289,7 +289,7 @@ static const char *parking(struct plan *plan, const char *stream)
 /* A UTC time during the past outage of the origin's region. 0 if none is known. */
 static uint64_t outage_time_of(const struct model *model, const struct plan_stream *stream)
 {
-    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
+    uint32_t origin = plan_origin_row(model, stream);
     const struct stream_row *row = origin != ROW_NONE ? &model->streams[origin] : NULL;
     return row != NULL && row->successor != NULL ? (uint64_t)wide_count(row->end.away_at_ns) : 0;
 }
@@ -311,13 +311,13 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
         with_subjects(plan, raws.now,
                       plan_has_lent_subject(stream) && ctx->raws == NULL ? NULL : stream->subjects);
     struct plan_step *step =
-        is_undo ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
+        is_undo ? plan_add_step(ctx, DO_UNFENCE, plan_step_id(plan, "unfence", stream),
                                 JOIN(plan, "unfence ", name, ": restore its subjects"))
-                : plan_add_step(ctx, DO_FENCE, JOIN(plan, "fence.", name),
+                : plan_add_step(ctx, DO_FENCE, plan_step_id(plan, "fence", stream),
                                 JOIN(plan, "fence ", name, ": remove its subjects"));
     step->account = stream->account;
     step->stream = stream->origin;
-    step->region = ctx->way;
+    step->region = stream->origin_region != NULL ? stream->origin_region : ctx->way;
     step->subject = update_subject(plan, stream->origin);
     step->body = is_undo ? own : fenced;
     step->expect = stream->origin;

@@ -286,6 +286,7 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
     stream->mirror = stream->successor = stream->origin;
+    stream->origin_region = stream->mirror_region = plan->is_across_domains ? plan->to : NULL;
     stream->subjects = row->subject != NULL ? JOIN(plan, "[", plan_quote(plan, row->subject), "]")
                                             : "[]"; /* cannot be probed; a guard reports that */
 }

@@ -82,6 +82,26 @@ bool plan_take_regions(struct plan_ctx *ctx);
 /* Does the region `from` respond? Never in a plan that assumes its death. */
 bool plan_from_responds(const struct plan_ctx *ctx);
 
+/* ---- the two streams of a pair, which across domains may have one name: plan_regions.c ---- */
+
+/* The row of the stream in that region, or ROW_NONE. Only across domains does the region matter. */
+uint32_t plan_find_row(const struct model *model, const char *region, const char *account,
+                       const char *stream);
+/* The model's rows of the two streams, or ROW_NONE. */
+uint32_t plan_origin_row(const struct model *model, const struct plan_stream *stream);
+uint32_t plan_mirror_row(const struct model *model, const struct plan_stream *stream);
+
+/* "PREFIX.NAME", and ".back" if the reversed pair would otherwise repeat an id of the plan. */
+const char *plan_step_id(struct plan *plan, const char *prefix, const struct plan_stream *stream);
+
+/* Make a step act on the origin, in its region. Its `expect` is then in the mirror's region. */
+void plan_aim_at_origin(struct plan_step *step, const struct plan_stream *stream);
+/* For a step that acts on the mirror: its `expect` is the origin. */
+void plan_expect_origin(struct plan_step *step, const struct plan_stream *stream);
+
+/* The pair once the successor has the writes and the origin mirrors it. */
+struct plan_stream plan_reverse_pair(struct plan *plan, const struct plan_stream *stream);
+
 /* ---- streams ---- */
 
 /* Fill in plan->streams and plan->loss, or plan->lack. */
@@ -120,7 +140,7 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
                                     const struct plan_raws *raws);
 
 enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx);
-/* Add a zeroed stream; NULL without memory. */
+/* Add a stream that is zeroed except for its regions; NULL without memory. */
 struct plan_stream *plan_new_stream(struct plan *plan);
 
 /* ---- plan_readers.c: "followers" move with the writes; "readers" stay with the mirror ---- */
@@ -154,7 +174,8 @@ void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *s
 struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
                                 const char *title);
 
-/* Add a step for a stream, sent to the region ctx->way. step->stream defaults to the mirror. */
+/* Add a step for a stream, sent to the region ctx->way, or across domains to the mirror's.
+ * step->stream defaults to the mirror; see plan_aim_at_origin(). */
 struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    enum plan_kind kind, const char *id, const char *title);
 

@@ -66,7 +66,7 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
                                                FATE_CHAINED, FATE_EXTERNAL};
     enum plan_verb verb = ctx->request->verb;
     const struct fate_options options = plan_fate_options(ctx, stream->origin);
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t origin = plan_origin_row(ctx->model, stream);
     struct stream_fate fate;
     if (!verb_has(verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS | VERB_MOVES_LIVE) ||
         verb_has(verb, VERB_AFTER_FAILOVER) || stream->is_promoted || origin == ROW_NONE ||
@@ -107,7 +107,7 @@ static const char *why_not_promoted(const struct plan_ctx *ctx, const char *ref)
     const struct plan_stream *found = NULL;
     for (uint32_t k = 0; k < ctx->plan->stream_count; k++) {
         const struct plan_stream *stream = &ctx->plan->streams[k];
-        uint32_t row = model_find_stream(ctx->model, stream->account, stream->mirror);
+        uint32_t row = plan_mirror_row(ctx->model, stream);
         if (row == ROW_NONE || !fate_is_named(ctx->model, ref, &ctx->model->streams[row])) {
             continue;
         }
@@ -156,7 +156,7 @@ bool plan_fate_of_listed(const struct plan_ctx *ctx, const struct plan_origin *r
     bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
                                                   config_is_fenced(row->raw, length));
     if (!row->is_assigned || is_copy_or_fenced || coverage_is_own(row->stream) ||
-        model_find_stream(ctx->model, row->account, row->stream) != ROW_NONE) {
+        model_find_stream_in(ctx->model, ctx->from, row->account, row->stream) != ROW_NONE) {
         return false;
     }
     const struct fate_options options = plan_fate_options(ctx, row->stream);

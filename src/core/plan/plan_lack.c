@@ -55,7 +55,7 @@ static const char *plan_obstacle_of_names(const struct plan_ctx *ctx,
 static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct plan_raws *raws)
 {
-    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    uint32_t copy = plan_mirror_row(ctx->model, stream);
     if (copy == ROW_NONE || ctx->model->streams[copy].gone_mono_ns != NEVER) {
         return "its mirror was deleted, so there is nothing to promote";
     }
@@ -83,7 +83,7 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     if (no_login != NULL) {
         return no_login;
     }
-    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    uint32_t copy = plan_mirror_row(ctx->model, stream);
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) && copy != ROW_NONE &&
         ctx->model->streams[copy].sources != NULL) {
         return JOIN(ctx->plan, "its promoted stream ", stream->mirror,

@@ -33,7 +33,9 @@ static bool has_one_replica(const struct model *model, const struct stream_row *
 {
     struct kept_config kept = {.age_ns = -1};
     uint64_t replicas = 0;
-    (void)view_kept_config(model, row->account, row->stream, &kept);
+    (void)view_kept_config_in(model,
+                              row->region != ROW_NONE ? model->regions[row->region].name : NULL,
+                              row->account, row->stream, &kept);
     return json_get_u64(json_span_text(kept.raw), "num_replicas", &replicas) && replicas <= 1;
 }
 
@@ -79,6 +81,10 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .note = note_of(ctx->model, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
+    if (plan->is_across_domains && row->region != ROW_NONE) {
+        stream->mirror_region = plan_keep(plan, ctx->model->regions[row->region].name);
+        stream->origin_region = row->region == ctx->to ? plan->from : plan->to;
+    }
     stream->note = stream->note != NULL ? stream->note : plan_obstacle_of_login(ctx, row->account);
 }
 

@@ -21,13 +21,23 @@
 #define CONSUMERS_NAMED 8
 #define LENT_SUBJECT "_SOURCING."
 
-static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
-                                       const char *name)
+static const struct stream_row *existing(const struct plan_ctx *ctx, uint32_t row)
 {
-    uint32_t row = model_find_stream(ctx->model, account, name);
     return row != ROW_NONE && ctx->model->streams[row].gone_mono_ns == NEVER
                ? &ctx->model->streams[row]
                : NULL;
+}
+
+static const struct stream_row *origin_of(const struct plan_ctx *ctx,
+                                          const struct plan_stream *stream)
+{
+    return existing(ctx, plan_origin_row(ctx->model, stream));
+}
+
+static const struct stream_row *mirror_of(const struct plan_ctx *ctx,
+                                          const struct plan_stream *stream)
+{
+    return existing(ctx, plan_mirror_row(ctx->model, stream));
 }
 
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -35,8 +45,7 @@ uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_strea
     if (stream->record != NULL) {
         return json_u64(json_span_text(stream->record), "replicated_seq");
     }
-    const struct stream_row *row =
-        row_of(ctx, stream->account, stream->is_promoted ? stream->origin : stream->mirror);
+    const struct stream_row *row = (stream->is_promoted ? origin_of : mirror_of)(ctx, stream);
     return row == NULL ? 0 : stream->is_promoted ? row->successor_seq : row->last_seq;
 }
 
@@ -80,7 +89,7 @@ static const char *add_name(struct plan *plan, const char *list, const char *nam
 static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   uint32_t *count)
 {
-    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    const struct stream_row *origin = origin_of(ctx, stream);
     const char *list = NULL;
     if (stream->unseen.consumers != NULL) {
         struct json_list configs = json_list(json_span_text(stream->unseen.consumers), "");
@@ -182,7 +191,8 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
             plan_keep_json(ctx->plan, json_get(json_span_text(stream->record), "tail_config"));
         return stream->naming.has_tail_mirror ? plan_keep(ctx->plan, name) : NULL;
     }
-    const struct stream_row *row = row_of(ctx, stream->account, name);
+    const struct stream_row *row =
+        existing(ctx, model_find_stream(ctx->model, stream->account, name));
     const struct plan_origin *listed = plan_find_listed(ctx->facts, stream->account, name);
     *config = row != NULL && row->raw_config != NULL ? row->raw_config
               : listed != NULL                       ? listed->raw
@@ -264,7 +274,7 @@ static enum plan_tail_state evaluate_tail(const struct stream_row *origin,
 static int64_t count_skipped(const struct plan_ctx *ctx, const struct plan_stream *stream,
                              const struct stream_row *origin)
 {
-    const struct stream_row *copy = row_of(ctx, stream->account, stream->mirror);
+    const struct stream_row *copy = mirror_of(ctx, stream);
     if (origin == NULL || copy == NULL) {
         return 0;
     }
@@ -279,8 +289,9 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan_naming *naming = &stream->naming;
     const char *config = NULL;
     const char *name = plan_tail_mirror(ctx, stream, &config);
-    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
-    const struct stream_row *tail = name != NULL ? row_of(ctx, stream->account, name) : NULL;
+    const struct stream_row *origin = origin_of(ctx, stream);
+    const struct stream_row *tail =
+        name != NULL ? existing(ctx, model_find_stream(ctx->model, stream->account, name)) : NULL;
     int64_t all = count_unreplicated(ctx, stream, origin);
     int64_t sampled = count_sampled(ctx, stream, origin,
                                     reaches_back(tail, config, plan_replicated_seq(ctx, stream)));
@@ -326,7 +337,7 @@ int64_t plan_count_servers(const struct model *model, uint32_t region)
 uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream *stream,
                            const char *config)
 {
-    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    const struct stream_row *origin = origin_of(ctx, stream);
     uint64_t replicated = plan_replicated_seq(ctx, stream);
     if (origin == NULL || count_skipped(ctx, stream, origin) < 0) {
         return 0;
@@ -343,8 +354,8 @@ uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream 
 static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const char *config)
 {
     struct plan_naming *naming = &stream->naming;
-    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
-    const struct stream_row *mirror = row_of(ctx, stream->account, stream->mirror);
+    const struct stream_row *origin = origin_of(ctx, stream);
+    const struct stream_row *mirror = mirror_of(ctx, stream);
     int64_t servers = plan_count_servers(ctx->model, ctx->to);
     bool keeps_acked = stream->retention == NULL || strcmp(stream->retention, "limits") == 0;
     naming->replicas =
@@ -382,9 +393,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     if (naming->is_reclaimed) {
         take_size(ctx, stream, raws->own);
         take_tail(ctx, stream);
-        plan_part_fan_in.take(
-            ctx, stream,
-            count_unreplicated(ctx, stream, row_of(ctx, stream->account, stream->origin)));
+        plan_part_fan_in.take(ctx, stream, count_unreplicated(ctx, stream, origin_of(ctx, stream)));
         plan_take_readers(ctx, stream);
         stream->is_unread = raws->copy == NULL;
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;

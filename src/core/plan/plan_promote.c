@@ -31,10 +31,10 @@ struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_strea
                                    enum plan_kind kind, const char *id, const char *title)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = plan_add_step(ctx, kind, JOIN(plan, id, ".", stream->name), title);
+    struct plan_step *step = plan_add_step(ctx, kind, plan_step_id(plan, id, stream), title);
     step->account = stream->account;
     step->stream = stream->mirror;
-    step->region = ctx->way;
+    step->region = stream->mirror_region != NULL ? stream->mirror_region : ctx->way;
     return step;
 }
 
@@ -145,6 +145,8 @@ void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
                          JOIN(ctx->plan, "confirm the meta quorum with a no-op update of ",
                               is_canary ? stream->origin : "the lock bucket"));
     step->stream = is_canary ? stream->origin : LOCK_STREAM;
+    /* The quorum that counts is that of the domain in which the origin is deleted. */
+    step->region = stream->origin_region != NULL ? stream->origin_region : step->region;
     step->subject = JOIN(ctx->plan, "$JS.API.STREAM.UPDATE.", step->stream);
     step->body = "{config}";
     step->expect = step->stream;
@@ -249,7 +251,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     /* Journal the mirror's last sequence: without an observer, a failback needs it. */
     struct plan *plan = ctx->plan;
-    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    uint32_t copy = plan_mirror_row(ctx->model, stream);
     if (plan->has_failed || copy == ROW_NONE) {
         return;
     }

@@ -21,14 +21,17 @@
 
 /* The marker row before a stream's consumers, or NULL if its consumers were not queried. */
 static const struct plan_consumer *find_marker_row(const struct plan_facts *facts,
-                                                   const char *account, const char *stream)
+                                                   const struct plan_stream *pair, bool is_mirror)
 {
+    const char *stream = is_mirror ? pair->mirror : pair->origin;
+    const char *region = is_mirror ? pair->mirror_region : pair->origin_region;
     size_t low = 0;
     size_t high = facts->consumer_count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         const struct plan_consumer *row = &facts->consumers[middle];
-        int order = plan_compare_names(row->account, row->stream, account, stream);
+        int order = plan_compare_names(row->account, row->stream, pair->account, stream);
+        order = order != 0 ? order : plan_compare_regions(row->region, region);
         order = order == 0 && row->consumer != NULL ? 1 : order;
         if (order == 0) {
             return row;
@@ -52,14 +55,14 @@ static const struct plan_consumer *first_reader(const struct plan_ctx *ctx,
                                                 const struct plan_stream *stream)
 {
     const struct plan_consumer *row =
-        ctx->raws == NULL ? find_marker_row(ctx->facts, stream->account, stream->mirror) : NULL;
+        ctx->raws == NULL ? find_marker_row(ctx->facts, stream, true) : NULL;
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
 static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
                                                   const struct plan_stream *stream)
 {
-    const struct plan_consumer *row = find_marker_row(ctx->facts, stream->account, stream->origin);
+    const struct plan_consumer *row = find_marker_row(ctx->facts, stream, false);
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
@@ -79,6 +82,8 @@ static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *
     const struct consumer_pair pair = {.account = stream->account,
                                        .origin = stream->origin,
                                        .mirror = stream->mirror,
+                                       .origin_region = stream->origin_region,
+                                       .mirror_region = stream->mirror_region,
                                        .mirror_config = plan_raws_of(ctx, stream).copy,
                                        .is_promoted = stream->is_promoted};
     int64_t mark_ns = read_mark(ctx, stream);
@@ -119,8 +124,8 @@ const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx, const struct 
 {
     const struct plan_facts *facts = ctx->facts;
     int64_t mark_ns = read_mark(ctx, stream);
-    if (find_marker_row(facts, stream->account, stream->origin) == NULL ||
-        find_marker_row(facts, stream->account, stream->mirror) == NULL) {
+    if (find_marker_row(facts, stream, false) == NULL ||
+        find_marker_row(facts, stream, true) == NULL) {
         return "its consumers were not reported yet";
     }
     const struct plan_consumer *reader = first_reader(ctx, stream);
@@ -144,8 +149,8 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct plan_consumer *row = first_reader(ctx, stream);
     bool needs_origin = !stream->naming.is_reclaimed; /* a reclaimed origin may be dead */
     stream->has_unreported_consumers =
-        (needs_origin && find_marker_row(facts, stream->account, stream->origin) == NULL) ||
-        find_marker_row(facts, stream->account, stream->mirror) == NULL;
+        (needs_origin && find_marker_row(facts, stream, false) == NULL) ||
+        find_marker_row(facts, stream, true) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
         stream->readers = stream->readers == NULL
                               ? plan_keep(plan, row->consumer)
@@ -156,8 +161,7 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
 bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           bool is_mirror)
 {
-    return find_marker_row(ctx->facts, stream->account,
-                           is_mirror ? stream->mirror : stream->origin) != NULL;
+    return find_marker_row(ctx->facts, stream, is_mirror) != NULL;
 }
 
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -196,6 +200,7 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
                            "it, not create or update it");
         step->values[step->value_count++] =
             (struct plan_value){"origin", plan_quote(plan, stream->origin)};
+        step->expect_region = stream->origin_region; /* where its position is read */
     }
     consumer_set_end(&set);
 }
@@ -223,6 +228,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
         if (row->created_ns <= mark_ns) {
             struct plan_step *step =
                 plan_add_consumer(ctx, stream, stream->origin, row->consumer, row->raw);
+            step->region = stream->origin_region != NULL ? stream->origin_region : step->region;
             step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
         }
     }
@@ -234,7 +240,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
                               const struct plan_consumer *row)
 {
-    uint32_t at = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t at = plan_origin_row(ctx->model, stream);
     if (!stream->is_promoted || at == ROW_NONE) {
         return !stream->is_promoted;
     }
@@ -251,7 +257,7 @@ static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stre
 /* The consumer's last sampled ack floor, or 0. The step that deletes its stream rereads it. */
 static uint64_t sampled_floor(const struct model *model, const struct plan_consumer *row)
 {
-    uint32_t stream = model_find_stream(model, row->account, row->stream);
+    uint32_t stream = plan_find_row(model, row->region, row->account, row->stream);
     uint32_t at = stream != ROW_NONE ? model->streams[stream].first_consumer : ROW_NONE;
     while (at != ROW_NONE && strcmp(model->consumers[at].name, row->consumer) != 0) {
         at = model->consumers[at].next;
@@ -302,7 +308,10 @@ void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *s
         const char *name = plan_read_name(plan, rows.item, "name");
         struct plan_step *step = plan_add_consumer(ctx, stream, target, name,
                                                    plan_read_object(plan, rows.item, "config"));
-        step->id = JOIN(plan, id, ".", stream->name, ".", name);
+        step->id = JOIN(plan, plan_step_id(plan, id, stream), ".", name);
+        if (target == stream->origin && stream->origin_region != NULL) {
+            step->region = stream->origin_region;
+        }
         step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
         plan_add_number(plan, step, "ack_seq", json_u64(rows.item, "ack_seq"));
     }

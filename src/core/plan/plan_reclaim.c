@@ -72,7 +72,7 @@ static const char *sole_consumer(const struct model *model, const struct stream_
 static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct json_out *out)
 {
-    uint32_t at = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t at = plan_origin_row(ctx->model, stream);
     const struct stream_row *origin = at != ROW_NONE ? &ctx->model->streams[at] : NULL;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
     bool consumes = has_retention(stream, "workqueue") || has_retention(stream, "interest");
@@ -432,12 +432,7 @@ static void add_prune(struct plan_ctx *ctx, const struct plan_stream *stream)
 /* The pair with its roles reversed: the interim stream is the origin, and the new one its mirror. */
 static struct plan_stream reversed(struct plan *plan, const struct plan_stream *stream)
 {
-    struct plan_stream pair = *stream;
-    bool has_account = strcmp(stream->name, stream->origin) != 0;
-    pair.origin = stream->mirror;
-    pair.mirror = pair.successor = stream->origin;
-    pair.name = has_account ? JOIN(plan, stream->account, "/", stream->mirror) : stream->mirror;
-    pair.is_promoted = false;
+    struct plan_stream pair = plan_reverse_pair(plan, stream);
     pair.unseen = (struct plan_unseen){0};
     return pair;
 }

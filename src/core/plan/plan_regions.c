@@ -1,5 +1,6 @@
 /*
- * plan_regions.c - choose a plan's `from` and `to` regions when the operator omits them.
+ * plan_regions.c - choose a plan's `from` and `to` regions when the operator omits them, and
+ * tell the two streams of a pair apart by their regions.
  *
  * Why:   after a switchover the configured roles are reversed: the streams are in the standby, and
  *        their mirrors in the primary. The default direction must follow the streams.
@@ -7,7 +8,10 @@
  *        origins to their promoted streams. Naming one region of the pair implies the other.
  * See:   plan.c; tests/unit/core/plan/test_plan_regions.c
  */
+#include <string.h>
+
 #include "core/health/judge.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -45,7 +49,7 @@ static bool has_successors(const struct model *model, uint32_t from, uint32_t to
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         uint32_t successor = row->stream != NULL && row->region == from && row->successor != NULL
-                                 ? model_find_stream(model, row->account, row->successor)
+                                 ? model_find_stream_in(model, to, row->account, row->successor)
                                  : ROW_NONE;
         if (successor != ROW_NONE && model->streams[successor].region == to) {
             return true;
@@ -130,4 +134,61 @@ bool plan_take_regions(struct plan_ctx *ctx)
         verb_has(request->verb, VERB_ONLY_UNFENCES) && !judge_answers(ctx->model, ctx->to);
     ctx->way = is_alone ? plan->from : plan->to;
     return plan->lack == NULL;
+}
+
+/* ---- the two streams of a pair ---- */
+
+uint32_t plan_find_row(const struct model *model, const char *region, const char *account,
+                       const char *stream)
+{
+    return model_find_stream_in(model, region != NULL ? model_find_region(model, region) : ROW_NONE,
+                                account, stream);
+}
+
+uint32_t plan_origin_row(const struct model *model, const struct plan_stream *stream)
+{
+    return plan_find_row(model, stream->origin_region, stream->account, stream->origin);
+}
+
+uint32_t plan_mirror_row(const struct model *model, const struct plan_stream *stream)
+{
+    return plan_find_row(model, stream->mirror_region, stream->account, stream->mirror);
+}
+
+int plan_compare_regions(const char *region, const char *other)
+{
+    return strcmp(region != NULL ? region : "", other != NULL ? other : "");
+}
+
+const char *plan_step_id(struct plan *plan, const char *prefix, const struct plan_stream *stream)
+{
+    bool repeats = stream->is_reversed && text_equal(stream->origin, stream->mirror);
+    return JOIN(plan, prefix, ".", stream->name, repeats ? ".back" : "");
+}
+
+void plan_aim_at_origin(struct plan_step *step, const struct plan_stream *stream)
+{
+    step->stream = stream->origin;
+    step->region = stream->origin_region != NULL ? stream->origin_region : step->region;
+    step->expect_region = stream->mirror_region;
+}
+
+void plan_expect_origin(struct plan_step *step, const struct plan_stream *stream)
+{
+    step->expect = stream->origin;
+    step->expect_region = stream->origin_region;
+}
+
+struct plan_stream plan_reverse_pair(struct plan *plan, const struct plan_stream *stream)
+{
+    struct plan_stream back = *stream;
+    bool has_account = !text_equal(stream->name, stream->origin);
+    back.origin = stream->successor;
+    back.mirror = back.successor = stream->origin;
+    back.origin_region = stream->mirror_region;
+    back.mirror_region = stream->origin_region;
+    back.name = has_account ? JOIN(plan, stream->account, "/", back.origin) : back.origin;
+    back.is_reversed = !stream->is_reversed;
+    back.is_promoted = false;
+    return back;
 }

@@ -37,8 +37,8 @@ int plan_compare_names(const char *account, const char *stream, const char *othe
 }
 
 /* Binary search, because there may be thousands of configs. */
-static const char *find_config(const struct plan_facts *facts, const char *account,
-                               const char *stream)
+static const char *find_config(const struct plan_facts *facts, const char *region,
+                               const char *account, const char *stream)
 {
     size_t low = 0;
     size_t high = facts->config_count;
@@ -46,6 +46,7 @@ static const char *find_config(const struct plan_facts *facts, const char *accou
         size_t middle = low + (high - low) / 2;
         const struct plan_original *row = &facts->configs[middle];
         int order = plan_compare_names(row->account, row->stream, account, stream);
+        order = order == 0 && region != NULL ? plan_compare_regions(row->region, region) : order;
         if (order == 0) {
             return row->raw;
         }
@@ -57,10 +58,12 @@ static const char *find_config(const struct plan_facts *facts, const char *accou
 
 /* Linear search: the journal has few configs, and lists the newest first. */
 static const char *find_journaled(const struct plan_original *rows, size_t count,
-                                  const char *account, const char *stream)
+                                  const struct plan_stream *stream)
 {
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(rows[i].stream, stream) == 0 && strcmp(rows[i].account, account) == 0) {
+        if (strcmp(rows[i].stream, stream->origin) == 0 &&
+            strcmp(rows[i].account, stream->account) == 0 &&
+            (stream->origin_region == NULL || text_equal(rows[i].region, stream->origin_region))) {
             return rows[i].raw;
         }
     }
@@ -79,8 +82,9 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     }
     struct kept_config origin = {.age_ns = -1};
     struct kept_config copy = {.age_ns = -1};
-    (void)view_kept_config(ctx->model, stream->account, stream->origin, &origin);
-    const char *now = find_config(facts, stream->account, stream->origin);
+    (void)view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
+                              &origin);
+    const char *now = find_config(facts, stream->origin_region, stream->account, stream->origin);
     struct plan_raws raws = {.now = now != NULL ? now : origin.raw};
     origin.age_ns = now != NULL ? 0 : origin.age_ns;
     if (raws.now == NULL) {
@@ -91,14 +95,14 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     raws.now = raws.now != NULL ? raws.now : file;
     raws.own = !config_is_parked(raws.now) ? raws.now : origin.before;
     if (raws.own == NULL) {
-        raws.own = find_journaled(facts->originals, facts->original_count, stream->account,
-                                  stream->origin);
+        raws.own = find_journaled(facts->originals, facts->original_count, stream);
     }
     raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
     raws.own = raws.own != NULL ? raws.own : file;
     if (stream->mirror != NULL) {
-        (void)view_kept_config(ctx->model, stream->account, stream->mirror, &copy);
-        now = find_config(facts, stream->account, stream->mirror);
+        (void)view_kept_config_in(ctx->model, stream->mirror_region, stream->account,
+                                  stream->mirror, &copy);
+        now = find_config(facts, stream->mirror_region, stream->account, stream->mirror);
         raws.copy = now != NULL ? now : copy.raw;
         copy.age_ns = now != NULL ? 0 : copy.age_ns;
     }
@@ -150,6 +154,10 @@ struct plan_stream *plan_new_stream(struct plan *plan)
         table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
                   sizeof(*plan->streams));
     plan->has_failed = plan->has_failed || stream == NULL;
+    if (stream != NULL && plan->is_across_domains) {
+        stream->origin_region = plan->from;
+        stream->mirror_region = plan->to;
+    }
     return stream;
 }
 
@@ -171,7 +179,8 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->recipe = plan_recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
-    const char *read = find_config(ctx->facts, stream->account, stream->mirror);
+    const char *read =
+        find_config(ctx->facts, stream->mirror_region, stream->account, stream->mirror);
     stream->read_config = read != NULL ? plan_keep(plan, read) : NULL;
     if (plan_take_relocation(ctx, stream)) {
         return;

@@ -152,7 +152,8 @@ static bool is_asked(const struct plan_ctx *ctx, const struct plan_move *move)
 static bool knows_origin(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     struct kept_config config = {0};
-    return view_kept_config(ctx->model, account_of(ctx, move), move->head.stream, &config) &&
+    return view_kept_config_in(ctx->model, move->head.from, account_of(ctx, move),
+                               move->head.stream, &config) &&
            config.raw != NULL && (!config_is_parked(config.raw) || config.before != NULL);
 }
 

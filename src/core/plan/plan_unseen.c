@@ -127,7 +127,8 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws)
 {
     struct kept_config kept = {0};
-    if (view_kept_config(ctx->model, stream->account, stream->origin, &kept)) {
+    if (view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
+                            &kept)) {
         return;
     }
     const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);

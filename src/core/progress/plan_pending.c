@@ -104,11 +104,10 @@ bool plan_has_origin(const struct model *model, const char *account, const char 
 
 int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream)
 {
-    const char *const names[] = {stream->origin, stream->mirror};
+    const uint32_t rows[] = {plan_origin_row(model, stream), plan_mirror_row(model, stream)};
     int64_t most = -1;
     for (size_t i = 0; i < 2; i++) {
-        uint32_t row =
-            names[i] != NULL ? model_find_stream(model, stream->account, names[i]) : ROW_NONE;
+        uint32_t row = rows[i];
         most =
             row != ROW_NONE && model->streams[row].bytes > most ? model->streams[row].bytes : most;
     }

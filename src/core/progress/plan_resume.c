@@ -48,6 +48,8 @@ static struct plan_stream *find_stream(struct plan *plan, const struct plan_step
                                    .origin = plan_keep(plan, origin),
                                    .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
                                    .config_age_ns = -1};
+    stream->origin_region = plan->is_across_domains ? plan->from : NULL;
+    stream->mirror_region = plan->is_across_domains ? plan->to : NULL;
     return stream;
 }
 
@@ -93,14 +95,17 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM) || step->kind == DO_CREATE;
         bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
         bool has_account = step->account != NULL && step->account[0] != '\0';
-        const char *origin = is_taking_over && has_account ? step_stream_of(step->id).name : NULL;
+        const struct step_stream named = step_stream_of(step->id);
+        const char *origin = is_taking_over && has_account
+                                 ? plan_keep_json(plan, json_span(named.name, named.name_bytes))
+                                 : NULL;
         struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;
         if (stream == NULL) {
             continue;
         }
         if (strcmp(stream->origin, origin) == 0) {
             /* the name that waivers use */
-            stream->name = plan_keep(plan, step_stream_of(step->id).label);
+            stream->name = plan_keep_json(plan, json_span(named.label, named.label_bytes));
             stream->successor = plan_keep(plan, step->stream);
             stream->mirror = stream->mirror != NULL ? stream->mirror : stream->successor;
         }

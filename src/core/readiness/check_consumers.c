@@ -59,7 +59,8 @@ static bool each_origin(struct ready_ctx *ctx, struct tally *tally,
 static bool need_sample(struct ready_ctx *ctx, const struct consumer_set *set, const char *name)
 {
     const char *server = NULL;
-    if (consumers_are_sampled(ctx->model, set->pair.account, set->pair.origin, &server)) {
+    if (consumers_are_sampled(ctx->model, set->pair.origin_region, set->pair.account,
+                              set->pair.origin, &server)) {
         return true;
     }
     ITEM(ctx, READY_UNKNOWN, name, "its consumers", server != NULL ? " on " : "",

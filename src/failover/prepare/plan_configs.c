@@ -50,7 +50,8 @@ static int compare(const void *a, const void *b)
 {
     const struct plan_original *first = a;
     const struct plan_original *second = b;
-    return plan_compare_names(first->account, first->stream, second->account, second->stream);
+    int order = plan_compare_names(first->account, first->stream, second->account, second->stream);
+    return order != 0 ? order : plan_compare_regions(first->region, second->region);
 }
 
 /* Copy the new configs and those that the plan already had into received->configs, sorted. */
@@ -63,7 +64,8 @@ static void store_configs(struct plan_live_facts *received, const struct plan *p
         struct plan_original row = {
             ready_text(&received->texts, raw != NULL ? stream->account : NULL),
             ready_text(&received->texts, raw != NULL ? stream->mirror : NULL),
-            ready_text(&received->texts, raw)};
+            ready_text(&received->texts, raw),
+            ready_text(&received->texts, raw != NULL ? stream->mirror_region : NULL)};
         if (row.account != NULL && row.stream != NULL && row.raw != NULL) {
             received->configs[received->config_count++] = row;
         }

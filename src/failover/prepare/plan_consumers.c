@@ -29,6 +29,11 @@ static const char *stream_of(const struct plan_stream *stream, int which)
     return which == 0 ? stream->origin : stream->mirror;
 }
 
+static const char *region_of(const struct plan_stream *stream, int which)
+{
+    return which == 0 ? stream->origin_region : stream->mirror_region;
+}
+
 static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
 {
     const struct plan_stream *stream = &each->plan->streams[at];
@@ -46,9 +51,10 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
         pair->is_reported[i] =
-            api_list_consumers(api_in_account(each->api, stream->account_key), each->plan->to,
-                               stream_of(stream, i), &pair->lists[i], is_old ? &is_named : NULL,
-                               NULL) == ST_OK;
+            api_list_consumers(
+                api_in_account(each->api, stream->account_key),
+                each->plan->is_across_domains ? region_of(stream, i) : each->plan->to,
+                stream_of(stream, i), &pair->lists[i], is_old ? &is_named : NULL, NULL) == ST_OK;
         is_answered = is_answered && pair->is_reported[i];
     }
     return is_answered;
@@ -103,9 +109,10 @@ static void take_list(struct rows *rows, const struct plan_stream *stream, int w
     struct plan_live_facts *received = rows->received;
     size_t before = received->consumer_count;
     const char *name = stream_of(stream, which);
-    const struct plan_consumer row = {.account =
-                                          ready_text(&received->consumer_texts, stream->account),
-                                      .stream = ready_text(&received->consumer_texts, name)};
+    const struct plan_consumer row = {
+        .account = ready_text(&received->consumer_texts, stream->account),
+        .stream = ready_text(&received->consumer_texts, name),
+        .region = ready_text(&received->consumer_texts, region_of(stream, which))};
     bool is_whole = row.account != NULL && row.stream != NULL && add_row(rows, &row);
     struct json_list infos = json_list(json_span_buf(list), "");
     while (is_whole && json_list_object(&infos)) {
@@ -121,6 +128,7 @@ static int compare(const void *a, const void *b)
     const struct plan_consumer *first = a;
     const struct plan_consumer *second = b;
     int order = plan_compare_names(first->account, first->stream, second->account, second->stream);
+    order = order != 0 ? order : plan_compare_regions(first->region, second->region);
     if (order != 0 || first->consumer == NULL || second->consumer == NULL) {
         return order != 0 ? order : (first->consumer != NULL) - (second->consumer != NULL);
     }

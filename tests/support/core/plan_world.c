@@ -12,8 +12,9 @@ struct world world;
 /* Consumers as both regions tell them: none reads a mirror. */
 static const struct plan_consumer consumers[] = {
     ASKED("AGENTESE"),
-    {"APP", "AGENTESE", "agents", "{\"durable_name\":\"agents\",\"deliver_policy\":\"all\"}", 1},
-    {"APP", "AGENTESE", "tasks", "{\"durable_name\":\"tasks\"}", 1},
+    {"APP", "AGENTESE", "agents", "{\"durable_name\":\"agents\",\"deliver_policy\":\"all\"}", 1,
+     NULL},
+    {"APP", "AGENTESE", "tasks", "{\"durable_name\":\"tasks\"}", 1, NULL},
     ASKED("AGENTESE_MIRROR"),
     ASKED("EVENTS"),
     ASKED("EVENTS_MIRROR")};

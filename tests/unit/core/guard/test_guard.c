@@ -479,7 +479,7 @@ static void an_old_origin_is_saved_where_there_is_room(void **state)
 {
     (void)state;
     static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}";
-    const struct plan_original told = {"APP", "AGENTESE_MIRROR", heir};
+    const struct plan_original told = {"APP", "AGENTESE_MIRROR", heir, NULL};
     struct plan_facts facts = good();
     facts.configs = &told;
     facts.config_count = 1;

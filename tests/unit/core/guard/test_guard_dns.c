@@ -137,8 +137,9 @@ static void a_failback_brings_them_home_first(void **state)
     dns_world_begin();
     static const char *const away[] = {"198.51.100.10"};
     static const struct plan_original heirs[] = {
-        {"APP", "AGENTESE_MIRROR", "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}"},
-        {"APP", "EVENTS_MIRROR", "{\"name\":\"EVENTS_MIRROR\",\"subjects\":[\"events.*\"]}"}};
+        {"APP", "AGENTESE_MIRROR", "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}",
+         NULL},
+        {"APP", "EVENTS_MIRROR", "{\"name\":\"EVENTS_MIRROR\",\"subjects\":[\"events.*\"]}", NULL}};
     dns_records[0].values = away;
     dns_facts.configs = heirs;
     dns_facts.config_count = 2;

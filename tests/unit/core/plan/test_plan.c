@@ -306,7 +306,7 @@ static void a_mirror_whose_config_is_not_kept_can_be_read(void **state)
     (void)state;
     static const char raw[] = "{\"name\":\"NEW_MIRROR\",\"mirror\":{\"name\":\"NEW\"}}";
     const struct plan_original configs[] = {
-        {"APP", "A", "{}"}, {"APP", "NEW_MIRROR", raw}, {"APP", "Z", "{}"}};
+        {"APP", "A", "{}", NULL}, {"APP", "NEW_MIRROR", raw, NULL}, {"APP", "Z", "{}", NULL}};
     const struct plan_facts facts = {.configs = configs, .config_count = 3};
     plan_world_begin("2.15.2", 7);
     struct event event = world_stream("APP", "NEW_MIRROR", 3, 5);

@@ -185,7 +185,7 @@ static void one_that_was_taken_over_by_sources_is_not_forgotten(void **state)
 static const char *lack_of_return(const char *heir)
 {
     static char text[256];
-    const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir};
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir, NULL};
     const struct plan_facts facts = {.configs = &config, .config_count = 1};
     struct plan *plan = plan_world_make(VERB_DEMOTE, &facts);
     const char *lack = plan->streams[0].lack;
@@ -284,7 +284,7 @@ static void before_2_12_a_stream_in_memory_can_only_be_demoted(void **state)
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", HEIR);
     plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
                       "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"storage\":\"memory\"}");
-    const struct plan_original config = {"APP", "AGENTESE_MIRROR", HEIR};
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", HEIR, NULL};
     struct plan_facts facts = plan_world_told;
     facts.configs = &config;
     facts.config_count = 1;
@@ -306,7 +306,7 @@ static void a_fenced_origin_comes_home(void **state)
     struct plan *plan = plan_world_make(VERB_FAILBACK, NULL);
     assert_true(plan->streams[0].is_unread); /* nobody keeps a successor's config: it is asked */
     plan_destroy(plan);
-    const struct plan_original heir = {"APP", "AGENTESE_MIRROR", HEIR};
+    const struct plan_original heir = {"APP", "AGENTESE_MIRROR", HEIR, NULL};
     struct plan_facts facts = plan_world_told;
     facts.configs = &heir;
     facts.config_count = 1;

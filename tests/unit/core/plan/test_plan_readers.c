@@ -50,10 +50,10 @@ static void a_promoted_mirror_remembers_who_read_it(void **state)
 {
     static const struct plan_consumer consumers[] = {
         ASKED("AGENTESE"),
-        {"APP", "AGENTESE", "work", "{\"durable_name\":\"work\"}", MADE_NS},
+        {"APP", "AGENTESE", "work", "{\"durable_name\":\"work\"}", MADE_NS, NULL},
         ASKED("AGENTESE_MIRROR"),
-        {"APP", "AGENTESE_MIRROR", "older", REPORT, MADE_NS - NS_PER_S},
-        {"APP", "AGENTESE_MIRROR", "report", REPORT, MADE_NS}};
+        {"APP", "AGENTESE_MIRROR", "older", REPORT, MADE_NS - NS_PER_S, NULL},
+        {"APP", "AGENTESE_MIRROR", "report", REPORT, MADE_NS, NULL}};
     (void)state;
     struct plan *plan = make("AGENTESE", "rg1", "rg2", consumers, COUNT(consumers));
     assert_string_equal(plan->streams[0].readers, "older, report");
@@ -69,10 +69,10 @@ static void one_stream_cannot_have_two_consumers_of_a_name(void **state)
 {
     static const struct plan_consumer consumers[] = {
         ASKED("AGENTESE"),
-        {"APP", "AGENTESE", "a", REPORT, MADE_NS},
-        {"APP", "AGENTESE", "report", REPORT, MADE_NS},
+        {"APP", "AGENTESE", "a", REPORT, MADE_NS, NULL},
+        {"APP", "AGENTESE", "report", REPORT, MADE_NS, NULL},
         ASKED("AGENTESE_MIRROR"),
-        {"APP", "AGENTESE_MIRROR", "report", REPORT, 1}};
+        {"APP", "AGENTESE_MIRROR", "report", REPORT, 1, NULL}};
     (void)state;
     struct plan *plan = make("AGENTESE", "rg1", "rg2", consumers, COUNT(consumers));
     assert_string_equal(plan->streams[0].lack, "the stream and its mirror both have a consumer "
@@ -86,8 +86,8 @@ static void on_the_way_home_readers_stay(void **state)
     static const struct plan_consumer consumers[] = {
         ASKED("AGENTESE"),
         ASKED("AGENTESE_MIRROR"),
-        {"APP", "AGENTESE_MIRROR", "late", "{\"durable_name\":\"late\"}", MADE_NS + NS_PER_S},
-        {"APP", "AGENTESE_MIRROR", "report", REPORT, MADE_NS}};
+        {"APP", "AGENTESE_MIRROR", "late", "{\"durable_name\":\"late\"}", MADE_NS + NS_PER_S, NULL},
+        {"APP", "AGENTESE_MIRROR", "report", REPORT, MADE_NS, NULL}};
     (void)state;
     static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"],"
                                "\"metadata\":{\"team\":\"a\"," MARK "}}";

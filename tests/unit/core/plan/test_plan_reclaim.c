@@ -640,7 +640,7 @@ static void promote(void)
     plan_world_config("X", "rg1-n1", NULL, "_FENCED.X.>",
                       "{\"name\":\"X\",\"subjects\":[\"_FENCED.X.>\"]," LIMITS "}");
     static const struct plan_original config = {"APP", "X_M",
-                                                "{\"name\":\"X_M\",\"subjects\":[\"s.X\"]}"};
+                                                "{\"name\":\"X_M\",\"subjects\":[\"s.X\"]}", NULL};
     facts.configs = &config;
     facts.config_count = 1;
 }

@@ -285,7 +285,7 @@ static void a_failback_also_brings_home_streams_that_were_promoted(void **state)
 {
     (void)state;
     static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}";
-    const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir};
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir, NULL};
     struct plan_facts facts = plan_world_told;
     facts.configs = &config;
     facts.config_count = 1;
