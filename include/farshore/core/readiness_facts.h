@@ -46,9 +46,10 @@ struct ready_tail {
     const char *error; /* of its source; NULL none */
 };
 
-/* One stream, by account key and name, as its leader reported it if the leader responded. */
+/* One stream, by account key, name and scope, as its leader reported it if the leader responded. */
 struct ready_stream {
     const char *account, *name, *region, *leader; /* leader NULL: none */
+    const char *scope;                            /* ready_scope() of its region, once settled */
     const char *subjects, *sources;               /* joined by blanks; NULL none */
     const char *origin, *external;                /* of a mirror; NULL none */
     const char *retention, *storage;              /* NULL without config */
@@ -78,6 +79,7 @@ struct ready_stream {
 /* A durable consumer of an application. */
 struct ready_consumer {
     const char *account, *stream, *name;
+    const char *scope; /* of its stream */
     const char *deliver_policy;
     uint64_t ack_seq;       /* its ack floor in the stream */
     uint64_t delivered_seq; /* of the last message that it delivered; 0 none */
@@ -134,6 +136,7 @@ struct ready_record {
 /* How complete the survey of a configured region is. */
 struct ready_region {
     const char *name;
+    const char *domain; /* its JetStream domain by the configuration; NULL none */
     enum region_role role;
     int64_t servers;     /* with JetStream that answered anything */
     int64_t listed;      /* of those that listed all their streams */
@@ -220,9 +223,30 @@ const char *ready_find_account_name(const struct ready_facts *facts, const char 
 /* Sort the streams, keep one row of each (the leader's, else the furthest), index the subjects. */
 void ready_facts_settle(struct ready_facts *facts);
 
-/* NULL when there is none. After ready_facts_settle(). */
+/* Does a region have a domain? Then the same name in another region is another stream. */
+bool ready_has_domains(const struct ready_facts *facts);
+
+/* Where the name of a stream of this region is unique: across domains the region, else NULL. */
+const char *ready_scope(const struct ready_facts *facts, const char *region);
+
+/* The region of a server that reports this cluster and domain; either may be "". */
+const char *ready_region_of_server(const struct ready_facts *facts, const char *cluster,
+                                   const char *domain);
+
+/* The region whose domain has this API prefix, such as "$JS.east.API"; NULL none. */
+const char *ready_region_of_api(const struct ready_facts *facts, const char *prefix);
+
+/* NULL when there is none. The region counts only across domains. After ready_facts_settle(). */
+const struct ready_stream *ready_find_stream_in(const struct ready_facts *facts, const char *region,
+                                                const char *account, const char *name);
+
+/* The same for a caller that has no domains: across domains it finds nothing. */
 const struct ready_stream *ready_find_stream(const struct ready_facts *facts, const char *account,
                                              const char *name);
+
+/* The stream that a mirror copies, also from another region's domain; NULL if it is not known. */
+const struct ready_stream *ready_find_origin(const struct ready_facts *facts,
+                                             const struct ready_stream *mirror);
 
 /* Has a JetStream server of the region responded, and does each one that did have a gate? */
 bool ready_all_have_gates(const struct ready_facts *facts, const char *region);

@@ -11,6 +11,7 @@
 
 struct ready_replica {
     const char *account, *stream, *server;
+    const char *scope;  /* of its stream */
     const char *config; /* raw JSON; only in the leader's row of the first sample */
     bool is_second;     /* of the second sample */
     bool is_leader;
@@ -18,7 +19,7 @@ struct ready_replica {
     struct copy_state state;
 };
 
-/* After ready_facts_settle(), the rows are sorted by account, stream, server and sample. */
+/* After ready_facts_settle(), the rows are sorted by account, stream, scope, server and sample. */
 struct ready_replicas {
     struct ready_replica *rows;
     uint32_t count, capacity;
@@ -26,13 +27,13 @@ struct ready_replicas {
 };
 
 struct ready_facts;
+struct ready_stream;
 
 /* A zeroed row; NULL without memory. */
 struct ready_replica *ready_add_replica(struct ready_facts *facts);
 
 /* The rows of one stream, which follow each other; *count may be 0. */
 const struct ready_replica *ready_find_replicas(const struct ready_facts *facts,
-                                                const char *account, const char *stream,
-                                                uint32_t *count);
+                                                const struct ready_stream *stream, uint32_t *count);
 
 #endif

@@ -30,7 +30,8 @@ enum survey_use {
 };
 
 struct survey_region {
-    const char *name; /* its NATS cluster */
+    const char *name;   /* its NATS cluster, unless the regions have domains */
+    const char *domain; /* its JetStream domain, by which its servers are told apart; NULL none */
     enum region_role role;
     bool has_no_urls; /* it has no logins, and is queried through the other regions */
 };
@@ -69,8 +70,9 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
 /* ---- for a caller with its own connections: any bytes, any thread; settle the facts after ---- */
 
 /* Add the streams of a JSZ reply with configs and consumers, and the store to the server's row
- * (created if new). Returns whether the reply was complete and from that cluster; NULL is any. */
-bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
+ * (created if new). Returns whether the reply was complete and from that region; NULL is any.
+ * The server's region is ready_region_of_server(), so add regions with domains first. */
+bool survey_decode_jsz(const char *text, size_t length, const char *region,
                        struct ready_facts *facts);
 
 /* Add the stream of a STREAM.INFO reply, with its raw config; its region is "" if unknown. Returns

@@ -16,11 +16,12 @@ struct samples {
     struct json_span config;
 };
 
-static bool find_samples(const struct ready_ctx *ctx, const char *account, const char *stream,
+static bool find_samples(const struct ready_ctx *ctx, const struct ready_stream *stream,
                          struct samples *out)
 {
     uint32_t count = 0;
-    const struct ready_replica *rows = ready_find_replicas(ctx->facts, account, stream, &count);
+    const struct ready_replica *rows =
+        stream != NULL ? ready_find_replicas(ctx->facts, stream, &count) : NULL;
     *out = (struct samples){0};
     for (uint32_t i = 0; i < count; i++) {
         out->first = rows[i].config != NULL ? &rows[i] : out->first;
@@ -55,7 +56,9 @@ static void put_tail(const struct ready_ctx *ctx, const struct samples *origin, 
     const struct ready_replica *row = origin->first;
     char name[STREAM_NAME_BYTES];
     struct samples tail;
-    if (!tail_mirror_name(row->stream, name) || !find_samples(ctx, row->account, name, &tail) ||
+    if (!tail_mirror_name(row->stream, name) ||
+        !find_samples(ctx, ready_find_stream_in(ctx->facts, row->scope, row->account, name),
+                      &tail) ||
         !tail_mirror_has_source(tail.config, row->stream)) {
         return;
     }
@@ -126,10 +129,12 @@ static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
     ready_name_item(ctx, name, stream->account, stream->name);
     if (is_archive(ctx, stream)) {
         ITEM(ctx, READY_GO, name, "is listed under copies.archives");
-    } else if (stream->external != NULL || stream->is_filtered) {
+    } else if ((stream->external != NULL &&
+                ready_region_of_api(ctx->facts, stream->external) == NULL) ||
+               stream->is_filtered) {
         ITEM(ctx, READY_GO, name, "is filtered or external, so it is not compared");
-    } else if (!find_samples(ctx, stream->account, stream->origin, &origin) ||
-               !find_samples(ctx, stream->account, stream->name, &mirror)) {
+    } else if (!find_samples(ctx, ready_origin_of(ctx, stream), &origin) ||
+               !find_samples(ctx, stream, &mirror)) {
         ITEM(ctx, READY_UNKNOWN, name, "its leader or that of ", stream->origin, " did not report");
     } else if (!copy_is_comparable(origin.config, mirror.config)) {
         ITEM(ctx, READY_GO, name, "is the copy of a queue, so it is not compared");

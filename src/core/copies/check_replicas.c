@@ -125,8 +125,7 @@ static void check_replicas(struct ready_ctx *ctx)
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         const struct ready_stream *stream = &facts->streams[i];
         uint32_t count = 0;
-        const struct ready_replica *rows =
-            ready_find_replicas(facts, stream->account, stream->name, &count);
+        const struct ready_replica *rows = ready_find_replicas(facts, stream, &count);
         compared += compare_replicas(ctx, stream, rows, count) ? 1 : 0;
         ahead += count_ahead(ctx, stream, rows, count);
     }

@@ -42,7 +42,8 @@ static struct ready_planned *planned_of(const struct model *model, struct ready_
 {
     const struct ready_stream *row =
         account != NULL && stream != NULL
-            ? ready_find_stream(out, view_account_key(model, account), stream)
+            ? ready_find_stream_in(out, forecast_primary(model), view_account_key(model, account),
+                                   stream)
             : NULL;
     return row != NULL ? &out->streams[row - out->streams].planned : NULL;
 }
@@ -89,7 +90,8 @@ static struct plan_room room_of_survey(const struct model *model, const struct p
     for (uint32_t i = 0; i < survey->account_count; i++) {
         const struct ready_account *account = &survey->accounts[i];
         const char *name = account->key != NULL ? view_account_name(model, account->key) : NULL;
-        bool is_new = name != NULL && account->info != NULL;
+        bool is_new = name != NULL && account->info != NULL &&
+                      (!plan->is_across_domains || text_equal(account->region, plan->to));
         for (size_t k = 0; k < room.usage_count; k++) {
             is_new = is_new && !text_equal(usages[k].account, name);
         }

@@ -235,8 +235,8 @@ static const char *find_overlap(const struct guard_ctx *ctx, const struct plan_s
         return NULL;
     }
     const struct ready_stream *const skip[2] = {
-        ready_find_stream(survey, stream->account, stream->origin),
-        ready_find_stream(survey, stream->account, stream->mirror)};
+        ready_find_stream_in(survey, ctx->plan->from, stream->account, stream->origin),
+        ready_find_stream_in(survey, ctx->plan->to, stream->account, stream->mirror)};
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
         char subject[NAME_MAX_BYTES];

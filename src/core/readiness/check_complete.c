@@ -29,8 +29,8 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
     static const enum fate_reason reasons[] = {FATE_RECREATED, FATE_ROLLED_BACK, FATE_FILTER,
                                                FATE_START,     FATE_LIMITS,      FATE_GAPS,
                                                FATE_PURGED};
-    const struct ready_stream *origin =
-        ready_find_stream(ctx->facts, ready_account_key(ctx, fate->account), fate->stream);
+    const struct ready_stream *origin = ready_find_stream_in(
+        ctx->facts, fate->region, ready_account_key(ctx, fate->account), fate->stream);
     enum ready_result worst = READY_GO;
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
         char explanation[FATE_TEXT_BYTES];

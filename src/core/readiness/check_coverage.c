@@ -36,7 +36,8 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
 {
     char name[READY_NAME_BYTES];
     const char *key = ready_account_key(ctx, fate->account);
-    const struct ready_stream *scanned = ready_find_stream(ctx->facts, key, fate->stream);
+    const struct ready_stream *scanned =
+        ready_find_stream_in(ctx->facts, ctx->primary, key, fate->stream);
     struct strbuf text;
     enum ready_result worst = READY_GO;
     all->streams++;
@@ -83,8 +84,7 @@ static void judge_primary(struct ready_ctx *ctx, struct coverage *all)
     }
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *row = &ctx->facts->streams[i];
-        if (ready_is_origin(ctx, row) &&
-            (!ready_fate_of(ctx, row->account, row->name, &fate) || fate.region == NULL)) {
+        if (ready_is_origin(ctx, row) && (!ready_fate_of(ctx, row, &fate) || fate.region == NULL)) {
             bool is_reserved = coverage_is_own(row->name);
             all->streams++;
             ITEM(ctx, is_reserved ? READY_STOP : READY_UNKNOWN,

@@ -133,7 +133,8 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
     struct ready_number lag;
     struct ready_number limit;
     const char *key = ready_account_key(ctx, mirror->account);
-    const struct ready_stream *row = ready_find_stream(ctx->facts, key, mirror->stream);
+    const struct ready_stream *row =
+        ready_find_stream_in(ctx->facts, mirror->region, key, mirror->stream);
     ready_name_item(ctx, name, key, mirror->stream);
     enum ready_result contact = ready_of_mirror(mirror->state);
     bool is_known = mirror->lag_ns.trust != TRUST_UNKNOWN;

@@ -296,17 +296,20 @@ bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *str
 const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                                            const struct ready_stream *mirror)
 {
-    return mirror->external != NULL
-               ? NULL
-               : ready_find_stream(ctx->facts, mirror->account, mirror->origin);
+    return ready_find_origin(ctx->facts, mirror);
 }
 
-bool ready_fate_of(const struct ready_ctx *ctx, const char *key, const char *stream,
+bool ready_fate_of(const struct ready_ctx *ctx, const struct ready_stream *stream,
                    struct stream_fate *out)
 {
-    return stream_fate(ctx->model,
-                       model_find_stream(ctx->model, ready_account_name(ctx, key), stream),
-                       &ctx->failover, out);
+    const struct model *model = ctx->model;
+    const char *account = ready_account_name(ctx, stream->account);
+    uint32_t row =
+        stream->scope != NULL
+            ? stream_find_in(model, model_domain(model, model_find_region(model, stream->scope)),
+                             account, stream->name)
+            : model_find_stream(model, account, stream->name);
+    return stream_fate(model, row, &ctx->failover, out);
 }
 
 void ready_add_fate_remedies(struct ready_ctx *ctx)
@@ -340,8 +343,7 @@ const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
     struct stream_fate fate;
     const struct ready_stream *origin =
         ready_is_mirror(ctx, mirror) ? ready_origin_of(ctx, mirror) : NULL;
-    return origin != NULL && ready_is_origin(ctx, origin) &&
-                   ready_fate_of(ctx, origin->account, origin->name, &fate) &&
+    return origin != NULL && ready_is_origin(ctx, origin) && ready_fate_of(ctx, origin, &fate) &&
                    text_equal(fate.mirror, mirror->name) &&
                    (fate.action == FATE_PROMOTE || fate_has(&fate, FATE_BUCKET))
                ? origin

@@ -82,8 +82,8 @@ void ready_contact_begin(struct ready_ctx *ctx)
         if (!ready_is_of_standby(ctx, &mirror)) {
             continue;
         }
-        const struct ready_stream *row =
-            ready_find_stream(facts, ready_account_key(ctx, mirror.account), mirror.stream);
+        const struct ready_stream *row = ready_find_stream_in(
+            facts, mirror.region, ready_account_key(ctx, mirror.account), mirror.stream);
         if (row != NULL && ctx->contact.states != NULL) {
             ctx->contact.states[row - facts->streams] =
                 (struct ready_contact_of){.is_seen = true,

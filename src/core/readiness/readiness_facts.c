@@ -14,6 +14,7 @@
 #include "core/util/wildcard.h"
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/text.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
 {
@@ -137,18 +138,80 @@ void ready_name_account(struct ready_facts *facts, const char *key, const char *
     }
 }
 
-/* ---- order ---- */
+/* ---- domains ---- */
 
-static int compare_names(const struct ready_stream *row, const char *account, const char *name)
+bool ready_has_domains(const struct ready_facts *facts)
 {
-    int order = strcmp(row->account, account);
-    return order != 0 ? order : strcmp(row->name, name);
+    for (uint32_t i = 0; i < facts->region_count; i++) {
+        if (facts->regions[i].domain != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
-/* By account and name; of the same stream the better report first. */
+const char *ready_scope(const struct ready_facts *facts, const char *region)
+{
+    return ready_has_domains(facts) ? region : NULL;
+}
+
+/* A single server has no cluster, or one of its own name. A region without a domain is the hub. */
+const char *ready_region_of_server(const struct ready_facts *facts, const char *cluster,
+                                   const char *domain)
+{
+    const char *hub = NULL;
+    for (uint32_t i = 0; i < facts->region_count; i++) {
+        const struct ready_region *region = &facts->regions[i];
+        if (text_equal(region->domain, domain)) {
+            return region->name;
+        }
+        if (region->domain == NULL && (hub == NULL || text_equal(region->name, cluster))) {
+            hub = region->name;
+        }
+    }
+    return !ready_has_domains(facts) ? cluster : hub != NULL ? hub : "";
+}
+
+const char *ready_region_of_api(const struct ready_facts *facts, const char *prefix)
+{
+    static const char head[] = "$JS.";
+    if (prefix == NULL || strncmp(prefix, head, sizeof(head) - 1) != 0) {
+        return NULL;
+    }
+    const char *rest = prefix + sizeof(head) - 1;
+    for (uint32_t i = 0; i < facts->region_count; i++) {
+        const char *domain = facts->regions[i].domain;
+        if (domain != NULL && strncmp(rest, domain, strlen(domain)) == 0 &&
+            strcmp(rest + strlen(domain), ".API") == 0) {
+            return facts->regions[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* ---- order ---- */
+
+struct stream_key {
+    const char *account, *name, *scope;
+};
+
+static int compare_keys(struct stream_key a, struct stream_key b)
+{
+    int order = strcmp(a.account, b.account);
+    order = order != 0 ? order : strcmp(a.name, b.name);
+    return order != 0 ? order
+                      : strcmp(a.scope != NULL ? a.scope : "", b.scope != NULL ? b.scope : "");
+}
+
+static struct stream_key key_of(const struct ready_stream *row)
+{
+    return (struct stream_key){row->account, row->name, row->scope};
+}
+
+/* By key; of the same stream the better report first. */
 static bool is_before(const struct ready_stream *a, const struct ready_stream *b)
 {
-    int order = compare_names(a, b->account, b->name);
+    int order = compare_keys(key_of(a), key_of(b));
     if (order != 0) {
         return order < 0;
     }
@@ -175,15 +238,14 @@ static bool is_subject_before(const void *rows, uint32_t a, uint32_t b)
 
 /* ---- consumers ---- */
 
-static int compare_owners(const struct ready_consumer *row, const char *account, const char *stream)
+static struct stream_key owner_of(const struct ready_consumer *row)
 {
-    int order = strcmp(row->account, account);
-    return order != 0 ? order : strcmp(row->stream, stream);
+    return (struct stream_key){row->account, row->stream, row->scope};
 }
 
 static int compare_consumers(const struct ready_consumer *a, const struct ready_consumer *b)
 {
-    int order = compare_owners(a, b->account, b->stream);
+    int order = compare_keys(owner_of(a), owner_of(b));
     return order != 0 ? order : strcmp(a->name, b->name);
 }
 
@@ -231,14 +293,14 @@ const struct ready_consumer *ready_find_consumers(const struct ready_facts *fact
     uint32_t high = facts->consumer_count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (compare_owners(&facts->consumers[middle], stream->account, stream->name) < 0) {
+        if (compare_keys(owner_of(&facts->consumers[middle]), key_of(stream)) < 0) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
     while (high < facts->consumer_count &&
-           compare_owners(&facts->consumers[high], stream->account, stream->name) == 0) {
+           compare_keys(owner_of(&facts->consumers[high]), key_of(stream)) == 0) {
         high++;
     }
     *count = high - low;
@@ -256,34 +318,32 @@ struct ready_replica *ready_add_replica(struct ready_facts *facts)
     return row;
 }
 
-static int compare_replicated(const struct ready_replica *row, const char *account,
-                              const char *stream)
+static struct stream_key stream_of(const struct ready_replica *row)
 {
-    int order = strcmp(row->account, account);
-    return order != 0 ? order : strcmp(row->stream, stream);
+    return (struct stream_key){row->account, row->stream, row->scope};
 }
 
 static bool is_replica_before(const void *rows, uint32_t a, uint32_t b)
 {
     const struct ready_replica *replicas = rows;
-    int order = compare_replicated(&replicas[a], replicas[b].account, replicas[b].stream);
+    int order = compare_keys(stream_of(&replicas[a]), stream_of(&replicas[b]));
     order = order != 0 ? order : strcmp(replicas[a].server, replicas[b].server);
     return order != 0 ? order < 0 : !replicas[a].is_second && replicas[b].is_second;
 }
 
 const struct ready_replica *ready_find_replicas(const struct ready_facts *facts,
-                                                const char *account, const char *stream,
-                                                uint32_t *count)
+                                                const struct ready_stream *stream, uint32_t *count)
 {
     const struct ready_replicas *table = &facts->replicas;
     uint32_t low = 0, high = table->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        bool is_lower = compare_replicated(&table->rows[middle], account, stream) < 0;
+        bool is_lower = compare_keys(stream_of(&table->rows[middle]), key_of(stream)) < 0;
         low = is_lower ? middle + 1 : low;
         high = is_lower ? high : middle;
     }
-    while (high < table->count && compare_replicated(&table->rows[high], account, stream) == 0) {
+    while (high < table->count &&
+           compare_keys(stream_of(&table->rows[high]), key_of(stream)) == 0) {
         high++;
     }
     *count = high - low;
@@ -329,7 +389,7 @@ static void index_subjects(struct ready_facts *facts, uint32_t stream)
     }
 }
 
-/* Which streams mirror which; origins in other domains or accounts are none of ours. */
+/* Which streams mirror which. */
 static void link_copies(struct ready_facts *facts)
 {
     for (uint32_t i = 0; i < facts->stream_count; i++) {
@@ -338,10 +398,7 @@ static void link_copies(struct ready_facts *facts)
     }
     for (uint32_t i = facts->stream_count; i > 0; i--) {
         struct ready_stream *copy = &facts->streams[i - 1];
-        if (copy->origin == NULL || copy->external != NULL) {
-            continue;
-        }
-        const struct ready_stream *origin = ready_find_stream(facts, copy->account, copy->origin);
+        const struct ready_stream *origin = ready_find_origin(facts, copy);
         if (origin != NULL && origin != copy) {
             struct ready_stream *row = &facts->streams[origin - facts->streams];
             copy->next_copy = row->first_copy;
@@ -353,11 +410,14 @@ static void link_copies(struct ready_facts *facts)
 void ready_facts_settle(struct ready_facts *facts)
 {
     uint32_t kept = 0;
+    for (uint32_t i = 0; i < facts->stream_count; i++) {
+        facts->streams[i].scope = ready_scope(facts, facts->streams[i].region);
+    }
     table_sort(facts->streams, facts->stream_count, sizeof(*facts->streams), is_stream_before);
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         struct ready_stream *row = &facts->streams[i];
         struct ready_stream *last = kept > 0 ? &facts->streams[kept - 1] : NULL;
-        if (last == NULL || compare_names(last, row->account, row->name) != 0) {
+        if (last == NULL || compare_keys(key_of(last), key_of(row)) != 0) {
             facts->streams[kept++] = *row;
         } else if (row->consumers_known > last->consumers_known) {
             last->consumers_known = row->consumers_known; /* a replica may list more of them */
@@ -376,9 +436,10 @@ void ready_facts_settle(struct ready_facts *facts)
     table_sort(facts->subjects, facts->subject_count, sizeof(*facts->subjects), is_subject_before);
 }
 
-const struct ready_stream *ready_find_stream(const struct ready_facts *facts, const char *account,
-                                             const char *name)
+const struct ready_stream *ready_find_stream_in(const struct ready_facts *facts, const char *region,
+                                                const char *account, const char *name)
 {
+    const struct stream_key key = {account, name, ready_scope(facts, region)};
     uint32_t low = 0;
     uint32_t high = facts->stream_count;
     if (account == NULL || name == NULL) {
@@ -386,7 +447,7 @@ const struct ready_stream *ready_find_stream(const struct ready_facts *facts, co
     }
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        int order = compare_names(&facts->streams[middle], account, name);
+        int order = compare_keys(key_of(&facts->streams[middle]), key);
         if (order == 0) {
             return &facts->streams[middle];
         }
@@ -394,6 +455,23 @@ const struct ready_stream *ready_find_stream(const struct ready_facts *facts, co
         high = order < 0 ? high : middle;
     }
     return NULL;
+}
+
+const struct ready_stream *ready_find_stream(const struct ready_facts *facts, const char *account,
+                                             const char *name)
+{
+    return ready_find_stream_in(facts, NULL, account, name);
+}
+
+/* An origin in another account, or in a domain that is not configured, is none of ours. */
+const struct ready_stream *ready_find_origin(const struct ready_facts *facts,
+                                             const struct ready_stream *mirror)
+{
+    const char *region =
+        mirror->external != NULL ? ready_region_of_api(facts, mirror->external) : mirror->region;
+    return mirror->external == NULL || region != NULL
+               ? ready_find_stream_in(facts, region, mirror->account, mirror->origin)
+               : NULL;
 }
 
 static uint32_t first_of_token(const struct ready_facts *facts, uint64_t token)

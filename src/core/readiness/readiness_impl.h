@@ -107,8 +107,8 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 
 /* ---- streams ---- */
 
-/* The fate of a stream in the account with this key; false if the model has none for it. */
-bool ready_fate_of(const struct ready_ctx *ctx, const char *key, const char *stream,
+/* The fate of a stream; false if the model has none for it. */
+bool ready_fate_of(const struct ready_ctx *ctx, const struct ready_stream *stream,
                    struct stream_fate *out);
 /* Add the remedies of ctx->fate_reasons, each once. */
 void ready_add_fate_remedies(struct ready_ctx *ctx);

@@ -121,6 +121,7 @@ static void add_logins(struct fetch_ctx *fetch_ctx)
         const struct config_list *apps = &nats->operator_login.app;
         fetch_ctx->regions[i] =
             (struct survey_region){.name = regions[i].name,
+                                   .domain = regions[i].domain,
                                    .role = (enum region_role)regions[i].role,
                                    .has_no_urls = !config_region_has_urls(&regions[i])};
         if (fetch_ctx->regions[i].has_no_urls) {

@@ -171,7 +171,11 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
-    json_text(&out, "cluster", survey->options->regions[index].name);
+    if (!ready_has_domains(survey->facts)) {
+        json_text(&out, "cluster", survey->options->regions[index].name);
+    } else if (survey->options->regions[index].domain != NULL) {
+        json_text(&out, "domain", survey->options->regions[index].domain);
+    }
     if (server != NULL) {
         json_text(&out, "server_name", server);
     }
@@ -386,6 +390,7 @@ static bool add_regions(struct survey *survey)
         }
         row->role = survey->options->regions[i].role;
         row->has_no_urls = survey->options->regions[i].has_no_urls;
+        row->domain = ready_text(survey->facts, survey->options->regions[i].domain);
         row->name = ready_text(survey->facts, survey->options->regions[i].name);
         if (row->name == NULL) {
             survey->facts->region_count--;

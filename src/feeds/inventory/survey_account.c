@@ -1,7 +1,8 @@
 /*
  * survey_account.c - the survey's streams without the system account: one scan of each account.
  *
- * A region counts as one server, its endpoint, if a connection or a stream was found there.
+ * A region counts as one server, its endpoint, if a connection or a stream was found there. Across
+ * domains an account is scanned once in each region.
  *
  * See: include/farshore/feeds/account_scan.h; tests/integration/deployments/no_system_account.py
  */
@@ -20,18 +21,26 @@ static void note_region(struct survey *survey, const char *cluster)
     }
 }
 
+static const char *region_of(const struct survey_link *link, const char *cluster)
+{
+    return ready_has_domains(link->survey->facts) ? link->region->name : cluster;
+}
+
 static void take_jsz(void *context, const char *cluster, const char *text, size_t length)
 {
-    struct survey *survey = context;
-    if (survey_decode_jsz(text, length, cluster, survey->facts)) {
-        note_region(survey, cluster);
+    const struct survey_link *link = context;
+    const char *region = region_of(link, cluster);
+    if (survey_decode_jsz_of(text, length, region, link->survey->facts)) {
+        note_region(link->survey, region);
     }
 }
 
-static bool is_scanned(const struct survey *survey, const char *key)
+static bool is_scanned(const struct survey *survey, const struct survey_link *link)
 {
     for (size_t i = 0; i < survey->options->login_count; i++) {
-        if (survey->links[i].is_scanned && strcmp(survey->links[i].account.key, key) == 0) {
+        const struct survey_link *other = &survey->links[i];
+        if (other->is_scanned && strcmp(other->account.key, link->account.key) == 0 &&
+            (other->region == link->region || !ready_has_domains(survey->facts))) {
             return true;
         }
     }
@@ -46,7 +55,7 @@ static void scan(struct survey *survey, struct survey_link *link)
                                                  .wants_consumers = true,
                                                  .is_stopping = survey->options->is_stopping,
                                                  .take_jsz = take_jsz,
-                                                 .context = survey};
+                                                 .context = link};
     enum fs_status status = account_scan(&options, &result, NULL);
     link->is_scanned = status == ST_OK;
     survey->facts->silent_streams += (int64_t)result.silent;
@@ -59,18 +68,17 @@ void survey_scan_accounts(struct survey *survey)
     bool is_whole = true;
     for (size_t i = 0; i < survey->options->login_count; i++) {
         struct survey_link *link = &survey->links[i];
-        if (link->is_up && link->account.key[0] != '\0' && !is_scanned(survey, link->account.key)) {
+        if (link->is_up && link->account.key[0] != '\0' && !is_scanned(survey, link)) {
             scan(survey, link);
         }
     }
     for (size_t i = 0; i < survey->options->login_count; i++) {
         const struct survey_link *link = &survey->links[i];
-        is_whole =
-            is_whole && (link->account.key[0] == '\0' || is_scanned(survey, link->account.key));
+        is_whole = is_whole && (link->account.key[0] == '\0' || is_scanned(survey, link));
         if (link->user.is_answer) {
-            note_region(survey, link->cluster);
+            note_region(survey, region_of(link, link->cluster));
             facts->regions[link->login->region].is_own_link_up |=
-                strcmp(link->cluster, link->region->name) == 0;
+                strcmp(region_of(link, link->cluster), link->region->name) == 0;
         }
     }
     for (uint32_t i = 0; i < facts->region_count && !is_whole; i++) {

@@ -58,6 +58,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
                                   .time_ns = reply.server.time_ns};
     text_copy(out->name, sizeof(out->name), reply.server.name);
     text_copy(out->cluster, sizeof(out->cluster), reply.server.cluster);
+    text_copy(out->domain, sizeof(out->domain), reply.server.domain);
     (void)json_get_i64(reply.statsz, "jetstream.stats.ha_assets", &out->assets);
     return is_reply && out->name[0] != '\0';
 }
@@ -174,6 +175,7 @@ static void add_consumer(struct ready_facts *facts, const struct ready_stream *s
     const struct ready_consumer copy = {
         .account = stream->account,
         .stream = stream->name,
+        .scope = ready_scope(facts, stream->region),
         .name = ready_text(facts, consumer->name),
         .deliver_policy = ready_text(facts, policy),
         .ack_seq = consumer->ack_seq,
@@ -254,6 +256,7 @@ static void add_replica(const struct jsz *jsz, const struct jsz_stream *stream)
     struct ready_replica copy = {
         .account = jsz->account,
         .stream = ready_text(facts, stream->name),
+        .scope = ready_scope(facts, jsz->region),
         .server = ready_text(facts, jsz->server),
         .is_second = facts->replicas.is_second,
         .is_leader = jsz_is_leader(stream, jsz->server),
@@ -328,28 +331,43 @@ static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
     (void)json_get_i64(data, "limits.max_ha_assets", &row->ha_assets_limit);
 }
 
-bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
-                       struct ready_facts *facts)
+static bool take_reply(const struct jsz_reply *reply, const char *region, struct ready_facts *facts)
 {
-    struct jsz_reply reply;
-    if (!jsz_decode_reply(json_span(text, length), &reply) || reply.server.name[0] == '\0' ||
-        (cluster != NULL && strcmp(reply.server.cluster, cluster) != 0)) {
+    if (reply->server.name[0] == '\0') {
         return false;
     }
     struct jsz jsz = {.facts = facts,
-                      .server = reply.server.name,
-                      .version = reply.server.version,
-                      .at_ns = reply.server.time_ns,
-                      .region = ready_text(facts, reply.server.cluster)};
+                      .server = reply->server.name,
+                      .version = reply->server.version,
+                      .at_ns = reply->server.time_ns,
+                      .region = ready_text(facts, region)};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
     bool is_listed =
-        jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
+        jsz.region != NULL && jsz_decode(reply->data, &visitor, &summary) && !summary.is_disabled;
     if (is_listed && !facts->replicas.is_second) {
-        take_server(&jsz, &reply, &summary);
+        take_server(&jsz, reply, &summary);
     }
     return is_listed;
+}
+
+bool survey_decode_jsz(const char *text, size_t length, const char *region,
+                       struct ready_facts *facts)
+{
+    struct jsz_reply reply;
+    if (!jsz_decode_reply(json_span(text, length), &reply)) {
+        return false;
+    }
+    const char *own = ready_region_of_server(facts, reply.server.cluster, reply.server.domain);
+    return (region == NULL || strcmp(own, region) == 0) && take_reply(&reply, own, facts);
+}
+
+bool survey_decode_jsz_of(const char *text, size_t length, const char *region,
+                          struct ready_facts *facts)
+{
+    struct jsz_reply reply;
+    return jsz_decode_reply(json_span(text, length), &reply) && take_reply(&reply, region, facts);
 }
 
 struct ready_stream *survey_decode_stream(struct json_span info, const char *account,

@@ -16,7 +16,7 @@
 
 /* The envelope of a system reply. */
 struct survey_server {
-    char name[SURVEY_TEXT_BYTES], cluster[SURVEY_TEXT_BYTES];
+    char name[SURVEY_TEXT_BYTES], cluster[SURVEY_TEXT_BYTES], domain[SURVEY_TEXT_BYTES];
     bool has_jetstream, has_gate;
     int64_t time_ns; /* UTC by its own clock; 0 if not reported */
     int64_t assets;  /* replicated streams and consumers on it, of a ping */
@@ -24,6 +24,10 @@ struct survey_server {
 
 /* False if the text is not a reply to PING. */
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out);
+
+/* As survey_decode_jsz(), for a reply that is known to be from this region, whatever it reports. */
+bool survey_decode_jsz_of(const char *text, size_t length, const char *region,
+                          struct ready_facts *facts);
 
 /* Find or add a server's row; `region` lives as long as the facts. NULL without memory. */
 struct ready_server *survey_server_of(struct ready_facts *facts, const char *name,

@@ -20,7 +20,8 @@ static void take_ping(struct survey *survey, struct survey_link *link,
     struct survey_server server;
     struct ready_region *region = &survey->facts->regions[tag->region];
     if (!survey_decode_ping(message->data, message->length, &server) ||
-        strcmp(server.cluster, region->name) != 0) {
+        strcmp(ready_region_of_server(survey->facts, server.cluster, server.domain),
+               region->name) != 0) {
         return;
     }
     link->has_ping = true;

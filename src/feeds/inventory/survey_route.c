@@ -7,6 +7,7 @@
  * How:   the region's own connection is tried first, then each other view connection once, after
  *        SURVEY_TURN_NS of silence. Servers are counted by name, so that one that missed the ping
  *        but listed its streams cannot hide one that did neither.
+ * Rules: across domains there is no other route, because nothing is sent through the link.
  * See:   survey.c; tests/unit/feeds/inventory/test_survey_route.c
  */
 #include <string.h>
@@ -25,7 +26,7 @@ struct survey_link *survey_next_route(struct survey *survey, size_t region)
         bool is_tried = (asked->tried & UINT64_C(1) << link->login->region) != 0;
         bool is_own = link->region == &survey->options->regions[region];
         if (link->login->use == SURVEY_VIEW && link->is_up && !is_tried &&
-            (next == NULL || is_own)) {
+            (is_own || (next == NULL && !ready_has_domains(survey->facts)))) {
             next = link;
         }
     }

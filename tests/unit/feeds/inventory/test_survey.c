@@ -266,11 +266,46 @@ static void limits_consumers_and_tail_mirrors_are_read(void **state)
     ready_facts_end(&facts);
 }
 
+#define OF_DOMAIN(domain, stream)                                                                  \
+    "{\"server\":{\"name\":\"nats-0\",\"domain\":\"" domain "\"},\"data\":{\"account_details\":["  \
+    "{\"id\":\"APP\",\"stream_detail\":[{\"name\":\"S\"," stream "}]}]}}"
+
+static void across_domains_a_name_exists_once_in_each_region(void **state)
+{
+    static const char origin_reply[] =
+        OF_DOMAIN("e", "\"config\":{\"subjects\":[\"s\"]},\"consumer_detail\":[{\"name\":\"w\","
+                       "\"config\":{\"durable_name\":\"w\"}}]");
+    static const char mirror_reply[] = OF_DOMAIN(
+        "w", "\"config\":{\"mirror\":{\"name\":\"S\",\"external\":{\"api\":\"$JS.e.API\"}}}");
+    uint32_t count = 0;
+    (void)state;
+    ready_facts_begin(&facts, alloc_heap());
+    *ready_add_region(&facts) = (struct ready_region){.name = "rg1", .domain = "e"};
+    *ready_add_region(&facts) = (struct ready_region){.name = "rg2", .domain = "w"};
+    assert_false(decode(origin_reply)); /* it came through a link of the system account */
+    assert_true(decode(mirror_reply));
+    assert_true(survey_decode_jsz(origin_reply, strlen(origin_reply), NULL, &facts));
+    ready_facts_settle(&facts);
+    const struct ready_stream *origin = ready_find_stream_in(&facts, "rg1", "APP", "S");
+    const struct ready_stream *copy = ready_find_stream_in(&facts, "rg2", "APP", "S");
+    assert_true(facts.server_count == 2 && origin != NULL && copy != NULL && origin != copy);
+    assert_ptr_equal(ready_find_origin(&facts, copy), origin);
+    assert_ptr_equal(&facts.streams[origin->first_copy - 1], copy);
+    assert_null(ready_find_stream(&facts, "APP", "S"));
+    assert_null(ready_region_of_api(&facts, "$JS.east.API"));
+    assert_non_null(ready_find_consumers(&facts, origin, &count));
+    assert_null(ready_find_consumers(&facts, copy, &count));
+    assert_non_null(ready_find_replicas(&facts, copy, &count));
+    assert_int_equal(count, 1);
+    ready_facts_end(&facts);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(limits_consumers_and_tail_mirrors_are_read),
         cmocka_unit_test(a_stream_is_taken_whole),
+        cmocka_unit_test(across_domains_a_name_exists_once_in_each_region),
         cmocka_unit_test(subjects_are_kept_whole_however_many_and_long),
         cmocka_unit_test(a_reply_of_another_cluster_or_a_torn_one_does_not_count),
         cmocka_unit_test(thresholds_that_are_none_are_said),
