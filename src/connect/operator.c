@@ -109,6 +109,7 @@ static enum fs_status connect_all(struct operator_link *link,
                                        .login = login->login,
                                        .inbox_prefix = login->inbox_prefix,
                                        .failure = login->status != ST_OK ? login->err.text : NULL};
+        logins[i].is_hub = wanted.has_domains && login->region->domain == NULL;
         is_any_usable = is_any_usable || (is_operator && login->status == ST_OK);
         failed = failed == NULL && is_operator && login->status != ST_OK ? login : failed;
     }

@@ -6,6 +6,9 @@
  * after 15 s without one, any run may take the lock. The epoch is the revision at which the lock
  * was taken, so it changes with every acquisition.
  *
+ * Across JetStream domains each region has a lock. A run holds that of every region that responds, and
+ * needs that of each region that it changes.
+ *
  * Time    our clock may be wrong, so a timestamp alone never frees a lock. We must see its revision
  *         unchanged for 15 s, or for two heartbeat periods if the last heartbeat is very old.
  * Thread  any but the event loop's, because calls block. A separate thread writes the heartbeats.
@@ -19,6 +22,7 @@
 
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
+#include "farshore/base/strbuf.h"
 #include "farshore/core/lock_value.h"
 #include "farshore/core/plan_facts.h"
 
@@ -37,12 +41,18 @@ struct lock_view {
     int64_t age_ns;                /* our clock minus the heartbeat's timestamp; -1 if unknown */
     uint64_t revision, epoch;      /* 0 if none */
     char why[ERR_TEXT_BYTES];      /* the cause of MISSING or SILENT */
+    struct lock_mark mark;
+    /* Across domains. If MISSING, `region` lacks the bucket. If FREE or OURS, `why` may name the locks
+     * that do not respond, and then `region` has one that does; or else two runs: lock_marks_split(). */
+    bool is_across_domains;
+    char region[LOCK_WORD_BYTES];
 };
 
 /*
  * Read the lock without changing it.
  *
- * region  whose connection to use, or any other while that is down; NULL for any.
+ * region  whose connection to use, or any other while that is down; NULL for any. Across domains,
+ *         all that respond are read, and a held lock counts before a missing or a free one.
  * run     the run whose lock counts as OURS; may be NULL.
  */
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
@@ -54,6 +64,7 @@ struct lock_options {
     const char *subject; /* of another key, which locks something else; NULL: the run lock */
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
+    bool acknowledges_split;     /* erase the marks of two runs that each held one lock */
 };
 
 /*
@@ -75,6 +86,12 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
  *          succeed.
  */
 enum fs_status lock_check(struct lock *lock, struct err *err);
+
+/* The same before a change in a region, which across domains needs that region's own lock. */
+enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *err);
+
+/* Append which regions' locks the holder has lacked, and any two runs that each held one; or nothing. */
+void lock_describe_gaps(struct lock *lock, struct strbuf *out);
 
 /*
  * Watch the lock without holding it, so that the watchdog may resend a run's fences. lock_check()

@@ -4,6 +4,7 @@
  * They are stored in the lock region, in the account of the first operator.app login (the root api
  * handle). The lock cannot be taken before they exist, so they are the only streams that farshore
  * creates without the lock. Creating them needs a permit and a meta leader, but not the primary region.
+ * Across JetStream domains each region has its own (own_regions.h), and a call is about one region's.
  *
  * Thread  any but the loop's: calls wait.
  * Source  docs/SETUP.md
@@ -56,7 +57,10 @@ struct own_streams_options {
 /* The replica count (1 to 3) of these streams in a region with this many JetStream servers. */
 unsigned own_streams_replicas(unsigned servers);
 
-/* Append the STREAM.CREATE body of one of them. max_bytes 0: no limit. */
+/* The cluster that they are placed in; NULL in a domain, which may have no cluster of that name. */
+const char *own_streams_cluster(const struct own_streams_options *options);
+
+/* Append the STREAM.CREATE body of one of them. region NULL: no placement. max_bytes 0: no limit. */
 void own_stream_config(enum own_stream which, const char *region, unsigned servers,
                        int64_t max_bytes, struct strbuf *out);
 

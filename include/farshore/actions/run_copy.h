@@ -4,6 +4,7 @@
  * A background thread sends both to the lock region: the journal, piece by piece, to the stream
  * FARSHORE_JOURNAL, and the latest state to the key `run` of the bucket FARSHORE_STATE. Failed
  * writes are retried while the run continues. Only steps that must not run twice wait for the copy.
+ * Across JetStream domains every region gets both, and the copy fails only if all of them do.
  *
  * Thread  any may call run_copy_state() and run_copy_error(); the run's thread begins and ends it.
  * Source  docs/FORMATS.md "The copy"

@@ -36,6 +36,7 @@ struct shared_value {
 
 /*
  * Read the value, pass it to make(), and write the result. Retries after a concurrent write.
+ * Across domains this is done in each region that responds, and one success is enough.
  *
  * Returns  ST_OK; ST_TIMEOUT if the read or the write got no reply; ST_REFUSED without a permit;
  *          ST_INVALID; ST_NO_MEMORY.

@@ -34,6 +34,8 @@ bool view_kept_config_in(const struct model *model, const char *region, const ch
 
 /* The creation time (UTC) of the first stream of this name in any account; 0 if never seen. */
 int64_t view_stream_created(const struct model *model, const char *stream);
+/* The same in one region. Across domains, the function above prefers the standby's, which outlives a failover. */
+int64_t view_stream_created_in(const struct model *model, size_t region, const char *stream);
 
 struct kept_consumer {
     const char *account, *stream, *consumer;

@@ -9,6 +9,7 @@
 
 #include "approval_impl.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
@@ -59,10 +60,40 @@ static enum fs_status check_run_alive(struct api *api, const char *region, const
                    run);
 }
 
+/* Across domains a request is in one region's bucket: find this one, or with NULL the one that matters most. */
+static const char *find_region(struct api *api, const char *region,
+                               const struct approval_value *request)
+{
+    const struct own_regions regions = own_regions_responding(api, region);
+    struct approval_entry entry;
+    struct lock_view lock = {0};
+    int64_t newest_ns = -1;
+    if (regions.count > 1 && request == NULL) {
+        (void)lock_read(api, region, NULL, &lock, NULL);
+    }
+    region = regions.names[0];
+    for (size_t i = 0; i < regions.count && regions.count > 1; i++) {
+        const struct approval_key key = {.api = api, .region = regions.names[i]};
+        if (approval_key_read(&key, &entry, NULL) != ST_OK) {
+            continue;
+        }
+        if (request != NULL ? approval_is_same_request(&entry.value, request)
+                            : entry.is_valid && entry.value.decision.state == APPROVAL_WAITING &&
+                                  strcmp(entry.value.run, lock.run) == 0) {
+            return key.region;
+        }
+        if (entry.value.at_ns > newest_ns) {
+            newest_ns = entry.value.at_ns;
+            region = key.region;
+        }
+    }
+    return region;
+}
+
 enum fs_status approval_find(struct api *api, const char *region, struct approval_value *out,
                              struct err *err)
 {
-    const struct approval_key key = {.api = api, .region = region};
+    const struct approval_key key = {.api = api, .region = find_region(api, region, NULL)};
     int64_t until_ns = clock_mono_ns() + READ_NS;
     struct approval_entry entry;
     struct lock_view lock;
@@ -152,7 +183,7 @@ enum fs_status approval_decide(struct api *api, const char *region,
     if (status != ST_OK) {
         return status;
     }
-    struct decide_ctx ctx = {.key = {api, region, permit}, .decided = *request};
+    struct decide_ctx ctx = {.key = {api, find_region(api, region, request), permit}, .decided = *request};
     int64_t until_ns = clock_mono_ns() + ACKNOWLEDGE_NS;
     ctx.decided.decision = *decision;
     ctx.decided.decision.at_ns = clock_wall_ns();

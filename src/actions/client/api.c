@@ -74,6 +74,7 @@ static enum fs_status add_link(struct api_pool *pool, const struct api_login *lo
                                            .inbox_prefix = login->inbox_prefix};
     struct api_link *link = &pool->links[pool->link_count];
     link->use = login->use;
+    link->is_hub = login->is_hub;
     text_copy(link->region, sizeof(link->region), login->region);
     text_copy(link->status.reason, sizeof(link->status.reason), login->failure);
     for (size_t i = 0; i < pool->link_count; i++) {
@@ -138,7 +139,7 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
 
 bool api_has_domains(const struct api *api)
 {
-    return api->pool->has_domains;
+    return api != NULL && api->pool->has_domains;
 }
 
 void api_close(struct api *api)

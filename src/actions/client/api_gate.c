@@ -32,12 +32,21 @@ void api_reach(const struct api_right *right, const char *point)
     }
 }
 
+static enum fs_status check_passing(const struct api_right *right,
+                                    const struct api_passing *passing, struct err *err)
+{
+    enum fs_status status =
+        api_check_request(right, passing->is_nats ? passing->subject : NULL, passing->body, err);
+    return status == ST_OK && passing->needs_own_lock
+               ? lock_check_in(right->lock, passing->region, err)
+               : status;
+}
+
 enum fs_status api_pass(const struct api_right *right, const struct api_passing *passing,
                         struct api_reply *reply, struct err *err)
 {
     uint64_t number = 0;
-    const char *nats_subject = passing->is_nats ? passing->subject : NULL;
-    enum fs_status status = api_check_request(right, nats_subject, passing->body, err);
+    enum fs_status status = check_passing(right, passing, err);
     if (status != ST_OK) {
         return status;
     }
@@ -53,7 +62,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
     api_reach(right, "intent");
     bool is_copied = right->await_copy == NULL ||
                      (status = right->await_copy(right->context, right->needs_copy, err)) == ST_OK;
-    status = is_copied ? api_check_request(right, nats_subject, passing->body, err) : status;
+    status = is_copied ? check_passing(right, passing, err) : status;
     if (status == ST_OK) {
         status = passing->send(passing->context, reply, err);
         api_reach(right, "sent");
@@ -94,6 +103,7 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
 {
     struct request context = {api, request};
     const struct api_passing passing = {.region = request->region,
+.needs_own_lock = api_has_domains(api),
                                         .subject = request->subject,
                                         .body = request->body,
                                         .send = send_request,

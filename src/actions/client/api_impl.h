@@ -33,6 +33,8 @@ struct api_link {
     bool is_up;
     bool is_inbox_denied; /* no reply can reach it */
     bool is_awaited;      /* api_route_to() has had its one wait for this link */
+    bool is_hub;
+    int64_t silent_until_ns; /* own_region_note() */
     struct api_identity identity;
 };
 
@@ -86,6 +88,7 @@ struct api_passing {
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
     void *context;
     bool is_nats; /* subject and body are a NATS request; a limited permit allows no other kind */
+    bool needs_own_lock; /* it changes a JetStream domain, so the lock of that region must be held */
 };
 
 /* The gate: api_change() for any transport. Returns as api_change(). */

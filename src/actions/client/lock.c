@@ -20,6 +20,7 @@
 #include <time.h>
 
 #include "api_impl.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -29,29 +30,11 @@
 #include "farshore/core/json_out.h"
 #include "lock_impl.h"
 
-#define FRESH_NS NS_PER_S             /* a heartbeat this recent proves that the lock is ours */
 #define ABANDONED_NS (600 * NS_PER_S) /* a heartbeat this old is probably abandoned */
 #define ABANDONED_WATCH_NS                                                                         \
     (2 * LOCK_BEAT_NS) /* then watch only this long, in case our clock is wrong */
-#define POLL_NS (500 * NS_PER_MS)
 #define RETRY_NS (100 * NS_PER_MS)
 #define TRIES 5
-
-struct lock {
-    pthread_mutex_t mutex;
-    pthread_cond_t stop;
-    pthread_t thread;
-    bool has_thread, is_stopping;
-    struct api *api;
-    const char *subject;
-    char region[LOCK_WORD_BYTES], operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES],
-        run[LOCK_WORD_BYTES], holding[LOCK_WORD_BYTES];
-    bool is_followed; /* only watched, not held (lock_follow()) */
-    uint64_t revision, epoch;
-    int64_t changed_ns;            /* if followed: when the revision last changed */
-    int64_t confirmed_ns;          /* when the last successful write, or read if followed, began */
-    char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
-};
 
 static const char *region_of(const struct lock *lock)
 {
@@ -68,6 +51,14 @@ static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)
     json_text(&json, "holding", lock->holding);
     json_uint(&json, "epoch", lock->epoch);
     json_time(&json, "at", clock_wall_ns());
+    if (lock->mark.count > 0) {
+        json_open(&json, "alone", '{');
+        json_uint(&json, "count", lock->mark.count);
+        json_text(&json, "run", lock->mark.run);
+        json_text(&json, "operator", lock->mark.operator_);
+        json_text(&json, "host", lock->mark.host);
+        json_close(&json, '}');
+    }
     json_close(&json, '}');
 }
 
@@ -119,7 +110,7 @@ static void mark_lost(struct lock *lock, const struct lock_view *to)
 /* Write the lock, retrying conflicts until the key is known to have another holder. A conflict may
  * come from our own unacknowledged write, whose revision we then adopt. A lagging replica may
  * return an old revision, so that read is repeated. */
-static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
+enum fs_status lock_put(struct lock *lock, bool is_held, struct err *err)
 {
     struct lock_view view;
     for (int i = 0; i < TRIES; i++) {
@@ -156,7 +147,7 @@ static void *run_heartbeat(void *context)
             done = pthread_cond_timedwait(&lock->stop, &lock->mutex, &until);
         }
         if (!lock->is_stopping && clock_boot_ns() - lock->confirmed_ns >= LOCK_BEAT_NS / 2) {
-            (void)put(lock, true, NULL);
+            (void)lock_put(lock, true, NULL);
         }
     }
     pthread_mutex_unlock(&lock->mutex);
@@ -175,13 +166,12 @@ static enum fs_status refuse(const struct lock_view *view, struct err *err)
                    view->operator_, view->host, view->run, age);
 }
 
-static bool may_take(const struct lock *lock, const struct lock_view *view, uint64_t seen_revision,
-                     int64_t seen_ns)
+static bool may_take(const struct lock *lock, const struct lock_view *view)
 {
     bool is_ours = strcmp(view->run, lock->run) == 0 && strcmp(view->host, lock->host) == 0;
     int64_t needed_ns = view->age_ns > ABANDONED_NS ? ABANDONED_WATCH_NS : LOCK_SILENCE_NS;
     bool is_still =
-        seen_ns != 0 && view->revision == seen_revision && clock_boot_ns() - seen_ns >= needed_ns;
+        lock->seen_ns != 0 && view->revision == lock->seen_revision && clock_boot_ns() - lock->seen_ns >= needed_ns;
     return !view->is_held || is_ours || is_still;
 }
 
@@ -201,40 +191,45 @@ static enum fs_status read_view(struct lock *lock, struct lock_view *view, struc
                : ST_OK;
 }
 
-static enum fs_status take(struct lock *lock, const struct permit *permit, struct err *err)
+enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err *err)
+{
+    enum fs_status status = read_view(lock, view, err);
+    if (status != ST_OK || may_take(lock, view)) {
+        return status;
+    }
+    if (lock->seen_ns == 0) {
+        lock->seen_ns = clock_boot_ns();
+        lock->seen_revision = view->revision;
+    }
+    bool is_alive = view->revision != lock->seen_revision ||
+                    (view->age_ns >= 0 && view->age_ns < 2 * LOCK_BEAT_NS);
+    return is_alive ? refuse(view, err) : ST_AGAIN;
+}
+
+enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, struct err *err)
 {
     struct lock_view view;
-    uint64_t seen_revision = 0;
-    int64_t seen_ns = 0;
-    int tries = 0;
-    for (;;) {
+    for (int tries = 0;;) {
         enum fs_status status = permit_check_valid(permit, err);
-        status = status == ST_OK ? read_view(lock, &view, err) : status;
+        status = status == ST_OK ? lock_watch(lock, &view, err) : status;
+        if (status == ST_AGAIN) {
+            clock_sleep_ns(LOCK_POLL_NS);
+            continue;
+        }
         if (status != ST_OK) {
             return status;
         }
-        if (may_take(lock, &view, seen_revision, seen_ns)) {
-            lock->revision = view.revision;
-            status = put(lock, true, tries < TRIES ? NULL : err);
-            if (status == ST_OK) {
-                lock->epoch = lock->revision;
-                return put(lock, true, err); /* write again to publish the epoch */
-            }
-            if (tries++ == TRIES) {
-                return status;
-            }
-            lock->lost[0] = '\0'; /* we lost a race, or read a lagging replica: read again */
-            continue;
+        lock->revision = view.revision;
+        lock->mark = view.mark;
+        status = lock_put(lock, true, tries < lock->retries ? NULL : err);
+        if (status == ST_OK) {
+            lock->epoch = lock->revision;
+            return lock_put(lock, true, err); /* write again to publish the epoch */
         }
-        if (seen_ns == 0) {
-            seen_ns = clock_boot_ns();
-            seen_revision = view.revision;
+        if (tries++ == lock->retries) {
+            return status;
         }
-        if (view.revision != seen_revision ||
-            (view.age_ns >= 0 && view.age_ns < 2 * LOCK_BEAT_NS)) {
-            return refuse(&view, err);
-        }
-        clock_sleep_ns(POLL_NS);
+        lock->lost[0] = '\0'; /* we lost a race, or read a lagging replica: read again */
     }
 }
 
@@ -245,18 +240,24 @@ static void destroy(struct lock *lock)
     free(lock);
 }
 
-static struct lock *create_lock(const struct lock_options *options)
+void lock_init_sync(pthread_mutex_t *mutex, pthread_cond_t *cond)
 {
     pthread_condattr_t clock;
+    pthread_mutex_init(mutex, NULL);
+    pthread_condattr_init(&clock);
+    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
+    pthread_cond_init(cond, &clock);
+    pthread_condattr_destroy(&clock);
+}
+
+struct lock *lock_create(const struct lock_options *options)
+{
     struct lock *lock = calloc(1, sizeof(*lock));
     if (lock == NULL) {
         return NULL;
     }
-    pthread_mutex_init(&lock->mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&lock->stop, &clock);
-    pthread_condattr_destroy(&clock);
+    lock_init_sync(&lock->mutex, &lock->stop);
+    lock->retries = TRIES;
     lock->api = options->api;
     lock->subject = options->subject != NULL ? options->subject : LOCK_SUBJECT;
     text_copy(lock->region, sizeof(lock->region), options->region);
@@ -272,13 +273,13 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
         return err_set_errno(err, ST_IO, errno, "cannot read random numbers");
     }
-    struct lock *lock = create_lock(options);
+    struct lock *lock = lock_create(options);
     if (lock == NULL) {
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
-    enum fs_status status = take(lock, options->permit, err);
-    if (status == ST_OK) {
+    enum fs_status status = api_has_domains(options->api) ? lock_set_take(lock, options, err) : lock_acquire(lock, options->permit, err);
+    if (status == ST_OK && lock->set == NULL) {
         status = thread_start(&lock->thread, run_heartbeat, lock, err);
         lock->has_thread = status == ST_OK;
     }
@@ -295,12 +296,12 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
 enum fs_status lock_follow(struct lock **out, const struct lock_options *options, uint64_t epoch,
                            struct err *err)
 {
-    struct lock *lock = create_lock(options);
+    struct lock *lock = lock_create(options);
     if (lock == NULL) {
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     lock->is_followed = true;
-    lock->epoch = epoch;
+    lock->epoch = api_has_domains(options->api) ? 0 : epoch; /* each domain counts its own */
     *out = lock;
     return ST_OK;
 }
@@ -318,9 +319,31 @@ static bool leaves_fences(const char *run)
     return false;
 }
 
+/* Across domains, any one lock will do: a run takes all that respond. Stay with one while it responds. */
+static enum fs_status read_any_view(struct lock *lock, struct lock_view *view, struct err *err)
+{
+    if (!api_has_domains(lock->api)) {
+        return read_view(lock, view, err);
+    }
+    if (own_region_responds(lock->api, lock->region) && read_view(lock, view, NULL) == ST_OK) {
+        return ST_OK;
+    }
+    const struct own_regions regions = own_regions_responding(lock->api, NULL);
+    enum fs_status status = ST_TIMEOUT;
+    for (size_t i = 0; i < regions.count && status != ST_OK; i++) {
+        if (!text_equal(lock->region, regions.names[i])) {
+            text_copy(lock->region, sizeof(lock->region), regions.names[i]);
+            lock->epoch = 0;
+            lock->confirmed_ns = lock->changed_ns = 0;
+        }
+        status = read_view(lock, view, i + 1 == regions.count ? err : NULL);
+    }
+    return status;
+}
+
 static enum fs_status read_followed(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    enum fs_status status = read_view(lock, view, err);
+    enum fs_status status = read_any_view(lock, view, err);
     if (status == ST_OK && (lock->changed_ns == 0 || view->revision != lock->revision)) {
         lock->revision = view->revision;
         lock->changed_ns = clock_boot_ns();
@@ -334,13 +357,16 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
 {
     struct lock_view view;
     int64_t now = clock_boot_ns();
-    bool was_away = lock->confirmed_ns == 0 || now - lock->confirmed_ns >= LOCK_SILENCE_NS;
     enum fs_status status = read_followed(lock, &view, err);
     if (status != ST_OK) {
         return status == ST_NOT_FOUND ? ST_REFUSED : status;
     }
     bool is_own = strcmp(view.run, lock->run) == 0; /* the same run, resumed */
-    if (view.epoch != lock->epoch && !is_own && (was_away || !leaves_fences(view.run))) {
+    bool was_away = lock->confirmed_ns == 0 || now - lock->confirmed_ns >= LOCK_SILENCE_NS;
+    /* A domain that was dead during the run still has an earlier run's value. Run ids sort by time. */
+    bool is_earlier = api_has_domains(lock->api) && lock->confirmed_ns == 0 && !view.is_held &&
+                      strcmp(view.run, lock->run) < 0;
+    if (view.epoch != lock->epoch && !is_own && !is_earlier && (was_away || !leaves_fences(view.run))) {
         return err_set(err, ST_REFUSED, "the lock was taken by %s on %s, run %s", view.operator_,
                        view.host, view.run);
     }
@@ -368,10 +394,13 @@ enum fs_status lock_follow_on(struct lock *lock, struct err *err)
 
 /* ---- holding ---- */
 
-enum fs_status lock_check(struct lock *lock, struct err *err)
+enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *err)
 {
     if (lock == NULL) {
         return err_set(err, ST_REFUSED, "the lock was not acquired");
+    }
+    if (lock->set != NULL) {
+        return lock_set_check(lock->set, region, err);
     }
     enum fs_status status = ST_OK;
     pthread_mutex_lock(&lock->mutex);
@@ -379,11 +408,23 @@ enum fs_status lock_check(struct lock *lock, struct err *err)
         status = err_set(err, ST_REFUSED, "%s", lock->lost);
     } else if (lock->is_followed) {
         status = check_followed(lock, err);
-    } else if (clock_boot_ns() - lock->confirmed_ns >= FRESH_NS) {
-        status = put(lock, true, err);
+    } else if (clock_boot_ns() - lock->confirmed_ns >= LOCK_FRESH_NS) {
+        status = lock_put(lock, true, err);
     }
     pthread_mutex_unlock(&lock->mutex);
     return status;
+}
+
+enum fs_status lock_check(struct lock *lock, struct err *err)
+{
+    return lock_check_in(lock, NULL, err);
+}
+
+void lock_describe_gaps(struct lock *lock, struct strbuf *out)
+{
+    if (lock->set != NULL) {
+        lock_set_describe(lock->set, out);
+    }
 }
 
 uint64_t lock_epoch(const struct lock *lock)
@@ -406,8 +447,10 @@ void lock_give(struct lock *lock)
 {
     if (lock != NULL) {
         stop(lock);
-        if (lock->lost[0] == '\0' && !lock->is_followed) {
-            (void)put(lock, false, NULL);
+        if (lock->set != NULL) {
+            lock_set_end(lock->set, true);
+        } else if (lock->lost[0] == '\0' && !lock->is_followed) {
+            (void)lock_put(lock, false, NULL);
         }
         destroy(lock);
     }
@@ -417,6 +460,9 @@ void lock_leave(struct lock *lock)
 {
     if (lock != NULL) {
         stop(lock);
+        if (lock->set != NULL) {
+            lock_set_end(lock->set, false);
+        }
         destroy(lock);
     }
 }

@@ -8,6 +8,7 @@
 
 #include "api_impl.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "lock_impl.h"
@@ -22,6 +23,7 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
     memcpy(out->run, value.run, sizeof(out->run));
     memcpy(out->holding, value.holding, sizeof(out->holding));
     out->epoch = value.epoch;
+    out->mark = value.mark;
     if (value.at_ns != 0) {
         out->age_ns = clock_wall_ns() - value.at_ns;
         out->age_ns = out->age_ns < 0 ? 0 : out->age_ns;
@@ -50,10 +52,75 @@ static bool is_missing(struct api *api, const char *region)
     return is_missing;
 }
 
+/* Of several regions' locks, the one with the highest rank decides. */
+static int rank(const struct lock_view *view)
+{
+    static const enum lock_state order[] = {LOCK_FREE, LOCK_MISSING, LOCK_OURS, LOCK_OTHERS};
+    for (int i = 0; i < 4; i++) {
+        if (view->state == order[i]) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+static bool is_among(const struct own_regions *regions, const char *name)
+{
+    for (size_t i = 0; i < regions->count; i++) {
+        if (text_equal(regions->names[i], name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum fs_status read_domains(struct api *api, const char *run, struct lock_view *out,
+                                   struct err *err)
+{
+    const struct own_regions all = own_regions_all(api, NULL);
+    const struct own_regions responding = own_regions_responding(api, NULL);
+    struct lock_mark marks[OWN_REGIONS_MOST];
+    char silent[ERR_TEXT_BYTES] = "";
+    enum fs_status status = ST_OK;
+    *out = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
+    for (size_t i = 0; i < all.count && status == ST_OK; i++) {
+        const char *name = all.names[i];
+        struct lock_view view = {.state = LOCK_SILENT};
+        if (is_among(&responding, name)) {
+            status = lock_read_key(api, LOCK_SUBJECT, name, run, &view, err);
+        }
+        marks[i] = view.mark;
+        if (view.state == LOCK_SILENT) {
+            size_t length = strlen(silent);
+            (void)snprintf(silent + length, sizeof(silent) - length,
+                           "%sthe lock in %.64s does not respond%s%.150s", length > 0 ? "; " : "",
+                           name != NULL ? name : "each region", view.why[0] != '\0' ? ": " : "",
+                           view.why);
+        } else if (rank(&view) > rank(out)) {
+            *out = view;
+            text_copy(out->region, sizeof(out->region), name);
+        }
+    }
+    if (all.count == 1 && silent[0] == '\0') {
+        text_copy(silent, sizeof(silent), "the other region has no nats.operator.app login");
+    }
+    out->is_across_domains = true;
+    if (status == ST_OK && out->state != LOCK_MISSING) {
+        char split[LOCK_SPLIT_BYTES];
+        bool is_split = lock_marks_split(marks, all.names, all.count, split);
+        text_copy(out->why, sizeof(out->why), is_split ? split : silent);
+        if (is_split || silent[0] == '\0') {
+            out->region[0] = '\0';
+        }
+    }
+    return status;
+}
+
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err)
 {
-    return lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
+    return api_has_domains(api) ? read_domains(api, run, out, err)
+                                : lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
 }
 
 enum fs_status lock_read_key(struct api *api, const char *subject, const char *region,
@@ -63,6 +130,7 @@ enum fs_status lock_read_key(struct api *api, const char *subject, const char *r
     (void)snprintf(get, sizeof(get), "$JS.API.DIRECT.GET." LOCK_STREAM ".%s", subject);
     struct api_reply reply = {0};
     region = api_route_to(api, region);
+    int64_t begin_ns = clock_mono_ns();
     const struct api_request request = {
         .region = region,
         .subject = get,
@@ -82,6 +150,9 @@ enum fs_status lock_read_key(struct api *api, const char *subject, const char *r
             is_missing(api, region);
         out->state = is_gone ? LOCK_MISSING : LOCK_SILENT;
         text_copy(out->why, sizeof(out->why), reply.text);
+        if (!is_gone && clock_mono_ns() - begin_ns >= LOCK_POLL_NS) {
+            own_region_note(api, region, true);
+        }
     }
     api_reply_end(&reply);
     return status;

@@ -66,10 +66,17 @@ void own_stream_config(enum own_stream which, const char *region, unsigned serve
     }
     json_uint(&json, "num_replicas", own_streams_replicas(servers));
     json_int(&json, "max_bytes", max_bytes > 0 ? max_bytes : -1);
-    json_open(&json, "placement", '{');
-    json_text(&json, "cluster", region);
+    if (region != NULL) {
+        json_open(&json, "placement", '{');
+        json_text(&json, "cluster", region);
+        json_close(&json, '}');
+    }
     json_close(&json, '}');
-    json_close(&json, '}');
+}
+
+const char *own_streams_cluster(const struct own_streams_options *options)
+{
+    return api_has_domains(options->api) ? NULL : options->region;
 }
 
 static int64_t deadline_of(const struct own_streams_options *options)
@@ -223,7 +230,7 @@ static enum fs_status send_create(const struct own_streams_options *options,
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s",
                    own_stream_table[which].stream);
     strbuf_init(&body, alloc_heap());
-    own_stream_config(which, options->region, options->servers, max_bytes, &body);
+    own_stream_config(which, own_streams_cluster(options), options->servers, max_bytes, &body);
     const struct api_request request = {.region = api_route_to(options->api, options->region),
                                         .subject = subject,
                                         .body = body.text};

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "api_impl.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -111,12 +112,7 @@ static enum fs_status change_once(const struct shared_value *value, struct err *
     return status;
 }
 
-enum fs_status shared_value_read(const struct shared_value *value, struct err *err)
-{
-    return change_once(value, err);
-}
-
-enum fs_status shared_value_change(const struct shared_value *value, struct err *err)
+static enum fs_status change(const struct shared_value *value, struct err *err)
 {
     enum fs_status status = permit_check(value->permit, err);
     for (int i = 0; status == ST_OK && i < TRIES; i++) {
@@ -128,4 +124,31 @@ enum fs_status shared_value_change(const struct shared_value *value, struct err 
         status = ST_OK;
     }
     return status == ST_OK ? ST_TIMEOUT : status;
+}
+
+/* Succeeds if it does in any region. */
+static enum fs_status in_each_region(const struct shared_value *value,
+                                     enum fs_status (*act)(const struct shared_value *value,
+                                                           struct err *err),
+                                     struct err *err)
+{
+    const struct own_regions regions = own_regions_responding(value->api, value->region);
+    struct shared_value one = *value;
+    enum fs_status status = ST_TIMEOUT;
+    for (size_t i = 0; i < regions.count; i++) {
+        one.region = regions.names[i];
+        enum fs_status own = act(&one, i + 1 == regions.count && status != ST_OK ? err : NULL);
+        status = status == ST_OK ? ST_OK : own;
+    }
+    return status;
+}
+
+enum fs_status shared_value_read(const struct shared_value *value, struct err *err)
+{
+    return in_each_region(value, change_once, err);
+}
+
+enum fs_status shared_value_change(const struct shared_value *value, struct err *err)
+{
+    return in_each_region(value, change, err);
 }

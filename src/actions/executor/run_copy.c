@@ -4,7 +4,7 @@
  * Why:   another machine must be able to see what was done, even if this one is lost.
  * How:   a thread tails the journal file. The pieces concatenate to the file, byte for byte, and
  *        end at a line boundary where possible. A piece's message id holds its first line number,
- *        so the server drops duplicates.
+ *        so the server drops duplicates. Across domains, each region has its own copy and thread.
  * Rules: a piece is resent unchanged until it is acknowledged, so the copy has no gaps.
  * See:   include/farshore/actions/run_copy.h; docs/FORMATS.md "The copy"
  */
@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "actions/client/api_impl.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -39,6 +40,7 @@
 
 struct run_copy {
     struct run_copy_options options;
+    struct run_copy *next; /* another domain's */
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
@@ -67,6 +69,10 @@ static bool publish(struct run_copy *copy, const char *subject, const char *body
 {
     struct api_reply reply = {0};
     const char *region = api_route_to(copy->options.api, copy->options.region);
+    if (api_has_domains(copy->options.api) && !own_region_is_connected(copy->options.api, region)) {
+        (void)err_set(err, ST_TIMEOUT, "not connected to %s", region != NULL ? region : "a region");
+        return false;
+    }
     const struct api_request request = {.region = region,
                                         .subject = subject,
                                         .body = body,
@@ -281,7 +287,7 @@ static void destroy(struct run_copy *copy)
     free(copy);
 }
 
-enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_options *options,
+static enum fs_status begin_one(struct run_copy **out, const struct run_copy_options *options,
                               struct err *err)
 {
     pthread_condattr_t clock;
@@ -306,14 +312,32 @@ enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_optio
         destroy(copy);
         return status;
     }
+    copy->next = *out;
     *out = copy;
+    return ST_OK;
+}
+
+enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_options *options,
+                              struct err *err)
+{
+    const struct own_regions regions = own_regions_all(options->api, options->region);
+    struct run_copy_options one = *options;
+    struct run_copy *first = NULL;
+    for (size_t i = 0; i < regions.count; i++) {
+        one.region = regions.names[i];
+        enum fs_status status = begin_one(&first, &one, err);
+        if (status != ST_OK) {
+            (void)run_copy_end(first, NULL);
+            return status;
+        }
+    }
+    *out = first;
     return ST_OK;
 }
 
 void run_copy_state(struct run_copy *copy, const char *text)
 {
-    char *state = copy != NULL ? strdup(text) : NULL;
-    if (state != NULL) {
+    for (char *state = NULL; copy != NULL && (state = strdup(text)) != NULL; copy = copy->next) {
         pthread_mutex_lock(&copy->mutex);
         free(copy->state);
         copy->state = state;
@@ -322,10 +346,10 @@ void run_copy_state(struct run_copy *copy, const char *text)
     }
 }
 
-enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err)
+static enum fs_status await_one(struct run_copy *copy, bool is_required, struct err *err)
 {
     struct stat file;
-    if (copy == NULL || fstat(copy->fd, &file) != 0) {
+    if (fstat(copy->fd, &file) != 0) {
         return ST_OK;
     }
     const struct timespec until = clock_after_ns(is_required ? REQUIRED_NS : 2 * ANSWER_NS);
@@ -349,10 +373,35 @@ enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct er
     return status;
 }
 
+static off_t copied_bytes(struct run_copy *copy)
+{
+    pthread_mutex_lock(&copy->mutex);
+    off_t bytes = copy->copied;
+    pthread_mutex_unlock(&copy->mutex);
+    return bytes;
+}
+
+/* Each region that responds gets its short wait. The long one is only for the most complete copy. */
+enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err)
+{
+    struct run_copy *best = copy;
+    for (struct run_copy *one = copy; one != NULL && copy->next != NULL; one = one->next) {
+        bool responds = own_region_responds(one->options.api, one->options.region);
+        if (responds) {
+            (void)await_one(one, false, NULL);
+        }
+        if (copied_bytes(one) > copied_bytes(best) ||
+            (copied_bytes(one) == copied_bytes(best) && responds)) {
+            best = one;
+        }
+    }
+    return best != NULL ? await_one(best, is_required, err) : ST_OK;
+}
+
 bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes)
 {
     out[0] = '\0';
-    if (copy != NULL) {
+    for (; copy != NULL; copy = out[0] != '\0' ? copy->next : NULL) {
         pthread_mutex_lock(&copy->mutex);
         text_copy(out, out_bytes, copy->error);
         pthread_mutex_unlock(&copy->mutex);
@@ -362,20 +411,25 @@ bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes)
 
 enum fs_status run_copy_end(struct run_copy *copy, struct err *err)
 {
-    if (copy == NULL) {
-        return ST_OK;
+    char why[ERR_TEXT_BYTES] = "timed out";
+    bool is_whole = copy == NULL;
+    for (struct run_copy *one = copy; one != NULL; one = one->next) {
+        pthread_mutex_lock(&one->mutex);
+        one->end_ns = clock_mono_ns() + ANSWER_NS;
+        pthread_cond_broadcast(&one->changed);
+        pthread_mutex_unlock(&one->mutex);
     }
-    pthread_mutex_lock(&copy->mutex);
-    copy->end_ns = clock_mono_ns() + ANSWER_NS;
-    pthread_cond_broadcast(&copy->changed);
-    pthread_mutex_unlock(&copy->mutex);
-    pthread_join(copy->thread, NULL);
-    bool is_whole = lseek(copy->fd, 0, SEEK_END) <= copy->at;
-    enum fs_status status = is_whole ? ST_OK
-                                     : err_set(err, ST_TIMEOUT, "%s",
-                                               copy->error[0] != '\0' ? copy->error : "timed out");
-    destroy(copy);
-    return status;
+    while (copy != NULL) {
+        struct run_copy *next = copy->next;
+        pthread_join(copy->thread, NULL);
+        is_whole = is_whole || lseek(copy->fd, 0, SEEK_END) <= copy->at;
+        if (copy->error[0] != '\0') {
+            text_copy(why, sizeof(why), copy->error);
+        }
+        destroy(copy);
+        copy = next;
+    }
+    return is_whole ? ST_OK : err_set(err, ST_TIMEOUT, "%s", why);
 }
 
 /* ---- the final state of a run that is no longer running ---- */

@@ -29,16 +29,18 @@ static bool name_subject(const struct run_source *source, char out[SUBJECT_BYTES
     return strpbrk(source->run, ".*> ") == NULL && source->run[0] != '\0';
 }
 
-/* Lines are chained by their hashes, so a file that has the copy's last piece has all of it. */
-static bool has_last_piece(const struct run_source *source)
+/* Lines are chained by their hashes, so a file that has the copy's last piece has all of it.
+ * Across domains, this also sets the source's region to the one with the newest copy. */
+static bool has_last_piece(struct run_source *source)
 {
     char subject[SUBJECT_BYTES];
     struct strbuf own, last;
     strbuf_init(&own, alloc_heap());
     strbuf_init(&last, alloc_heap());
     bool is_so = name_subject(source, subject) &&
+                 (api_has_domains(source->api) || access(source->path, F_OK) == 0) &&
+                 journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
                  file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK &&
-                 journal_stream_last(source->api, source->region, subject, &last, NULL) == ST_OK &&
                  last.length > 0 && memmem(own.text, own.length, last.text, last.length) != NULL;
     strbuf_destroy(&own);
     strbuf_destroy(&last);
@@ -110,11 +112,12 @@ static enum fs_status replace(const char *path, const struct strbuf *copy, struc
 enum fs_status run_fetch_journal(const struct run_source *source, struct err *err)
 {
     struct journal_pieces pieces;
-    if (has_last_piece(source)) {
+    struct run_source newest = *source;
+    if (has_last_piece(&newest)) {
         return ST_OK;
     }
     journal_pieces_begin(&pieces);
-    enum fs_status status = read_copy(source, &pieces, err);
+    enum fs_status status = read_copy(&newest, &pieces, err);
     if (status == ST_OK && !begins_with(source->path, &pieces.text)) {
         status = replace(source->path, &pieces.text, err);
     }
@@ -126,7 +129,8 @@ bool run_is_outdated(const struct run_source *source)
 {
     struct journal_pieces pieces;
     journal_pieces_begin(&pieces);
-    bool is_so = !has_last_piece(source) && read_copy(source, &pieces, NULL) == ST_OK &&
+    struct run_source newest = *source;
+    bool is_so = !has_last_piece(&newest) && read_copy(&newest, &pieces, NULL) == ST_OK &&
                  !begins_with(source->path, &pieces.text);
     journal_pieces_end(&pieces);
     return is_so;

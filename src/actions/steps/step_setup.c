@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "farshore/actions/own_regions.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -16,9 +17,13 @@
 static enum step_check check_setup(struct step_ctx *ctx)
 {
     struct own_stream_report reports[OWN_STREAM_COUNT];
-    const struct own_streams_options options = {
-        .api = ctx->api, .region = ctx->step->region, .wait_ns = NS_PER_S};
-    (void)own_streams_read(&options, reports, NULL);
+    const struct own_regions regions = own_regions_responding(ctx->api, ctx->step->region);
+    size_t tried = 0;
+    do { /* across domains, a change in a region without its lock is refused later */
+        const struct own_streams_options options = {
+            .api = ctx->api, .region = regions.names[tried++], .wait_ns = NS_PER_S};
+        (void)own_streams_read(&options, reports, NULL);
+    } while (reports[OWN_LOCK].state != OWN_EXISTS && tried < regions.count);
     if (reports[OWN_LOCK].state != OWN_EXISTS) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "cannot read the %s: %.300s",
                        own_stream_table[OWN_LOCK].title, reports[OWN_LOCK].why);

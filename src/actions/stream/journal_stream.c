@@ -7,8 +7,10 @@
 #include "journal_stream.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "actions/client/api_impl.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
 #include "stored_message.h"
@@ -96,4 +98,51 @@ enum fs_status journal_stream_last(struct api *api, const char *region, const ch
     }
     api_reply_end(&reply);
     return status;
+}
+
+/* The last line of a message, which is a value or a piece of a journal. */
+static struct json_span last_line(const struct strbuf *message)
+{
+    const char *feed =
+        message->length > 1 ? memrchr(message->text, '\n', message->length - 1) : NULL;
+    size_t skipped = feed != NULL ? (size_t)(feed - message->text) + 1 : 0;
+    return json_span(message->text + skipped, message->length - skipped);
+}
+
+/* Lines of one journal can have the same time, and are numbered. */
+static bool is_newer(const struct strbuf *message, const struct strbuf *other)
+{
+    struct json_span line = last_line(message), other_line = last_line(other);
+    int64_t at_ns = 0, other_ns = 0;
+    (void)json_get_time(line, "at", &at_ns);
+    (void)json_get_time(other_line, "at", &other_ns);
+    return at_ns != other_ns ? at_ns > other_ns : json_u64(line, "n") > json_u64(other_line, "n");
+}
+
+enum fs_status journal_stream_newest(struct api *api, const char **region, const char *subject,
+                                     struct strbuf *out, struct err *err)
+{
+    const struct own_regions regions = own_regions_responding(api, *region);
+    enum fs_status status = ST_TIMEOUT;
+    struct err why = {0};
+    struct strbuf last;
+    strbuf_init(&last, alloc_heap());
+    for (size_t i = 0; i < regions.count; i++) {
+        strbuf_reset(&last);
+        err_reset(&why);
+        enum fs_status own = journal_stream_last(api, regions.names[i], subject, &last, &why);
+        if (own == ST_TIMEOUT) {
+            own_region_note(api, regions.names[i], true);
+        }
+        if (status == ST_OK ? own == ST_OK && is_newer(&last, out)
+                            : own == ST_OK || status != ST_END) {
+            status = own;
+            *region = regions.names[i];
+            strbuf_reset(out);
+            strbuf_put_bytes(out, last.text, last.length);
+            out->has_failed = out->has_failed || last.has_failed;
+        }
+    }
+    strbuf_destroy(&last);
+    return status == ST_OK || status == ST_END ? status : err_set(err, status, "%s", why.text);
 }

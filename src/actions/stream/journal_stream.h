@@ -18,4 +18,9 @@ enum fs_status journal_stream_last(struct api *api, const char *region, const ch
 enum fs_status journal_stream_next(struct api *api, const char *region, const char *subject,
                                    uint64_t *seq, struct strbuf *out, struct err *err);
 
+/* The same from each region that responds (own_regions.h). The message whose last line has the latest `at`
+ * replaces out, and *region, the lock region, becomes the one that has it. */
+enum fs_status journal_stream_newest(struct api *api, const char **region, const char *subject,
+                                     struct strbuf *out, struct err *err);
+
 #endif

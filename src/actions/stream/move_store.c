@@ -3,6 +3,7 @@
  *
  * How:   the last message of one subject has all of them. A larger value is cut into parts, which are
  *        written first; that message then lists their sequences, so a reader never sees half of a value.
+ *        Across domains each region has a copy, and the one with the latest `at` counts.
  * See:   include/farshore/actions/move_store.h; tests/integration/keep_names/takeover.py
  */
 #include "farshore/actions/move_store.h"
@@ -11,7 +12,9 @@
 #include <stdio.h>
 
 #include "actions/client/api_impl.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/actions/shared_value.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
 #include "journal_stream.h"
@@ -64,7 +67,7 @@ enum fs_status move_store_read(struct api *api, const char *region, struct strbu
 {
     struct strbuf value;
     strbuf_init(&value, alloc_heap());
-    enum fs_status status = journal_stream_last(api, region, SUBJECT, &value, err);
+    enum fs_status status = journal_stream_newest(api, &region, SUBJECT, &value, err);
     if (status == ST_END) {
         strbuf_put(out, "[]");
         status = ST_OK;
@@ -79,6 +82,7 @@ struct writer {
     struct api *api;
     const struct permit *permit;
     const char *region;
+    int64_t at_ns; /* 0 without domains */
 };
 
 /* seq may be NULL. */
@@ -124,12 +128,20 @@ static enum fs_status write_parts(const struct writer *writer, struct json_span 
     return status;
 }
 
-static void put_summary(struct json_span moves, struct strbuf *text)
+static void put_head(const struct writer *writer, struct json_out *out)
+{
+    json_int(out, "format", FORMAT);
+    if (writer->at_ns != 0) {
+        json_time(out, "at", writer->at_ns);
+    }
+}
+
+static void put_summary(const struct writer *writer, struct json_span moves, struct strbuf *text)
 {
     struct json_out out = json_out_object(text);
     struct move_head head;
     uint64_t count = 0;
-    json_int(&out, "format", FORMAT);
+    put_head(writer, &out);
     json_open(&out, "moves", '[');
     for (struct json_list rows = json_list(moves, ""); json_list_object(&rows);) {
         if (move_read_head(json_get(rows.item, "move"), &head) && count++ < SUMMARY_MOST) {
@@ -148,30 +160,58 @@ static void put_summary(struct json_span moves, struct strbuf *text)
     json_close(&out, '}');
 }
 
-enum fs_status move_store_write(struct api *api, const struct permit *permit, const char *region,
-                                struct json_span moves, struct err *err)
+static enum fs_status write_copy(const struct writer *writer, struct json_span moves, struct err *err)
 {
-    const struct writer writer = {api, permit, region};
     struct strbuf value;
     enum fs_status status = ST_OK;
     strbuf_init(&value, alloc_heap());
     struct json_out out = json_out_object(&value);
-    json_int(&out, "format", FORMAT);
+    put_head(writer, &out);
     if (moves.length > PART_BYTES) {
-        status = write_parts(&writer, moves, &out, err);
+        status = write_parts(writer, moves, &out, err);
     } else {
         json_raw_span(&out, "moves", moves);
     }
     json_close(&out, '}');
-    status = status == ST_OK ? publish(&writer, SUBJECT, &value, NULL, err) : status;
+    status = status == ST_OK ? publish(writer, SUBJECT, &value, NULL, err) : status;
     strbuf_reset(&value);
-    put_summary(moves, &value);
+    put_summary(writer, moves, &value);
     /* The summary only feeds the UNFINISHED alarm, and an older login may not write its key. */
     for (int i = 0; status == ST_OK && i < 3; i++) {
-        if (publish(&writer, shared_subject(SHARED_KEY_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
+        if (publish(writer, shared_subject(SHARED_KEY_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
             break;
         }
     }
     strbuf_destroy(&value);
+    return status;
+}
+
+/* Later than the newest copy, even if the clock of its writer was ahead. */
+static int64_t next_time(struct api *api)
+{
+    struct strbuf value;
+    const char *region = NULL;
+    int64_t now_ns = clock_wall_ns(), last_ns = 0;
+    strbuf_init(&value, alloc_heap());
+    if (journal_stream_newest(api, &region, SUBJECT, &value, NULL) == ST_OK) {
+        (void)json_get_time(json_span_buf(&value), "at", &last_ns);
+    }
+    strbuf_destroy(&value);
+    return last_ns < now_ns - NS_PER_MS || last_ns > INT64_MAX - NS_PER_MS ? now_ns
+                                                                           : last_ns + NS_PER_MS;
+}
+
+enum fs_status move_store_write(struct api *api, const struct permit *permit, const char *region,
+                                struct json_span moves, struct err *err)
+{
+    struct writer writer = {api, permit, region, api_has_domains(api) ? next_time(api) : 0};
+    const struct own_regions regions = own_regions_responding(api, region);
+    enum fs_status status = ST_TIMEOUT;
+    for (size_t i = 0; i < regions.count; i++) {
+        writer.region = regions.names[i];
+        enum fs_status own =
+            write_copy(&writer, moves, i + 1 == regions.count && status != ST_OK ? err : NULL);
+        status = status == ST_OK ? ST_OK : own;
+    }
     return status;
 }

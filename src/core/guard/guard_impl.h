@@ -106,7 +106,8 @@ struct guard {
     GUARD(mqtt)                                                                                    \
     GUARD(features)                                                                                \
     GUARD(repairable)                                                                              \
-    GUARD(calm)
+    GUARD(calm)                                                                                    \
+    GUARD(both_locks)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -5,6 +5,8 @@
  */
 #include "farshore/core/view_kept.h"
 
+#include "farshore/core/view_topology.h"
+
 #include <string.h>
 
 #include "core/model/model_impl.h"
@@ -37,17 +39,31 @@ bool view_kept_config_in(const struct model *model, const char *region, const ch
     return view_config_of(model, model_find_stream_in(model, in, account, stream), out);
 }
 
-int64_t view_stream_created(const struct model *model, const char *stream)
+/* region ROW_NONE: in any. */
+static int64_t first_created(const struct model *model, uint32_t region, const char *stream)
 {
     int64_t first_ns = 0;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream != NULL && row->created_ns > 0 && strcmp(row->stream, stream) == 0 &&
-            row->gone_mono_ns == NEVER && (first_ns == 0 || row->created_ns < first_ns)) {
+            (region == ROW_NONE || row->region == region) && row->gone_mono_ns == NEVER &&
+            (first_ns == 0 || row->created_ns < first_ns)) {
             first_ns = row->created_ns;
         }
     }
     return first_ns;
+}
+
+int64_t view_stream_created_in(const struct model *model, size_t region, const char *stream)
+{
+    return first_created(model, (uint32_t)region, stream);
+}
+
+int64_t view_stream_created(const struct model *model, const char *stream)
+{
+    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    int64_t there_ns = view_is_across_domains(model) ? first_created(model, standby, stream) : 0;
+    return there_ns > 0 ? there_ns : first_created(model, ROW_NONE, stream);
 }
 
 size_t view_kept_consumers(const struct model *model)

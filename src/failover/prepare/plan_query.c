@@ -285,6 +285,9 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
                                      .region = received->lock_region,
                                      .age_ns = lock->age_ns,
                                      .epoch = lock->epoch};
+    if (lock->is_across_domains) {
+        facts->lock.region = lock->region[0] != '\0' ? lock->region : NULL;
+    }
     facts->owners = received->owners;
     facts->owner_count = received->owner_count;
     facts->logins = received->logins;

@@ -146,6 +146,12 @@ struct run_custom live_run_custom(struct live_run *live);
 enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,
                               struct journal *journal, struct err *err);
 
+/* Across domains: record the locks that the run has lacked in the journal, or with NULL in its result. */
+void live_run_note_lock_gaps(struct live_run *live, struct lock *lock, struct journal *journal);
+
+/* True if the operator has just waived the finding about two runs that each held one lock. */
+bool live_run_acknowledges_split(const struct live_run *live);
+
 /* ---- live_run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 
 /* Publish the run and its steps. The lock is held by then, except for a --reread run. */

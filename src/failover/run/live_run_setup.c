@@ -9,8 +9,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/lock.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_account_api.h"
@@ -30,14 +33,14 @@ static void count_servers(struct live_run *live, void *context)
 }
 
 static enum fs_status write_cluster(struct live_run *live, const struct plan_step *step,
-                                    struct journal *journal, struct err *err)
+                                    const char *region, struct journal *journal, struct err *err)
 {
     char subject[64], json[PAST_CLUSTER_BYTES + 2];
     struct api_reply reply = {0};
     int64_t created_ns = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
                    own_stream_table[OWN_LOCK].stream);
-    const struct api_request request = {.region = step->region, .subject = subject};
+    const struct api_request request = {.region = region, .subject = subject};
     bool is_known = api_read(live->api, &request, &reply, NULL) == ST_OK &&
                     reply.outcome == OUTCOME_OK &&
                     json_get_time(json_span_buf(&reply.body), "created", &created_ns);
@@ -64,11 +67,11 @@ static enum fs_status write_intent(const struct own_streams_options *options,
     strbuf_init(&configs, alloc_heap());
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         strbuf_put_char(&configs, which == 0 ? '[' : ',');
-        own_stream_config(which, options->region, options->servers, 0, &configs);
+        own_stream_config(which, own_streams_cluster(options), options->servers, 0, &configs);
     }
     strbuf_put_char(&configs, ']');
     const struct journal_request intent = {.step = step->id,
-                                           .region = step->region,
+                                           .region = options->region,
                                            .subject = "$JS.API.STREAM.CREATE.*",
                                            .body = configs.text};
     enum fs_status status = configs.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
@@ -77,17 +80,15 @@ static enum fs_status write_intent(const struct own_streams_options *options,
     return status;
 }
 
-enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,
-                              struct journal *journal, struct err *err)
+/* ST_OK if the region has the lock bucket afterwards. */
+static enum fs_status create_in(struct live_run *live, const char *region,
+                                const struct permit *permit, struct journal *journal,
+                                struct err *err)
 {
     const struct plan_step *step = live->judged.steps;
     struct own_stream_report reports[OWN_STREAM_COUNT];
+    struct own_streams_options options = {.api = live->api, .region = region};
     uint64_t number = 0;
-    if (live->judged.step_count == 0 || step->kind != DO_SETUP ||
-        (live->logged != NULL && live->logged->steps[0].state == STEP_DONE)) {
-        return ST_OK;
-    }
-    struct own_streams_options options = {.api = live->api, .region = step->region};
     live_run_on_loop(live, count_servers, &options);
     enum fs_status status = write_intent(&options, step, journal, &number, err);
     if (status != ST_OK) {
@@ -105,5 +106,59 @@ enum fs_status live_run_setup(struct live_run *live, const struct permit *permit
                                           .text = status != ST_OK ? err->text : NULL,
                                           .took_ns = clock_mono_ns() - begin_ns};
     (void)journal_answer(journal, number, &answer, NULL);
-    return has_lock ? write_cluster(live, step, journal, err) : status;
+    return has_lock ? ST_OK : status;
+}
+
+enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,
+                              struct journal *journal, struct err *err)
+{
+    const struct plan_step *step = live->judged.steps;
+    if (live->judged.step_count == 0 || step->kind != DO_SETUP ||
+        (live->logged != NULL && live->logged->steps[0].state == STEP_DONE)) {
+        return ST_OK;
+    }
+    /* Across domains, one region's lock is enough to begin with. */
+    const struct own_regions regions = own_regions_responding(live->api, step->region);
+    const char *home = NULL;
+    enum fs_status status = ST_TIMEOUT;
+    for (size_t i = 0; i < regions.count; i++) {
+        err_reset(err);
+        enum fs_status own = create_in(live, regions.names[i], permit, journal, err);
+        if (own == ST_OK && (home == NULL || text_equal(regions.names[i], live->lock_region))) {
+            home = regions.names[i];
+        }
+        status = status == ST_OK ? ST_OK : own;
+    }
+    return status == ST_OK ? write_cluster(live, step, home, journal, err) : status;
+}
+
+void live_run_note_lock_gaps(struct live_run *live, struct lock *lock, struct journal *journal)
+{
+    struct strbuf gaps, json;
+    strbuf_init(&gaps, alloc_heap());
+    strbuf_init(&json, alloc_heap());
+    lock_describe_gaps(lock, &gaps);
+    strbuf_put_json(&json, gaps.text);
+    if (gaps.length > 0 && journal == NULL) {
+        size_t length = strlen(live->report.text);
+        (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s",
+                       gaps.text);
+    } else if (gaps.length > 0 && !json.has_failed) {
+        (void)journal_value(journal, "lock", "lacking", json.text, NULL);
+    }
+    strbuf_destroy(&gaps);
+    strbuf_destroy(&json);
+}
+
+bool live_run_acknowledges_split(const struct live_run *live)
+{
+    /* A resumed run's waivers include those of its confirmation, which came before these runs. */
+    size_t count =
+        live->order.logged != NULL ? live->order.options->waive.count : live->facts.waiver_count;
+    for (size_t i = 0; i < count && i < live->facts.waiver_count; i++) {
+        if (text_equal(live->facts.waivers[i].id, LOCK_SPLIT_GUARD)) {
+            return true;
+        }
+    }
+    return false;
 }

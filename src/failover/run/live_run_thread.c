@@ -16,6 +16,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view.h"
+#include "farshore/core/view_kept.h"
+#include "farshore/core/view_topology.h"
 #include "keep.h"
 #include "live_run_impl.h"
 
@@ -307,7 +310,9 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
                                               .operator_ = live->user,
                                               .host = live->host,
                                               .run = live->run,
-                                              .permit = permit};
+                                              .permit = permit,
+                                              .acknowledges_split =
+                                                  live_run_acknowledges_split(live)};
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||
         lock_take(&lock, &lock_options, &err) != ST_OK) {
         if (live->order.logged == NULL) {
@@ -322,10 +327,12 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
         return;
     }
     live->had_lock = true;
+    live_run_note_lock_gaps(live, lock, journal);
     live_run_share_begin(live, permit, journal);
     live_run_emit_begin(live);
     execute(live, permit, lock, journal);
     warn_if_no_watchdog(live);
+    live_run_note_lock_gaps(live, lock, NULL);
     live_run_share_end(live);
     lock_give(lock);
 }
@@ -384,7 +391,18 @@ static enum fs_status connect_operator(struct live_run *live, struct err *err)
 static void read_cluster_id(struct live_run *live, void *context)
 {
     (void)context;
-    plan_past_cluster(session_model(live->order.session), live->here.cluster);
+    const struct model *model = session_model(live->order.session);
+    char own[PAST_CLUSTER_BYTES], created[PAST_CLUSTER_BYTES];
+    plan_past_cluster(model, live->here.cluster);
+    /* Each domain has a lock bucket, and a resumed run may have seen only the other one. */
+    for (size_t i = 0;
+         view_is_across_domains(model) && live->order.logged != NULL && i < view_regions(model);
+         i++) {
+        (void)time_print_iso(created, view_stream_created_in(model, i, "KV_FARSHORE_LOCK"));
+        if (plan_past_cluster_of(live->order.logged, own) && strcmp(own, created) == 0) {
+            text_copy(live->here.cluster, sizeof(live->here.cluster), own);
+        }
+    }
 }
 
 static bool is_lock_missing(const struct live_run *live)

@@ -25,7 +25,8 @@ static struct fake_servers {
     int64_t now_ns;
 } servers;
 
-static struct api home, other;
+static struct api_pool pool;
+static struct api home = {.pool = &pool}, other;
 static struct permit *permit;
 static struct own_stream_report reports[OWN_STREAM_COUNT];
 static struct err err;
@@ -114,7 +115,12 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
     assert_ptr_equal(api, &home);
     assert_non_null(strstr(request->subject, "$JS.API.STREAM.CREATE."));
     assert_non_null(strstr(request->body, "\"num_replicas\":3,"));
-    assert_non_null(strstr(request->body, "\"placement\":{\"cluster\":\"west\"}"));
+    assert_string_equal(request->region, "west");
+    if (pool.has_domains) {
+        assert_null(strstr(request->body, "placement"));
+    } else {
+        assert_non_null(strstr(request->body, "\"placement\":{\"cluster\":\"west\"}"));
+    }
     servers.creates++;
     if (servers.most_bytes > 0 && (max_bytes <= 0 || max_bytes > servers.most_bytes)) {
         begin_reply(reply, max_bytes <= 0 ? 10113 : 10122);
@@ -200,6 +206,16 @@ static void a_timeout_is_read_back_and_not_repeated(void **state)
     assert_int_equal(servers.creates, 4);
 }
 
+static void a_domain_gets_them_without_a_placement(void **state)
+{
+    (void)state;
+    pool.has_domains = true;
+    enum fs_status status = create();
+    pool.has_domains = false;
+    assert_int_equal(status, ST_OK);
+    assert_true(servers.creates > 0);
+}
+
 static void losing_the_race_is_success(void **state)
 {
     (void)state;
@@ -234,6 +250,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_sent_without_a_meta_leader, reset, end),
         cmocka_unit_test_setup_teardown(a_second_lock_is_never_created, reset, end),
         cmocka_unit_test_setup_teardown(a_timeout_is_read_back_and_not_repeated, reset, end),
+        cmocka_unit_test_setup_teardown(a_domain_gets_them_without_a_placement, reset, end),
         cmocka_unit_test_setup_teardown(losing_the_race_is_success, reset, end),
         cmocka_unit_test_setup_teardown(a_refusal_is_reported, reset, end),
         cmocka_unit_test_setup_teardown(max_bytes_follows_the_account, reset, end),
