@@ -268,10 +268,13 @@ int command_return(const struct options *options, bool is_run)
         code = return_ctx.region != NULL ? 0 : EXIT_USAGE;
     }
     const char *lab = code == 0 && is_run ? lab_of(&config, lab_dir, sizeof(lab_dir)) : NULL;
-    if (code == 0 && is_run && lab == NULL) {
-        return_print_end(options->json, "REFUSED",
-                         "`run return` starts and stops only the servers of a lab; `farshore plan "
-                         "return` lists the steps to take by hand");
+    if (code == 0 && is_run && (lab == NULL || config_has_domains(&config))) {
+        return_print_end(
+            options->json, "REFUSED",
+            lab != NULL ? "the servers of a JetStream domain start all at once; `farshore plan "
+                          "return` lists the steps"
+                        : "`run return` starts and stops only the servers of a lab; `farshore plan "
+                          "return` lists the steps to take by hand");
         code = EXIT_REFUSED;
     }
     code = code == 0 ? observe_and_return(&return_ctx, &config, lab) : code;

@@ -17,6 +17,7 @@
 #include "farshore/core/step_kind.h"
 #include "farshore/core/step_stream.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_topology.h"
 #include "run_history.h"
 #include "session/bus/bus.h"
 
@@ -98,15 +99,17 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
 {
     const struct journal_state *logged = past->runs[run];
     const char *account = view_account_name(bus->model, plan_step_key(step));
+    bool is_across = view_is_across_domains(bus->model);
+    bool is_turned = is_across && text_equal(step->region, logged->head.from);
+    const char *from = is_turned ? logged->head.to : logged->head.from;
     uint64_t successor_seq = 0;
     bool is_unseen = read_seq(step, PLAN_SUCCESSOR_SEQ, &successor_seq);
     bool is_seen = read_seq(step, PLAN_MIRROR_SEQ, &successor_seq) &&
-                   plan_has_origin(bus->model, account, origin_of(step), logged->head.from,
-                                   logged->begun_at_ns);
+                   plan_has_origin(bus->model, account, origin_of(step), from, logged->begun_at_ns);
     if ((!is_unseen && !is_seen) ||
-        !plan_lacks_successor(bus->model, account, origin_of(step), step->stream,
+        !plan_lacks_successor(bus->model, from, account, origin_of(step), step->stream,
                               logged->last_at_ns) ||
-        is_superseded(past, run, step) || is_name_reclaimed(logged, step)) {
+        is_superseded(past, run, step) || (!is_across && is_name_reclaimed(logged, step))) {
         return;
     }
     /* The observer's numbers of an origin are better than the journal's, and the newest ones count. */
@@ -116,7 +119,7 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
                             .u.past_stream = {.account = account,
                                               .account_key = step->account_key,
                                               .stream = origin_of(step),
-                                              .cluster = logged->head.from,
+                                              .cluster = from,
                                               .age_ns = age_ns > 0 ? age_ns : 0,
                                               .last_seq = successor_seq,
                                               .config_age_ns = -1,

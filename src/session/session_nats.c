@@ -122,6 +122,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .consumers = session_consumers(env),
                                         .regions = regions,
                                         .tags = tags,
+                                        .has_domains = config_has_domains(config),
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,

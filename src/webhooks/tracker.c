@@ -221,7 +221,8 @@ static void update_harm(struct tracker *tracker, const struct tracker_input *inp
         text_copy(notice.state, sizeof(notice.state), name);
         (void)snprintf(notice.summary, sizeof(notice.summary), "%s: %s", name, text);
         (void)snprintf(notice.detail, sizeof(notice.detail),
-                       "Run \"farshore status\" for the list, and %s.", alarm_remedy(kind));
+                       "Run \"farshore status\" for the list, and %s.",
+                       alarm_remedy(&input->alarms->first[kind]));
         tracker_report(tracker, input, topic, &notice);
     } else if (count == 0 && (was_raised || is_inherited)) {
         notice.is_resolved = true;

@@ -42,13 +42,15 @@ extern const struct name_table names_step_kind;
 struct step_view {
     enum step_kind kind;
     enum severity severity;
-    const char *region;      /* NULL if the step is not about one region */
-    const char *verb;        /* the verb whose console form runs it, or NULL */
-    const char *run;         /* the run to resume, or NULL */
-    const char *plan;        /* the verb to plan if there is no form, or NULL */
-    char text[ADVICE_BYTES]; /* what to do */
-    char cost[ADVICE_BYTES]; /* what it costs or risks; may be "" */
-    int64_t left_ns;         /* the countdown that the text mentions, or -1 */
+    const char *region;           /* NULL if the step is not about one region */
+    const char *verb;             /* the verb whose console form runs it, or NULL */
+    const char *run;              /* the run to resume, or NULL */
+    const char *plan;             /* the verb to plan if there is no form, or NULL */
+    bool has_from;                /* its command needs --from with the region */
+    const char *account, *stream; /* its command is only for this stream; each may be NULL */
+    char text[ADVICE_BYTES];      /* what to do */
+    char cost[ADVICE_BYTES];      /* what it costs or risks; may be "" */
+    int64_t left_ns;              /* the countdown that the text mentions, or -1 */
 };
 
 /* Can a dead region's streams still be fenced? */

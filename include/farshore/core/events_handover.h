@@ -59,6 +59,8 @@ struct evt_past_stream {
     enum origin_break origin_break;
     uint64_t thrown_seq, thrown_held_seq; /* ORIGIN_THROWN_BACK: its and its mirrors' sequence */
     int64_t thrown_at_ns;                 /* UTC */
+    int64_t
+        mirrored_at_ns; /* UTC: when its old origin in another domain became its mirror; 0 not */
 };
 
 /* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */

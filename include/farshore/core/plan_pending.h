@@ -26,8 +26,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
  * origin, and has the promoted stream as a non-mirror that was not created after the run. ended_ns
  * is the run's end, in UTC.
  */
-bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
-                          const char *successor, int64_t ended_ns);
+bool plan_lacks_successor(const struct model *model, const char *region, const char *account,
+                          const char *origin, const char *successor, int64_t ended_ns);
 
 /* The value of a promotion whose dead origin an observer had seen: the mirror's last sequence. */
 #define PLAN_MIRROR_SEQ "mirror_seq"

@@ -20,7 +20,7 @@ enum return_host {
 };
 extern const struct name_table names_return_host;
 
-/* False if the servers are already running, or the quorum that they need is missing. */
+/* False if the servers are already running, need no order, or lack the quorum that they need. */
 bool return_has_commands(const struct return_view *view);
 
 /* True if gates set streams aside, whose messages `gate export` then reads for `reconcile`. */

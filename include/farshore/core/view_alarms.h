@@ -18,7 +18,7 @@
 
 /* The most urgent first. */
 enum alarm_kind {
-    ALARM_TWO_WRITERS, /* the stale copy of a bucket or an object store accepted writes */
+    ALARM_TWO_WRITERS, /* both domains accept writes, or the stale copy of a bucket did */
     ALARM_UNFINISHED,  /* a run began to move the stream, and no run is active */
     ALARM_MISPLACED,   /* the stream has no leader, and its placement names a silent region */
     ALARM_STOPPED,     /* a consumer has not been pulled since the old region returned */
@@ -31,6 +31,17 @@ enum alarm_kind {
 };
 extern const struct name_table names_alarm_kind; /* "CLIENTS WAITING" */
 
+/* Why a stream accepts writes in two JetStream domains. */
+enum writers_cause {
+    WRITERS_NO_CAUSE,     /* the alarm is not about domains */
+    WRITERS_NOT_FENCED,   /* the old origin of a promoted mirror has its subjects */
+    WRITERS_FENCE_UNDONE, /* the loser was fenced, and has its subjects again */
+    WRITERS_ACCIDENT,     /* the mirror was promoted without a run, beside its running origin */
+    WRITERS_UNKNOWN,      /* so the loser is unknown too */
+    WRITERS_CAUSES,
+};
+extern const struct name_table names_writers_cause; /* "not-fenced" */
+
 struct alarm_view {
     enum alarm_kind kind;
     const char *account, *stream, *region;
@@ -40,6 +51,8 @@ struct alarm_view {
     int64_t writes;       /* ALARM_TWO_WRITERS and ALARM_ERASED: at least so many; else 0 */
     bool
         has_grown; /* ALARM_UNSURE: the stale copy stored messages, which may be the server's own */
+    /* With a cause, `stream` in `from` is the loser, or was the mirror; `region` has the other one. */
+    enum writers_cause cause;
 };
 
 /* Is it about the harm of a return without a gate? */
@@ -47,7 +60,10 @@ bool alarm_is_of_return(enum alarm_kind kind);
 enum severity severity_of_alarm(enum alarm_kind kind);
 
 /* What the operator should do about the harm of a return; "" for other kinds. */
-const char *alarm_remedy(enum alarm_kind kind);
+const char *alarm_remedy(const struct alarm_view *alarm);
+
+/* Does a stream accept writes in two JetStream domains? This costs less than view_alarms(). */
+bool view_has_two_writers(const struct model *model);
 
 /* Walk all alarms in the order of their kinds: *at begins with 0; false at the end. */
 bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out);

@@ -43,6 +43,7 @@ struct return_view {
     const char *single;           /* one of those; NULL none */
     enum tri has_quorum;          /* of the meta group */
     bool has_gates;
+    bool is_domain; /* no meta group brings it the fence: a watchdog or `run fence` has to */
 };
 
 void view_return(const struct model *model, size_t region, struct return_view *out);

@@ -40,7 +40,7 @@ enum topology view_topology(const struct model *model);
 const char *topology_name(enum topology topology);
 
 /* One line on what the loss of a region would mean. */
-const char *topology_region_loss(enum topology topology);
+const char *view_region_loss(const struct model *model);
 
 /* Why farshore cannot move streams between these regions; NULL if it can. */
 const char *view_topology_refusal(const struct model *model);

@@ -46,7 +46,8 @@ struct nats_feed_options {
     enum feed_consumers consumers;
     const struct nats_endpoint *regions; /* one without URLs is queried over the others */
     const char *const
-        *tags; /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
+        *tags;        /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
+    bool has_domains; /* the configuration names the regions' JetStream domains */
     size_t region_count;
 };
 

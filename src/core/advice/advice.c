@@ -5,6 +5,8 @@
  */
 #include "farshore/core/advice.h"
 
+#include <string.h>
+
 #include "core/util/line.h"
 #include "core/util/shell_word.h"
 #include "farshore/base/array.h"
@@ -36,6 +38,20 @@ static const char *const fence_words[] = {
 };
 const struct name_table names_fence_window = {fence_words, ARRAY_COUNT(fence_words)};
 
+/* A name that needs quotes or might be cut off is left to the operator. */
+static void add_stream(const struct step_view *step, char out[ADVICE_BYTES])
+{
+    char ref[ADVICE_BYTES] = "";
+    if (step->account != NULL) {
+        LINE_ADD(ref, sizeof(ref), step->account, "/");
+    }
+    line_add(ref, sizeof(ref), step->stream);
+    bool is_plain = strlen(ref) < ADVICE_BYTES / 3 && strchr(ref, ',') == NULL &&
+                    shell_word_is_plain(step->stream) &&
+                    (step->account == NULL || shell_word_is_plain(step->account));
+    LINE_ADD(out, ADVICE_BYTES, " --streams ", is_plain ? ref : "STREAM");
+}
+
 void step_command(const struct step_view *step, char out[ADVICE_BYTES])
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
@@ -48,9 +64,12 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
         line_add(out, ADVICE_BYTES, "plan ");
         line_add(out, ADVICE_BYTES, verb);
     }
-    if (step->run == NULL && step->kind == STEP_UNFENCE && step->region != NULL &&
-        shell_word_is_plain(step->region)) {
-        line_add(out, ADVICE_BYTES, " --from ");
-        line_add(out, ADVICE_BYTES, step->region);
+    if (step->run == NULL && (step->kind == STEP_UNFENCE || step->has_from) &&
+        step->region != NULL) {
+        LINE_ADD(out, ADVICE_BYTES, " --from ",
+                 shell_word_is_plain(step->region) ? step->region : "REGION");
+    }
+    if (step->stream != NULL) {
+        add_stream(step, out);
     }
 }

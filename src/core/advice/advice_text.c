@@ -138,7 +138,7 @@ void step_text_partition(const struct situation *now, const struct step_region *
                          struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
-    text(out, "repair the gateways of ");
+    text(out, region->is_domain ? "repair the leaf node link of " : "repair the gateways of ");
     text(out, region->name);
     text(out, ", and do not fail over: the region is up, but cut off from the others");
     cost(out, "a failover now would cause split brain");
@@ -247,7 +247,6 @@ void step_text_rescue(const struct situation *now, const struct step_region *reg
 void step_text_no_quorum(const struct situation *now, const struct step_region *region,
                          struct step_view *out)
 {
-    (void)region;
     if (now->is_account_only) {
         text(out, "contact the operator of the servers: JetStream has no meta leader");
         cost(out, "no fence or failover is possible; a rescue needs the system account");
@@ -255,7 +254,7 @@ void step_text_no_quorum(const struct situation *now, const struct step_region *
     }
     text(out, "restore JetStream servers: the meta group has no quorum, ");
     text_peers(now, out);
-    cost(out, now->has_rescue == TRI_NO
+    cost(out, now->has_rescue == TRI_NO && !region->is_domain
                   ? "no fence or failover is possible; a rescue needs nats-server 2.15"
                   : "until then no stream can be created, changed or failed over");
 }
@@ -316,8 +315,9 @@ void step_text_unconfigured(const struct situation *now, const struct step_regio
     out->plan = "failover";
     text(out, "find the config of ");
     text_names(out, region->unconfigured_name, region->unconfigured);
-    text(out, ": a fence needs it, and this process never saw it");
-    cost(out, now->is_account_only
+    text(out, region->is_domain ? ": a failover needs its subjects" : ": a fence needs it");
+    text(out, ", and this process never saw it");
+    cost(out, now->is_account_only || region->is_domain
                   ? "pass a saved config to `farshore plan failover` with --stream-config"
                   : "`farshore plan failover` gets the config from the meta leader");
 }
@@ -345,7 +345,9 @@ void step_text_promote(const struct situation *now, const struct step_region *re
     }
     text(out, "fail over to ");
     text(out, region->target != NULL ? region->target : "the standby");
-    if (region->is_fenced) {
+    if (region->is_domain) {
+        text(out, ": the failover ");
+    } else if (region->is_fenced) {
         text(out, ": ");
         text(out, region->name);
         text(out, " is already fenced; the failover ");
@@ -392,7 +394,8 @@ void step_text_link(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
-    text(out, "repair the gateway between ");
+    text(out,
+         region->is_domain ? "repair the leaf node link between " : "repair the gateway between ");
     text(out, region->name);
     text(out, " and ");
     text(out, region->target);
@@ -463,7 +466,7 @@ void step_text_late(const struct situation *now, const struct step_region *regio
 void step_text_no_lock(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
-    if (now->lock_home == NULL) {
+    if (now->lock_home == NULL || region->is_domain) { /* each domain has a bucket of its own */
         text(out, region->verdict == VERDICT_DOWN ? "run `farshore plan failover`"
                                                   : "run `farshore plan unfence`");
         text(out, ": the run creates the missing bucket FARSHORE_LOCK");

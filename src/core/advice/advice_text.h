@@ -119,6 +119,14 @@ void step_text_unplanned(const struct situation *now, const struct step_region *
 void step_text_unprotected(const struct situation *now, const struct step_region *region,
                            struct step_view *out);
 
+/* advice_text_domains.c */
+void step_text_fence_returned(const struct situation *now, const struct step_region *region,
+                              struct step_view *out);
+void step_text_two_writers(const struct situation *now, const struct step_region *region,
+                           struct step_view *out);
+void step_text_demote_loser(const struct situation *now, const struct step_region *region,
+                            struct step_view *out);
+
 /* advice_text_login.c */
 void step_text_login(const struct situation *now, const struct step_region *region,
                      struct step_view *out);

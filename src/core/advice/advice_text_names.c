@@ -124,9 +124,10 @@ void step_text_waiting(const struct situation *now, const struct step_region *re
                        struct step_view *out)
 {
     LINE_ADD(out->text, ADVICE_BYTES,
-             region->renamed_queue != NULL ? "reclaim: "
-             : region->renamed.count > 0   ? "reclaim or fail back: "
-                                           : "fail back: ");
+             region->is_domain               ? "move the clients, or fail back: "
+             : region->renamed_queue != NULL ? "reclaim: "
+             : region->renamed.count > 0     ? "reclaim or fail back: "
+                                             : "fail back: ");
     add_alarm(now, ALARM_WAITING, out);
     LINE_ADD(
         out->cost, ADVICE_BYTES,
@@ -150,7 +151,7 @@ void step_text_harm(const struct situation *now, const struct step_region *regio
     enum alarm_kind kind = now->alarms.worst;
     (void)region;
     alarms_print_brief(text, &now->alarms, kind);
-    LINE_ADD(out->text, ADVICE_BYTES, text, ": ", alarm_remedy(kind));
+    LINE_ADD(out->text, ADVICE_BYTES, text, ": ", alarm_remedy(&now->alarms.first[kind]));
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
     LINE_ADD(out->cost, ADVICE_BYTES, text);
 }

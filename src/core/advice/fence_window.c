@@ -7,7 +7,8 @@
  * How:   one unflagged peer is enough, so the window ends at the earliest time at which the last
  *        peer can be flagged. If farshore received no recent STATSZ event from a peer, it assumes
  *        that the last one was PUSH_AGE_NS old when the peer last responded.
- * Rules: a region that any signal shows alive needs no fence window.
+ * Rules: a region that any signal shows alive needs no fence window. Nor does a JetStream domain:
+ *        nothing can change it while it is dead.
  * See:   docs/CONCEPTS.md "The next step"; tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
@@ -54,7 +55,7 @@ void view_fence(const struct model *model, size_t region_index, struct fence_vie
     uint32_t region = (uint32_t)region_index;
     enum verdict verdict = model->regions[region].verdict;
     *out = (struct fence_view){.window = FENCE_UNKNOWN, .left_ns = -1};
-    if (is_alive(model, region)) {
+    if (is_alive(model, region) || model->regions[region].wiring.configured_domain != NULL) {
         out->window = FENCE_NOT_NEEDED;
         return;
     }

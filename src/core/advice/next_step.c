@@ -62,6 +62,23 @@ static bool fits_split(const struct situation *now, const struct step_region *re
     return region->moved.state == MOVED_SPLIT;
 }
 
+static bool fits_split_domain(const struct situation *now, const struct step_region *region)
+{
+    return fits_split(now, region) && region->is_domain;
+}
+
+static bool fits_two_writers(const struct situation *now, const struct step_region *region)
+{
+    const struct alarm_view *alarm = &now->alarms.first[ALARM_TWO_WRITERS];
+    return alarm->cause != WRITERS_NO_CAUSE && text_equal(alarm->from, region->name);
+}
+
+static bool fits_fenced_accident(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->fenced_accident.stream != NULL && region->verdict == VERDICT_OK;
+}
+
 static bool fits_unfinished(const struct situation *now, const struct step_region *region)
 {
     return now->unfinished.region == region && now->has_quorum == TRI_YES &&
@@ -196,7 +213,8 @@ static bool fits_no_target(const struct situation *now, const struct step_region
 
 static bool fits_rescue(const struct situation *now, const struct step_region *region)
 {
-    return is_down(region) && now->has_quorum == TRI_NO && now->has_rescue == TRI_YES;
+    return is_down(region) && !region->is_domain && now->has_quorum == TRI_NO &&
+           now->has_rescue == TRI_YES;
 }
 
 static bool fits_down_no_quorum(const struct situation *now, const struct step_region *region)
@@ -243,7 +261,7 @@ static bool fits_unknown_fence(const struct situation *now, const struct step_re
 static bool fits_promote(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return is_down(region) && region->fence.window != FENCE_NOT_NEEDED;
+    return is_down(region) && (region->is_domain || region->fence.window != FENCE_NOT_NEEDED);
 }
 
 /* A region that took over streams is down, and those streams have no mirror to fail over to. */
@@ -458,7 +476,7 @@ static bool fits_unjudged(const struct situation *now, const struct step_region 
 
 static bool fits_move(const struct situation *now, const struct step_region *region)
 {
-    return region->role == ROLE_PRIMARY && now->leader_region != NULL &&
+    return region->role == ROLE_PRIMARY && !region->is_domain && now->leader_region != NULL &&
            strcmp(now->leader_region, region->name) == 0 && now->survives_primary == TRI_YES;
 }
 
@@ -472,7 +490,9 @@ static bool fits_healthy(const struct situation *now, const struct step_region *
 static const struct rule rules[] = {
     {STEP_WAIT, SEV_UNKNOWN, fits_refilling, step_text_refilling},
     {STEP_RECONNECT, SEV_UNKNOWN, fits_blind, step_text_blind},
+    {STEP_FENCE, SEV_CRIT, fits_two_writers, step_text_two_writers},
     {STEP_RESTART, SEV_CRIT, fits_stuck, step_text_keeper},
+    {STEP_FENCE, SEV_CRIT, fits_split_domain, step_text_fence_returned},
     {STEP_FENCE, SEV_CRIT, fits_split, step_text_split},
     {STEP_FINISH, SEV_CRIT, fits_unfinished, step_text_unfinished},
     {STEP_WAIT, SEV_CRIT, fits_stale, step_text_stale},
@@ -521,6 +541,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_text_queue_reclaim},
     {STEP_RECONCILE, SEV_WARN, fits_held, step_text_held},
     {STEP_WATCH, SEV_WARN, fits_queue_stays, step_text_queue_stays},
+    {STEP_RECONCILE, SEV_WARN, fits_fenced_accident, step_text_demote_loser},
     {STEP_RECONCILE, SEV_WARN, fits_parted, step_text_parted},
     {STEP_FAILBACK, SEV_WARN, fits_failback, step_text_failback},
     {STEP_WATCH, SEV_WARN, fits_harm, step_text_harm},

@@ -21,6 +21,10 @@ struct stream_count {
     const char *first;
 };
 
+struct step_stream_name {
+    const char *account, *stream; /* NULL none */
+};
+
 /* One region, with what a failover away from it would need. Texts are borrowed. */
 struct step_region {
     const char *name;
@@ -71,6 +75,8 @@ struct step_region {
     struct stream_count displaced; /* continue elsewhere under their names, unprotected */
     struct stream_count held;      /* whose tail mirrors here wait for reconcile */
     struct stream_count set_aside; /* displaced ones whose files the gates here set aside */
+    /* Across domains, one of each: failed over and not fenced; promoted by accident and fenced. */
+    struct step_stream_name open_loser, fenced_accident;
 };
 
 struct situation {

@@ -126,10 +126,30 @@ static void put_ready(const struct return_view *view, struct strbuf *out)
     }
 }
 
+static const char *advice_of_domain(enum return_moment moment)
+{
+    return moment == RETURN_READY
+               ? "keep clients away, make sure that the fence watchdog runs, and start all servers"
+           : moment == RETURN_UNDER_WAY
+               ? "keep clients away until each server has started and shows the fence"
+           : moment == RETURN_LATE
+               ? "keep clients away, and run `farshore plan fence` unless the watchdog is at work: "
+                 "a server still has subjects that were failed over"
+           : moment == RETURN_SHOWN
+               ? "each server shows the fence, so the old streams accept no writes. Clients stay "
+                 "with the other region until a failback. Next: `farshore plan reconcile`, then "
+                 "`failback` or `demote`"
+               : NULL;
+}
+
 void return_advice(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
     view_return(model, region, &view);
+    if (view.is_domain && advice_of_domain(view.moment) != NULL) {
+        STRBUF_PUT(out, advice_of_domain(view.moment));
+        return;
+    }
     switch (view.moment) {
     case RETURN_AS_ALWAYS:
         STRBUF_PUT(out,
@@ -177,10 +197,11 @@ static const char *tri_text(enum tri value, const char *yes, const char *no)
     return value == TRI_YES ? yes : value == TRI_NO ? no : "?";
 }
 
-static void put_servers(const struct model *model, size_t region, struct strbuf *out)
+static void put_servers(const struct model *model, size_t region, bool is_domain,
+                        struct strbuf *out)
 {
     struct return_server_view server;
-    static const char *const heads[] = {"server", "responds", "gateway", "meta"};
+    const char *const heads[] = {"server", "responds", is_domain ? "leaf link" : "gateway", "meta"};
     for (size_t i = 0; i < ARRAY_COUNT(heads); i++) {
         put_cell(out, heads[i]);
     }
@@ -200,6 +221,22 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
         }
         STRBUF_PUT(out, "\n");
     }
+}
+
+static void put_domain_procedure(const struct return_view *view, struct strbuf *out)
+{
+    STRBUF_PUT(
+        out, "\nNo other region can change a JetStream domain, so ", view->region,
+        " starts with its old subjects,\nand accepts writes on them until it is fenced.\n\n",
+        "1. Keep clients, DNS and load balancers away from ", view->region,
+        ", also the clients that run there.\n",
+        "2. Make sure that the failover's fence watchdog runs, or start one with `farshore "
+        "keep`.\n",
+        "3. Start all servers, in any order. A stream can be fenced only once it has a leader.\n",
+        "4. Run this command again until each server shows the fence. Without a watchdog, run\n",
+        "   `farshore plan fence --from ", view->region, "`.\n",
+        "5. Run `farshore plan reconcile`, which also copies what clients wrote there "
+        "meanwhile.\n");
 }
 
 static void put_gated_procedure(const struct return_view *view, struct strbuf *out)
@@ -266,7 +303,8 @@ static void put_commands(const struct model *model, size_t region, bool has_gate
 bool return_has_commands(const struct return_view *view)
 {
     bool needs_quorum = view->singles > 0 || view->has_gates;
-    return view->moment == RETURN_READY && (!needs_quorum || view->has_quorum == TRI_YES);
+    return view->moment == RETURN_READY && !view->is_domain &&
+           (!needs_quorum || view->has_quorum == TRI_YES);
 }
 
 bool return_has_exports(const struct return_view *view)
@@ -292,9 +330,11 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
         }
         STRBUF_PUT(out, "\n\n");
     }
-    put_servers(model, region, out);
+    put_servers(model, region, view.is_domain, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
-        (view.has_gates ? put_gated_procedure : put_procedure)(&view, out);
+        (view.is_domain   ? put_domain_procedure
+         : view.has_gates ? put_gated_procedure
+                          : put_procedure)(&view, out);
     }
     if (view.deleted > 0 && (!view.has_gates || view.moment == RETURN_LATE)) {
         STRBUF_PUT(

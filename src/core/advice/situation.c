@@ -1,7 +1,6 @@
 /*
  * situation.c - read the facts for next_step() from the model.
  *
- * Rules: a mirror whose origin was never seen is assumed to mirror a stream of the primary.
  * See:   next_step.c
  */
 #include <string.h>
@@ -20,6 +19,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "next_step.h"
 #include "topology_advice.h"
@@ -165,7 +165,8 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     /* Once one mirror was promoted, the origin's other mirrors need no promotion. */
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
-        moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL);
+        (!region->is_domain || stream_cannot_move(origin)) &&
+        (moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL));
     bool has_moved =
         is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
     if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
@@ -206,14 +207,12 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
 static void read_mirrors(const struct model *model, uint32_t standby, struct situation *out)
 {
     uint32_t targets[SITUATION_REGIONS];
-    uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
     for (uint32_t i = 0; i < SITUATION_REGIONS; i++) {
         targets[i] = ROW_NONE;
     }
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
-        uint32_t home = model->streams[mirror->origin].region;
-        home = home == ROW_NONE ? primary : home;
+        uint32_t home = stream_home(model, &model->streams[mirror->origin]);
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
             count_mirror(model, mirror, home, standby, targets, out);
         }
@@ -318,11 +317,18 @@ static void read_successors(const struct model *model, struct situation *out)
         }
         uint32_t promoted = moved_successor_of(model, row);
         uint32_t at = promoted != ROW_NONE ? model->streams[promoted].region : ROW_NONE;
-        if (at >= out->region_count || row->region >= out->region_count || at == row->region) {
+        uint32_t from = view_is_across_domains(model) ? stream_home(model, row) : row->region;
+        if (at >= out->region_count || from >= out->region_count || at == from) {
             continue;
         }
+        struct step_region *home = &out->regions[from];
+        const struct step_stream_name name = {row->account, row->stream};
+        if (row->pair.is_accident) {
+            home->fenced_accident = row->pair.is_fenced ? name : home->fenced_accident;
+            continue;
+        }
+        home->open_loser = row->pair.subjects_hash != 0 ? name : home->open_loser;
         out->unopened = model->streams[promoted].is_restored ? row->successor : out->unopened;
-        struct step_region *home = &out->regions[row->region];
         struct step_region *successor = &out->regions[at];
         home->successor = successor;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->successor_at_ns);
@@ -331,7 +337,7 @@ static void read_successors(const struct model *model, struct situation *out)
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {
-        if (out->regions[i].successor != NULL) {
+        if (out->regions[i].successor != NULL && !out->regions[i].is_domain) {
             read_renamed(model, i, &out->regions[i]);
         }
     }

@@ -50,8 +50,9 @@ static void advise_down(const struct model *model, const struct situation *now, 
     if (view_topology(model) == TOPOLOGY_STRETCH_CLUSTER) {
         add_stretch_status(model, now, out);
     } else {
-        add(out, now->region_count == 1
-                     ? "there is no standby"
+        add(out, now->region_count == 1 ? "there is no standby"
+                 : view_is_across_domains(model)
+                     ? "a failover needs the regions' `domain` corrected in the configuration"
                      : "farshore cannot promote mirrors across JetStream domains");
     }
 }
@@ -161,6 +162,10 @@ void topology_next_step(const struct model *model, struct situation *now, struct
 {
     struct meta_view meta;
     struct stretch_view stretch;
+    view_meta(model, &meta);
+    if (meta.is_absent && (view_is_across_domains(model) || view_topology_refusal(model) != NULL)) {
+        now->has_quorum = TRI_YES;
+    }
     if (view_topology_refusal(model) == NULL) {
         if (sourcing_is_virtual(model)) {
             virtual_next_step(model, now, out);
@@ -175,8 +180,6 @@ void topology_next_step(const struct model *model, struct situation *now, struct
             return;
         }
     }
-    view_meta(model, &meta);
-    now->has_quorum = meta.is_absent ? TRI_YES : now->has_quorum;
     now->leader_region = NULL; /* where the meta leader is matters only to a failover */
     next_step(now, out);
     if (out->kind == STEP_NUDGE) {

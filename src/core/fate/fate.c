@@ -9,6 +9,7 @@
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
 #include "core/model/wiring.h"
+#include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
@@ -70,13 +71,16 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
         add_if(out, true, FATE_ORIGIN_DELETED);
         return;
     }
+    /* In another domain, a mirror may have its origin's name from the start. */
+    keeps_names =
+        keeps_names || (!mirror_is_foreign(model, row) && text_equal(out->mirror, origin->stream));
     bool keeps_name = keeps_names && !row->is_partial && !row->renames;
     /* Only a stream that gets its name back is sealed again. */
     add_if(out, origin->traits.is_sealed && !keeps_name, FATE_SEALED);
     add_if(out, origin->traits.is_aggregate && !keeps_name, FATE_AGGREGATE);
     add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
            FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
-    add_if(out, row->external != NULL, FATE_EXTERNAL);
+    add_if(out, mirror_is_foreign(model, row), FATE_EXTERNAL);
     add_if(out, out->reasons == 0 && !keeps_names && stream_is_bucket(origin->stream), FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
     loss_writes_read(model, &writes);
@@ -160,12 +164,14 @@ static void evaluate_unmirrored(const struct model *model, const struct stream_r
 static bool has_fate(const struct model *model, const struct stream_row *row, uint32_t to)
 {
     if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) || row->region == to ||
+        (wiring_has_configured_domains(model) && stream_home(model, row) == to) ||
         coverage_is_own(row->stream) ||
         (row->mirror != ROW_NONE && row->first_mirror == ROW_NONE)) {
         return false;
     }
     return row->region != ROW_NONE || row->successor != NULL ||
-           (row->first_mirror != ROW_NONE && model->mirrors[row->first_mirror].external == NULL);
+           (row->first_mirror != ROW_NONE &&
+            !mirror_is_foreign(model, &model->mirrors[row->first_mirror]));
 }
 
 static bool evaluate_fate(const struct model *model, const struct stream_row *row, uint32_t to,
@@ -175,7 +181,7 @@ static bool evaluate_fate(const struct model *model, const struct stream_row *ro
     out->has_successor = successor != ROW_NONE && model->streams[successor].region == to;
     if (out->has_successor &&
         (row->raw_before != NULL || row->region == ROW_NONE || row->first_mirror != ROW_NONE ||
-         !judge_answers(model, row->region))) {
+         wiring_has_configured_domains(model) || !judge_answers(model, row->region))) {
         out->action = FATE_PROMOTED;
         out->mirror = model->streams[successor].stream;
         return true;

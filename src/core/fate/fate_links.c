@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
@@ -42,7 +43,8 @@ static void link_sources(struct model *model, uint32_t sourcer, uint32_t standby
         size_t bytes = end != NULL ? (size_t)(end - at) : strlen(at);
         text_copy(name, bytes < sizeof(name) ? bytes + 1 : sizeof(name), at);
         at = end != NULL ? end + 1 : NULL;
-        uint32_t source = model_find_stream(model, row->account, name);
+        uint32_t source = model_find_stream_in(model, row->region, row->account, name);
+        source = source != ROW_NONE ? source : model_find_across(model, row, name);
         if (source != ROW_NONE && model->streams[source].region != row->region &&
             (model->streams[source].sourcer == 0 || row->region == standby)) {
             model->streams[source].sourcer = sourcer + 1;
@@ -68,7 +70,8 @@ static void link_copies(struct model *model, uint32_t standby, struct prefixes *
         if (row->region == standby && row->mirror != ROW_NONE) {
             const struct mirror_row *mirror = &model->mirrors[row->mirror];
             model->streams[mirror->origin].is_copied = true;
-            if (mirror->external != NULL && model->streams[mirror->origin].region == ROW_NONE) {
+            if (mirror_is_foreign(model, mirror) &&
+                model->streams[mirror->origin].region == ROW_NONE) {
                 note_prefix(prefixes, mirror->external);
             }
         }
@@ -91,7 +94,8 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
 static bool is_replaced(const struct model *model, const struct stream_row *row)
 {
     return row->successor != NULL &&
-           (row->raw_before != NULL || !judge_answers(model, row->region));
+           (row->raw_before != NULL || wiring_has_configured_domains(model) ||
+            !judge_answers(model, row->region));
 }
 
 void fate_link_copies(struct model *model)

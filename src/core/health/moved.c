@@ -33,9 +33,7 @@
 
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin)
 {
-    uint32_t successor = origin->successor != NULL
-                             ? model_find_stream(model, origin->account, origin->successor)
-                             : ROW_NONE;
+    uint32_t successor = model_find_successor(model, origin);
     bool is_there = successor != ROW_NONE && model->streams[successor].gone_mono_ns == NEVER &&
                     model->streams[successor].mirror == ROW_NONE;
     return is_there ? successor : ROW_NONE;
@@ -52,8 +50,9 @@ uint32_t moved_former_region(const struct model *model, const struct stream_row 
 uint32_t moved_marker_of(const struct model *model, const struct stream_row *row)
 {
     char name[STREAM_NAME_BYTES];
-    uint32_t at = home_marker_name(row->stream, name) ? model_find_stream(model, row->account, name)
-                                                      : ROW_NONE;
+    uint32_t at = home_marker_name(row->stream, name)
+                      ? model_find_stream_in(model, row->region, row->account, name)
+                      : ROW_NONE;
     return at != ROW_NONE && model->streams[at].gone_mono_ns == NEVER ? at : ROW_NONE;
 }
 
@@ -64,8 +63,7 @@ bool moved_stays(const struct stream_row *row)
 
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row)
 {
-    uint32_t home =
-        row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
+    uint32_t home = stream_home(model, row);
     return moved_stays(row) && home != ROW_NONE && model->regions[home].successors > 0;
 }
 
@@ -128,10 +126,19 @@ void moved_settle_end(struct stream_row *row)
     }
 }
 
+uint32_t moved_find_origin(const struct model *model, const char *account, const char *stream)
+{
+    uint32_t found = model_find_stream(model, account, stream);
+    bool may_be_other = found != ROW_NONE && model->streams[found].successor == NULL;
+    uint32_t other =
+        may_be_other ? model_find_across(model, &model->streams[found], stream) : ROW_NONE;
+    return other != ROW_NONE && model->streams[other].successor != NULL ? other : found;
+}
+
 bool view_knows_end(const struct model *model, const struct evt_stream_end *event)
 {
     const char *key = event->account_key != NULL ? event->account_key : event->account;
-    uint32_t stream = model_find_stream(model, view_account_name(model, key), event->stream);
+    uint32_t stream = moved_find_origin(model, view_account_name(model, key), event->stream);
     const struct moved_end *end = stream != ROW_NONE ? &model->streams[stream].end : NULL;
     return end != NULL && end->before_seq == event->before_seq &&
            end->after_seq == event->after_seq && end->before_ns == event->before_ns &&
@@ -175,7 +182,7 @@ void moved_note_config(struct model *model, struct stream_row *row,
     struct moved_words *reports = &model->servers[server].moved_taken;
     bool is_parked = subject_is_parking(event->subjects, strlen(event->subjects));
     reports->fenced += is_parked ? 1 : 0;
-    reports->split += !is_parked && row->successor != NULL ? 1 : 0;
+    reports->split += !is_parked && stream_is_failed_over(row) ? 1 : 0;
     reports->unserved +=
         is_parked && row->successor == NULL && row->first_mirror != ROW_NONE ? 1 : 0;
 }
@@ -276,14 +283,11 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     return reports.all.unserved > 0 ? MOVED_UNSERVED : MOVED_FENCED;
 }
 
-/* The region that a failed-over stream left, else ROW_NONE. An unseen origin counts as the
- * primary's. */
+/* The region that a failed-over stream left, else ROW_NONE. */
 static uint32_t home_of(const struct model *model, const struct stream_row *row)
 {
-    if (row->successor == NULL || row->gone_mono_ns != NEVER) {
-        return ROW_NONE;
-    }
-    return row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
+    return stream_is_failed_over(row) && row->gone_mono_ns == NEVER ? stream_home(model, row)
+                                                                    : ROW_NONE;
 }
 
 /* True for a probed stream that is not a mirror and has no successor. */
@@ -296,7 +300,7 @@ static bool is_writer(const struct stream_row *row)
 /* Probe the successor. A process that only read of the promotion did not see the mirror change. */
 static void probe_successor(struct model *model, const struct stream_row *row)
 {
-    uint32_t successor = model_find_stream(model, row->account, row->successor);
+    uint32_t successor = model_find_successor(model, row);
     if (successor != ROW_NONE) {
         subject_want(model, &model->streams[successor]);
     }

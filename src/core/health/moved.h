@@ -19,6 +19,9 @@ struct stream_row;
 /* The living stream that took this one's place; ROW_NONE: none did, or it is a mirror again. */
 uint32_t moved_successor_of(const struct model *model, const struct stream_row *origin);
 
+/* The stream of this name; of two in two domains, the one that was failed over. */
+uint32_t moved_find_origin(const struct model *model, const char *account, const char *stream);
+
 /* Adopt the last sequence that a fence watchdog reported for this outage, even if it came first. */
 void moved_settle_end(struct stream_row *row);
 

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
@@ -34,6 +35,15 @@ static const char *const alarm_names[] = {
     [ALARM_UNSURE] = "WRITES UNKNOWN",
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
+
+static const char *const cause_names[] = {
+    [WRITERS_NO_CAUSE] = "none",
+    [WRITERS_NOT_FENCED] = "not-fenced",
+    [WRITERS_FENCE_UNDONE] = "fence-undone",
+    [WRITERS_ACCIDENT] = "accidental-promotion",
+    [WRITERS_UNKNOWN] = "unknown",
+};
+const struct name_table names_writers_cause = {cause_names, WRITERS_CAUSES};
 
 /* ---- a move without a run ---- */
 
@@ -269,8 +279,8 @@ static bool is_run_active(const struct model *model)
 static bool is_still_home(const struct model *model, const struct move_row *move,
                           const char *account)
 {
-    uint32_t at = model_find_stream(model, account, move->stream);
     uint32_t from = model_find_region(model, move->from);
+    uint32_t at = model_find_stream_in(model, from, account, move->stream);
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
     return (move->traits & RUN_FULL_FAILOVER) != 0 && row != NULL && from != ROW_NONE &&
            row->region == from && row->gone_mono_ns == NEVER && row->successor == NULL &&
@@ -321,9 +331,26 @@ static bool read_of_consumer(const struct model *model, enum alarm_kind kind,
     return is_raised;
 }
 
+static bool read_of_pair(const struct model *model, const struct stream_row *row,
+                         struct alarm_view *out)
+{
+    uint32_t other = wiring_partner(model, row->region);
+    if (other == ROW_NONE || row->account == NULL) {
+        return false;
+    }
+    *out = alarm_of(model, row, ALARM_TWO_WRITERS);
+    out->from = out->region;
+    out->region = model->regions[other].name;
+    out->cause = row->pair.alarm;
+    return true;
+}
+
 static bool read_of_stream(const struct model *model, enum alarm_kind kind,
                            const struct stream_row *row, struct alarm_view *out)
 {
+    if (kind == ALARM_TWO_WRITERS && row->pair.alarm != WRITERS_NO_CAUSE) {
+        return read_of_pair(model, row, out);
+    }
     bool is_raised = kind == ALARM_MISPLACED     ? is_misplaced(model, row)
                      : kind == ALARM_MOVED       ? row->is_move_raised && row->moved_from != NULL
                      : kind == ALARM_UNPROTECTED ? row->is_unprotected
@@ -405,9 +432,20 @@ void view_alarms(const struct model *model, struct alarms_view *out)
     }
 }
 
+bool view_has_two_writers(const struct model *model)
+{
+    uint32_t count = wiring_has_configured_domains(model) ? model->stream_count : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (model->streams[i].pair.alarm != WRITERS_NO_CAUSE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool alarm_is_of_return(enum alarm_kind kind)
 {
-    return alarm_remedy(kind)[0] != '\0';
+    return alarm_remedy(&(struct alarm_view){.kind = kind})[0] != '\0';
 }
 
 enum severity severity_of_alarm(enum alarm_kind kind)
@@ -415,7 +453,7 @@ enum severity severity_of_alarm(enum alarm_kind kind)
     return kind == ALARM_TWO_WRITERS ? SEV_CRIT : SEV_WARN;
 }
 
-const char *alarm_remedy(enum alarm_kind kind)
+const char *alarm_remedy(const struct alarm_view *alarm)
 {
     static const char *const remedies[ALARM_KINDS + 1] = {
         [ALARM_TWO_WRITERS] =
@@ -424,7 +462,11 @@ const char *alarm_remedy(enum alarm_kind kind)
         [ALARM_ERASED] = "reconcile, and then have the publishers resend what is still missing",
         [ALARM_UNSURE] = "compare the stream with what its clients wrote during the return",
     };
-    return remedies[kind] != NULL ? remedies[kind] : "";
+    if (alarm->cause != WRITERS_NO_CAUSE) {
+        return "fence the loser with `farshore run fence --from LOSER --streams STREAM`; `demote` "
+               "with the same options then copies its messages to the winner";
+    }
+    return remedies[alarm->kind] != NULL ? remedies[alarm->kind] : "";
 }
 
 static void print_writes(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm)
@@ -432,6 +474,26 @@ static void print_writes(char out[ALARM_TEXT_BYTES], const struct alarm_view *al
     LINE_ADD(out, ALARM_TEXT_BYTES, "stale copy in ", alarm->from, " accepted at least ");
     line_count(out, ALARM_TEXT_BYTES, alarm->writes);
     LINE_ADD(out, ALARM_TEXT_BYTES, alarm->writes == 1 ? " write" : " writes");
+}
+
+static void print_two_writers(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm)
+{
+    static const char *const reasons[WRITERS_CAUSES] = {
+        [WRITERS_NOT_FENCED] = ", whose old origin is not fenced",
+        [WRITERS_FENCE_UNDONE] = ", whose fence was undone",
+        [WRITERS_ACCIDENT] = ", whose mirror was promoted without a run",
+        [WRITERS_UNKNOWN] = " had the mirror",
+    };
+    if (alarm->cause == WRITERS_NO_CAUSE) {
+        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->stream, " had two writers",
+                 stream_is_kv(alarm->stream) ? ", so a lock may have had two holders" : "",
+                 ": its ");
+        print_writes(out, alarm);
+        return;
+    }
+    LINE_ADD(out, ALARM_TEXT_BYTES, alarm->stream, " accepts writes in both regions: the loser is ",
+             alarm->cause == WRITERS_UNKNOWN ? "unknown, but " : "", alarm->from,
+             reasons[alarm->cause]);
 }
 
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
@@ -460,10 +522,7 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
                  " is unprotected: all its copies are in ", alarm->region);
         break;
     case ALARM_TWO_WRITERS:
-        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->stream, " had two writers",
-                 stream_is_kv(alarm->stream) ? ", so a lock may have had two holders" : "",
-                 ": its ");
-        print_writes(out, alarm);
+        print_two_writers(out, alarm);
         break;
     case ALARM_STOPPED:
         LINE_ADD(out, ALARM_TEXT_BYTES, "no application has pulled from consumer ", alarm->consumer,

@@ -11,7 +11,11 @@
 
 static uint32_t region_of(const struct model *model, uint32_t stream)
 {
-    return stream != ROW_NONE ? model->streams[stream].region : ROW_NONE;
+    if (stream == ROW_NONE) {
+        return ROW_NONE;
+    }
+    const struct stream_row *row = &model->streams[stream];
+    return wiring_has_configured_domains(model) ? stream_home(model, row) : row->region;
 }
 
 void roles_count_mirror(struct model *model, uint32_t mirror)

@@ -5,6 +5,7 @@
 #define FARSHORE_CORE_ROWS_STREAM_H
 
 #include "farshore/core/monitor.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_harm.h"
 #include "farshore/core/view_subjects.h"
 #include "rows.h"
@@ -60,6 +61,22 @@ static inline int64_t harm_writes(const struct return_harm *harm)
     uint64_t count = harm->last_seq > before ? harm->last_seq - before : 0;
     return count < INT64_MAX ? (int64_t)count : INT64_MAX;
 }
+
+/* Of a stream that is no mirror, across configured domains; see core/harm/domain_pairs.c. 0 is none. */
+struct domain_pair {
+    char *origin; /* from its record of a promotion, as are the next two */
+    uint64_t boundary_seq;
+    int64_t promoted_at_ns;
+    int64_t mirrored_at_ns; /* UTC: when that origin was created again, as its mirror */
+    uint64_t subjects_hash; /* of the subjects on which its leader accepts writes */
+    int64_t
+        since_mono_ns; /* when the leader first reported it open, fenced or neither, as it is now */
+    int64_t report_mono_ns;  /* when the leader's last config arrived */
+    int64_t sampled_mono_ns; /* the earliest time at which the leader can have read that config */
+    bool is_fenced, was_fenced;
+    bool is_accident; /* its successor is its own origin: no failover has moved the stream */
+    enum writers_cause alarm;
+};
 
 /* A row whose name is NULL is free. */
 struct stream_row {
@@ -140,6 +157,7 @@ struct stream_row {
     /* Streams' rows plus 1, or 0; as fate_link_copies() last found them, so they may be free by now. */
     uint64_t sourcer, foreign_mirror;
     struct return_harm harm;
+    struct domain_pair pair;
 };
 
 /* A row that is not shown is free. */
@@ -228,11 +246,20 @@ static inline bool stream_cannot_move(const struct stream_row *row)
            row->gone_mono_ns != NEVER;
 }
 
+/* Was it failed over? The loser of an accidental promotion has a successor too. */
+static inline bool stream_is_failed_over(const struct stream_row *row)
+{
+    return row->successor != NULL && !row->pair.is_accident;
+}
+
 /* Add an account unless its key is known. Its streams may get another display name. */
 void account_add(struct model *model, const char *key, const char *name);
 void streams_rename_account(struct model *model, const char *from, const char *to);
 
-/* The stream of that name, preferably the one in the current event's JetStream domain; ROW_NONE. */
+/*
+ * The stream of that name, preferably the one in the current event's JetStream domain; ROW_NONE. Across
+ * configured domains, use it only while an event of a region is applied: then it looks nowhere else.
+ */
 uint32_t model_find_stream(const struct model *model, const char *account, const char *stream);
 /*
  * The stream that a name means in a region. Across configured domains that is never the other region's.
@@ -240,6 +267,15 @@ uint32_t model_find_stream(const struct model *model, const char *account, const
  */
 uint32_t model_find_stream_in(const struct model *model, uint32_t region, const char *account,
                               const char *stream);
+/* The same for a name in the region that the row's own is paired with. */
+uint32_t model_find_across(const struct model *model, const struct stream_row *row,
+                           const char *stream);
+/* The row of its successor, which may be gone or a mirror again; ROW_NONE. */
+uint32_t model_find_successor(const struct model *model, const struct stream_row *row);
+/* Its region. An origin that was never seen counts as its configured domain's, else as the primary's. */
+uint32_t stream_home(const struct model *model, const struct stream_row *row);
+/* Is its origin in another account, or in a domain that farshore does not move streams from? */
+bool mirror_is_foreign(const struct model *model, const struct mirror_row *row);
 uint32_t stream_find_in(const struct model *model, uint32_t domain, const char *account,
                         const char *stream);
 uint32_t stream_take_in(struct model *model, uint32_t domain, const char *account,

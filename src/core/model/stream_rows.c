@@ -49,7 +49,8 @@ uint32_t model_find_stream(const struct model *model, const char *account, const
 {
     uint32_t found =
         stream_find_in(model, model_domain(model, model->event_region), account, stream);
-    return found != ROW_NONE ? found : stream_find_in(model, ROW_NONE, account, stream);
+    bool is_exact = model->event_region != ROW_NONE && wiring_has_configured_domains(model);
+    return found != ROW_NONE || is_exact ? found : stream_find_in(model, ROW_NONE, account, stream);
 }
 
 uint32_t model_find_stream_in(const struct model *model, uint32_t region, const char *account,
@@ -58,6 +59,38 @@ uint32_t model_find_stream_in(const struct model *model, uint32_t region, const 
     return wiring_has_configured_domains(model)
                ? stream_find_in(model, model_domain(model, region), account, stream)
                : model_find_stream(model, account, stream);
+}
+
+uint32_t stream_home(const struct model *model, const struct stream_row *row)
+{
+    return row->region != ROW_NONE                ? row->region
+           : wiring_has_configured_domains(model) ? wiring_first_region(model, row->domain)
+                                                  : model_region_of_role(model, ROLE_PRIMARY);
+}
+
+uint32_t model_find_across(const struct model *model, const struct stream_row *row,
+                           const char *stream)
+{
+    if (!wiring_has_configured_domains(model)) {
+        return model_find_stream(model, row->account, stream);
+    }
+    uint32_t partner = wiring_partner(model, stream_home(model, row));
+    return partner != ROW_NONE ? model_find_stream_in(model, partner, row->account, stream)
+                               : ROW_NONE;
+}
+
+uint32_t model_find_successor(const struct model *model, const struct stream_row *row)
+{
+    return row->successor != NULL ? model_find_across(model, row, row->successor) : ROW_NONE;
+}
+
+bool mirror_is_foreign(const struct model *model, const struct mirror_row *row)
+{
+    if (row->external == NULL) {
+        return false;
+    }
+    uint32_t partner = wiring_partner(model, stream_home(model, &model->streams[row->stream]));
+    return partner == ROW_NONE || partner != stream_home(model, &model->streams[row->origin]);
 }
 
 /* Both names in one block. */

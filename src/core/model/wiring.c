@@ -26,6 +26,19 @@ bool wiring_has_configured_domains(const struct model *model)
     return false;
 }
 
+uint32_t wiring_partner(const struct model *model, uint32_t region)
+{
+    if (region >= model->region_count || model->regions[region].wiring.configured_domain == NULL) {
+        return ROW_NONE;
+    }
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (i != region && model->regions[i].wiring.configured_domain != NULL) {
+            return i;
+        }
+    }
+    return ROW_NONE;
+}
+
 enum link_kind wiring_link_kind(const struct model *model, uint32_t from, uint32_t to)
 {
     if (wiring_is_stretched(model)) {

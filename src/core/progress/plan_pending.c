@@ -7,6 +7,7 @@
 
 #include "core/health/hold_served.h"
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "core/plan/plan_unseen.h"
 #include "farshore/base/text.h"
 
@@ -79,11 +80,12 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     }
 }
 
-bool plan_lacks_successor(const struct model *model, const char *account, const char *origin,
-                          const char *successor, int64_t ended_ns)
+bool plan_lacks_successor(const struct model *model, const char *region, const char *account,
+                          const char *origin, const char *successor, int64_t ended_ns)
 {
-    uint32_t old = model_find_stream(model, account, origin);
-    uint32_t new = model_find_stream(model, account, successor);
+    uint32_t from = model_find_region(model, region);
+    uint32_t old = model_find_stream_in(model, from, account, origin);
+    uint32_t new = model_find_stream_in(model, wiring_partner(model, from), account, successor);
     if (new == ROW_NONE || (old != ROW_NONE && (model->streams[old].successor != NULL ||
                                                 model->streams[old].mirror != ROW_NONE))) {
         return false;
@@ -96,7 +98,7 @@ bool plan_lacks_successor(const struct model *model, const char *account, const 
 bool plan_has_origin(const struct model *model, const char *account, const char *origin,
                      const char *region, int64_t begun_ns)
 {
-    uint32_t at = model_find_stream(model, account, origin);
+    uint32_t at = model_find_stream_in(model, model_find_region(model, region), account, origin);
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
     return row != NULL && row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
            row->region == model_find_region(model, region) && row->created_ns - SKEW_NS < begun_ns;

@@ -7,6 +7,7 @@
  */
 #include "farshore/core/agreement.h"
 
+#include "core/harm/domain_pairs.h"
 #include "core/health/judge.h"
 #include "core/health/sourcing_rows.h"
 #include "core/health/witness_impl.h"
@@ -203,7 +204,7 @@ static bool confirms_mirror(const struct agreement *agreement, const struct mode
         return false;
     }
     if (origin->region == ROW_NONE) {
-        return row->external != NULL; /* such an origin is never sampled */
+        return mirror_is_foreign(model, row); /* such an origin is never sampled */
     }
     if (origin->region == mirror->region && !coverage_is_own(mirror->stream)) {
         return false; /* the alarm for an unprotected stream is raised at an interval */
@@ -234,7 +235,7 @@ static bool confirms_stream(const struct agreement *agreement, const struct mode
     }
     /* After a failover, the state of the old region and of its clients shows only over time. */
     if (has_lost_mirror(row) || row->successor != NULL || row->replaced_from != NULL ||
-        row->moved_from != NULL) {
+        row->moved_from != NULL || pairs_may_have_two_writers(model, row)) {
         return false;
     }
     return !is_live(agreement, row->region) ||
@@ -254,7 +255,7 @@ static bool are_copies_linked(const struct model *model)
     uint32_t primary = model_roles(model).primary;
     bool has_others = model->sourcing.count > 0;
     for (uint32_t i = 0; i < model->shown_count; i++) {
-        has_others = has_others || model->mirrors[model->shown[i]].external != NULL;
+        has_others = has_others || mirror_is_foreign(model, &model->mirrors[model->shown[i]]);
     }
     for (uint32_t i = 0; i < model->stream_count && primary != ROW_NONE; i++) {
         const struct stream_row *row = &model->streams[i];

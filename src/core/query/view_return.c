@@ -100,7 +100,7 @@ static uint32_t replicas_of(const struct stream_row *row)
 static uint32_t successor_of(const struct model *model, const struct stream_row *row)
 {
     if (row->successor != NULL) {
-        return model_find_stream(model, row->account, row->successor);
+        return model_find_successor(model, row);
     }
     for (uint32_t i = 0; row->subject != NULL && i < model->stream_count; i++) {
         const struct stream_row *other = &model->streams[i];
@@ -127,7 +127,8 @@ static bool has_moved(const struct model *model, const struct stream_row *row, u
 {
     bool may_have =
         row->mirror == ROW_NONE && !is_mirrored(model, row) && !judge_answers(model, home);
-    return row->successor != NULL || (may_have && successor_of(model, row) != ROW_NONE);
+    return stream_is_failed_over(row) ||
+           (may_have && row->successor == NULL && successor_of(model, row) != ROW_NONE);
 }
 
 bool view_return_stream(const struct model *model, size_t region, size_t *at,
@@ -138,8 +139,7 @@ bool view_return_stream(const struct model *model, size_t region, size_t *at,
         if (row->stream == NULL || row->gone_mono_ns != NEVER) {
             continue;
         }
-        uint32_t home =
-            row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
+        uint32_t home = stream_home(model, row);
         bool is_deleted = moved_former_region(model, row) == region;
         if (is_deleted || (home == region && has_moved(model, row, home))) {
             *out = (struct return_stream){.account = row->account,
@@ -163,17 +163,17 @@ static enum return_moment moment_of(const struct return_view *view, bool is_any_
     if (view->shown == view->servers) {
         return RETURN_SHOWN;
     }
-    if (view->has_gates) {
+    if (view->has_gates || view->is_domain) {
         return is_any_open ? RETURN_LATE : RETURN_UNDER_WAY;
     }
     return view->alive == 1 && view->servers > 1 && view->singles == 0 ? RETURN_UNDER_WAY
                                                                        : RETURN_LATE;
 }
 
-static const char *successor_region_of(const struct model *model,
+static const char *successor_region_of(const struct model *model, size_t home,
                                        const struct return_stream *stream)
 {
-    uint32_t origin = model_find_stream(model, stream->account, stream->stream);
+    uint32_t origin = model_find_stream_in(model, (uint32_t)home, stream->account, stream->stream);
     uint32_t successor = stream->is_deleted ? origin : successor_of(model, &model->streams[origin]);
     uint32_t region = successor != ROW_NONE ? model->streams[successor].region : ROW_NONE;
     return region != ROW_NONE ? model->regions[region].name : NULL;
@@ -187,8 +187,9 @@ static void count_streams(const struct model *model, size_t region, struct retur
         bool is_everywhere = stream.replicas == 0 || stream.replicas >= out->servers;
         out->everywhere += is_everywhere && !stream.is_deleted ? 1 : 0;
         out->deleted += stream.is_deleted ? 1 : 0;
-        out->successor_region = out->successor_region != NULL ? out->successor_region
-                                                              : successor_region_of(model, &stream);
+        out->successor_region = out->successor_region != NULL
+                                    ? out->successor_region
+                                    : successor_region_of(model, region, &stream);
         if (stream.replicas == 1) {
             out->single = out->singles++ == 0 ? stream.stream : out->single;
         }
@@ -205,9 +206,11 @@ static bool has_left(const struct run_view *run, const char *region)
 void view_return(const struct model *model, size_t region, struct return_view *out)
 {
     struct return_server_view server;
-    *out = (struct return_view){.region = model->regions[region].name,
+    bool is_domain = model->regions[region].wiring.configured_domain != NULL;
+    *out = (struct return_view){.is_domain = is_domain,
+                                .region = model->regions[region].name,
                                 .has_quorum = model->meta.has_quorum,
-                                .has_gates = view_has_gates(model, region)};
+                                .has_gates = !is_domain && view_has_gates(model, region)};
     bool is_any_open = false;
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         out->servers++;

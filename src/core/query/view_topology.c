@@ -164,7 +164,13 @@ const char *topology_name(enum topology topology)
     return texts[topology].name;
 }
 
-const char *topology_region_loss(enum topology topology)
+const char *view_region_loss(const struct model *model)
 {
+    enum topology topology = view_topology(model);
+    if (topology == TOPOLOGY_LEAF_NODES && view_is_across_domains(model)) {
+        return "The region's streams stop until a failover promotes their mirrors in the other "
+               "JetStream domain, and messages that were not yet mirrored are unavailable until "
+               "the region returns.";
+    }
     return texts[topology].region_loss;
 }

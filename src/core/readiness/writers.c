@@ -10,16 +10,13 @@
 #include "core/fate/sourcing.h"
 #include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
-#include "farshore/core/view_kept.h"
 #include "readiness_impl.h"
 
 /* Did a stream of that region take over from this one? */
 static bool has_successor_in(const struct model *model, const struct stream_row *origin,
                              uint32_t region)
 {
-    uint32_t successor = origin->successor != NULL
-                             ? model_find_stream(model, origin->account, origin->successor)
-                             : ROW_NONE;
+    uint32_t successor = model_find_successor(model, origin);
     return successor != ROW_NONE && model->streams[successor].region == region;
 }
 
@@ -37,9 +34,11 @@ static enum writer_state state_of_mirror(const struct model *model, const struct
                                          uint32_t region)
 {
     const struct stream_row *origin = &model->streams[mirror->origin];
-    bool is_served = mirror->external != NULL || origin->region == region ||
-                     stream_is_bucket(origin->stream) || /* only a reclaim takes it over */
-                     stream_cannot_move(origin) || has_successor_in(model, origin, region) ||
+    bool is_served = mirror_is_foreign(model, mirror) || origin->region == region ||
+                     (stream_is_bucket(origin->stream) &&
+                      mirror->external == NULL) || /* only a reclaim takes it over */
+                     stream_cannot_move(origin) ||
+                     has_successor_in(model, origin, region) ||
                      is_sourced(model, &model->streams[mirror->stream]);
     return is_served ? WRITER_NONE : WRITER_MIRROR;
 }
@@ -60,7 +59,6 @@ static bool is_virtual_writer(const struct model *model, const struct stream_row
 static enum writer_state known_state_of(const struct model *model, uint32_t stream, uint32_t region)
 {
     const struct stream_row *row = &model->streams[stream];
-    struct kept_config config = {0};
     if (row->account == NULL || row->region != region || row->gone_mono_ns != NEVER ||
         coverage_is_own(row->stream)) {
         return WRITER_NONE;
@@ -71,9 +69,7 @@ static enum writer_state known_state_of(const struct model *model, uint32_t stre
     if (!row->wants_probe && !is_virtual_writer(model, row)) {
         return WRITER_NONE;
     }
-    bool is_fenced =
-        view_kept_config(model, row->account, row->stream, &config) && config_is_parked(config.raw);
-    return is_fenced || row->is_restored ? WRITER_FENCED : WRITER_READY;
+    return config_is_parked(row->raw_config) || row->is_restored ? WRITER_FENCED : WRITER_READY;
 }
 
 /* True if the other region of the pair is SUSPECT or DOWN, and never responded to this process. */

@@ -156,6 +156,7 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .before = row->raw_before,
                               .successor = row->successor,
                               .successor_seq = row->successor_seq,
+                              .mirrored_at_ns = row->pair.mirrored_at_ns,
                               .end_seq = row->end.seq,
                               .away_at_ns = row->end.away_at_ns,
                               .is_end_unsure = row->end.is_unsure}};

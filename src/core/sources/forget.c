@@ -85,6 +85,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->replaced_from);
     model_free_text(model, &row->moved_from);
     model_free_text(model, &row->harm.region);
+    model_free_text(model, &row->pair.origin);
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);
     model_free_text(model, &row->raft);
@@ -143,7 +144,7 @@ void forget_mirror(struct model *model, uint32_t mirror)
 static bool is_origin_settled(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *origin = &model->streams[row->origin];
-    if (origin->gone_mono_ns != NEVER || row->external != NULL) {
+    if (origin->gone_mono_ns != NEVER || mirror_is_foreign(model, row)) {
         return true;
     }
     if (origin->sample_mono_ns != NEVER) {

@@ -9,9 +9,11 @@
  */
 #include <string.h>
 
+#include "core/harm/domain_pairs.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/model/wiring.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/wide.h"
@@ -200,7 +202,12 @@ static void apply_past_stream(struct model *model, const struct event *any)
     if (row->raw_before == NULL && config_is_parked(row->raw_config)) {
         model_set_raw(model, &row->raw_before, event->before);
     }
-    if (row->successor == NULL && row->mirror == ROW_NONE) {
+    bool is_across = wiring_has_configured_domains(model);
+    if (is_across) {
+        pairs_note_handover(model, stream, event);
+    }
+    if (row->successor == NULL && row->mirror == ROW_NONE &&
+        !(is_across && pairs_is_outdated(model, row, event))) {
         model_set_text(model, &row->successor, event->successor);
         row->successor_seq = event->successor_seq;
     }
@@ -280,6 +287,7 @@ static const struct event_field past_stream_fields[] = {
     U64("thrown_seq", past_stream.thrown_seq),
     U64("thrown_held_seq", past_stream.thrown_held_seq),
     I64("thrown_at_ns", past_stream.thrown_at_ns, UNIT_UTC_NS),
+    I64("mirrored_at_ns", past_stream.mirrored_at_ns, UNIT_UTC_NS),
 };
 
 static const struct event_info events[] = {

@@ -10,7 +10,7 @@
 static void apply_stream_end(struct model *model, const struct event *any)
 {
     const struct evt_stream_end *event = &any->u.stream_end;
-    uint32_t stream = model_find_stream(model, event->account, event->stream);
+    uint32_t stream = moved_find_origin(model, event->account, event->stream);
     if (stream != ROW_NONE) {
         struct moved_end *end = &model->streams[stream].end;
         end->before_seq = event->before_seq;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
@@ -221,7 +222,10 @@ static void log_write(struct model *model, const struct write_row *row, enum wri
 {
     bool is_new_owner = row->result == WRITE_TAKEN && owner != NULL && row->stream != NULL &&
                         !text_equal(owner, row->stream);
-    bool is_change = row->result != before && !(is_first && row->result == WRITE_TAKEN);
+    /* Across domains, the link carries no writes, so the standby has no responder by design. */
+    bool is_usual = row->result == WRITE_TAKEN ||
+                    (row->result == WRITE_NO_RESPONDERS && wiring_has_configured_domains(model));
+    bool is_change = row->result != before && !(is_first && is_usual);
     if (row->result != WRITE_STORED && !is_new_owner && !is_change) {
         return;
     }
@@ -254,18 +258,24 @@ static bool is_reachable(const struct model *model, const struct stream_row *row
 /*
  * An answer names a stream without its account. Where the account of the probe is not established,
  * the streams of that name with the probe's own subject are meant; if they are in several regions,
- * the region is unknown.
+ * the region is unknown. Across domains a probe speaks only for a writer of the region that it entered:
+ * a mirror that was promoted a moment ago must not pass for a sign of its dead origin's life.
  */
 static uint32_t region_of_answer(const struct model *model, const struct write_row *write)
 {
     uint32_t region = ROW_NONE;
     bool is_exact = false;
     bool is_found = false;
+    bool is_across = wiring_has_configured_domains(model);
     const char *account = view_account_name(model, write->account_key);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (!text_equal(row->stream, write->stream) || !is_reachable(model, row) ||
             (account != NULL && !text_equal(row->account, account))) {
+            continue;
+        }
+        if (is_across &&
+            (row->region != write->via || row->mirror != ROW_NONE || row->successor != NULL)) {
             continue;
         }
         bool has_subject = text_equal(row->subject, write->subject);
@@ -310,8 +320,9 @@ static void apply_write(struct model *model, const struct event *any)
     if (event->stream != NULL) {
         model_set_text(model, &row->stream, event->stream); /* the last owner stays known */
     }
-    if (event->stream != NULL &&
-        (row->owner_region == ROW_NONE || !text_equal(owner, event->stream))) {
+    bool is_new = event->stream != NULL &&
+                  (row->owner_region == ROW_NONE || !text_equal(owner, event->stream));
+    if (is_new || (row->stream != NULL && wiring_has_configured_domains(model))) {
         row->owner_region = region_of_answer(model, row);
     }
     log_write(model, row, before, has_owner ? owner : NULL, is_first);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/fate/fate_impl.h"
+#include "core/harm/domain_pairs.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
@@ -191,6 +192,9 @@ static void link_mirror(struct model *model, uint32_t mirror, uint32_t origin)
     struct stream_row *copy = &model->streams[model->mirrors[mirror].stream];
     model_free_text(model, &copy->successor);
     copy->is_interim = false;
+    if (wiring_has_configured_domains(model)) {
+        pairs_note_mirror(model, model->mirrors[mirror].stream);
+    }
     row->is_interim =
         row->is_interim || (copy->former_region != NULL && copy->region == row->region);
     model->mirrors[mirror].sibling = row->first_mirror;
@@ -264,7 +268,8 @@ static uint32_t find_only_stream(const struct model *model, uint32_t domain, con
  * The origin behind an external API prefix. In another JetStream domain it is the stream of that name
  * in the account of the same name. A leaf node may be bound to an account of any name, and no server
  * reports both names, so otherwise it is the only stream of that name there. Any other origin is a
- * row under its prefix, which is never sampled.
+ * row under its prefix, which is never sampled. Between configured domains nothing is guessed, because
+ * a run acts on the result.
  */
 static uint32_t take_external_origin(struct model *model, const char *account,
                                      const char *stream_name, const char *origin_name,
@@ -274,6 +279,9 @@ static uint32_t take_external_origin(struct model *model, const char *account,
     uint32_t domain = model_domain(model, region);
     if (region == ROW_NONE || domain == model_domain(model, model->event_region)) {
         return stream_take(model, external, origin_name);
+    }
+    if (region == wiring_partner(model, model->event_region)) {
+        return stream_take_in(model, domain, account, origin_name);
     }
     uint32_t origin = stream_find_in(model, domain, account, origin_name);
     if (origin != ROW_NONE && model->streams[origin].region != ROW_NONE) {
@@ -370,23 +378,29 @@ static void note_successor(struct model *model, const struct mirror_row *mirror)
 }
 
 /* A mirror that is promoted beside its origin takes over a name, and no region's writes. */
-static void end_mirror(struct model *model, uint32_t stream)
+static void end_mirror(struct model *model, uint32_t stream, bool is_accident)
 {
     struct stream_row *row = &model->streams[stream];
     const struct mirror_row *mirror = &model->mirrors[row->mirror];
+    uint32_t origin = mirror->origin;
+    uint64_t held_seq = mirror->held_seq;
     bool is_local = identity_is_same_region(model, stream, mirror->origin);
     CHANGE(model, is_local ? SEV_INFO : SEV_WARN, "stream ", row->stream, " is no longer a mirror");
     if (is_local) {
         model->streams[mirror->origin].is_interim =
             model->streams[mirror->origin].mirror == ROW_NONE;
     } else {
-        note_successor(model, mirror);
+        note_successor(model,
+                       mirror); /* also after an accident, so that the origin keeps its data */
     }
     forget_mirror(model, row->mirror);
     model_free_text(model, &row->successor); /* from an earlier move; it is now the writer */
     history_clear(&row->history);            /* it had the rate of mirroring */
     config_forget(model, row);               /* it was the mirror's config */
     subject_want(model, row);
+    if (is_accident && !is_local) {
+        pairs_set_winner(model, stream, origin, held_seq, model->at_ns);
+    }
 }
 
 /* Servers refuse a cycle, so an origin that still mirrors its new mirror was promoted between two polls. */
@@ -401,7 +415,7 @@ static void end_reverse_mirror(struct model *model, const struct evt_mirror *eve
     if (reverse != ROW_NONE && model->mirrors[reverse].origin == stream &&
         identity_is_same_region(model, stream, origin)) {
         identity_note_reclaimed(model, &model->streams[stream]);
-        end_mirror(model, origin);
+        end_mirror(model, origin, false);
     }
 }
 
@@ -445,6 +459,20 @@ static bool may_be_emptied(const struct model *model, const struct stream_row *r
             judge_is_empty_accepted(model, row->account, row->stream, &limit));
 }
 
+static bool is_config_needed(const struct model *model, const struct stream_row *row,
+                             const char *raw)
+{
+    /* An interrupted `retire` may have left the only record of a deleted origin's name there. */
+    bool has_home = raw != NULL && strstr(raw, "\"" PLAN_HOME "\"") != NULL;
+    /* Across domains, any stream may turn out to be one of a pair. */
+    bool may_be_paired = wiring_has_configured_domains(model) && !coverage_is_own(row->stream) &&
+                         (row->wants_probe || row->pair.origin != NULL || row->pair.is_fenced ||
+                          model->stream_count <= UNMIRRORED_CONFIGS_MOST);
+    return row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
+           has_home || may_be_paired || sourcing_find(model, row, &(uint32_t){0}) > 0 ||
+           tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row);
+}
+
 static void apply_stream_config(struct model *model, const struct event *any)
 {
     const struct evt_stream_config *event = &any->u.stream_config;
@@ -472,17 +500,19 @@ static void apply_stream_config(struct model *model, const struct event *any)
         return;
     }
     struct stream_row *row = &model->streams[stream];
+    bool is_across = wiring_has_configured_domains(model);
     if (row->mirror != ROW_NONE && !model->mirrors[row->mirror].is_gone) {
-        end_mirror(model, stream);
+        end_mirror(model, stream,
+                   is_across && pairs_is_accident(model, &model->mirrors[row->mirror], event));
     }
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* even before its mirror in another region is known */
-    /* An interrupted `retire` may have left the only record of a deleted origin's name there. */
-    bool has_home = event->raw != NULL && strstr(event->raw, "\"" PLAN_HOME "\"") != NULL;
-    if (row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
-        has_home || sourcing_find(model, row, &(uint32_t){0}) > 0 ||
-        tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row)) {
+    if (is_across) {
+        pairs_note_config(model, stream, event);
+        row = &model->streams[stream]; /* the table may have grown */
+    }
+    if (is_config_needed(model, row, event->raw)) {
         config_keep(model, row, event->raw, model->mono_ns);
     }
     const char *marked = home_marker_origin(row->stream);
@@ -772,6 +802,19 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("harm_is_raised", harm.is_raised, STATE_BOOL),
     COLUMN_OF("harm_state", harm.state, STATE_WORD, .count = 1, .names = &names_harm_state,
               .is_added = true),
+    COLUMN_ADDED("pair_origin", pair.origin, STATE_TEXT),
+    COLUMN_ADDED("pair_boundary_seq", pair.boundary_seq, STATE_U64),
+    COLUMN_ADDED("pair_promoted_at_ns", pair.promoted_at_ns, STATE_I64),
+    COLUMN_ADDED("pair_mirrored_at_ns", pair.mirrored_at_ns, STATE_I64),
+    COLUMN_ADDED("pair_subjects_hash", pair.subjects_hash, STATE_U64),
+    COLUMN_ADDED("pair_since_mono_ns", pair.since_mono_ns, STATE_TIME),
+    COLUMN_ADDED("pair_report_mono_ns", pair.report_mono_ns, STATE_TIME),
+    COLUMN_ADDED("pair_sampled_mono_ns", pair.sampled_mono_ns, STATE_TIME),
+    COLUMN_ADDED("pair_is_fenced", pair.is_fenced, STATE_BOOL),
+    COLUMN_ADDED("pair_was_fenced", pair.was_fenced, STATE_BOOL),
+    COLUMN_ADDED("pair_is_accident", pair.is_accident, STATE_BOOL),
+    COLUMN_OF("pair_alarm", pair.alarm, STATE_WORD, .count = 1, .names = &names_writers_cause,
+              .is_added = true),
 };
 #undef ROW
 
@@ -992,6 +1035,7 @@ static void sweep(struct model *model)
         judge_mirror(model, i);
     }
     identity_evaluate(model);
+    pairs_evaluate(model);
     fate_link_copies(model);
     alarms_evaluate(model);
 }

@@ -19,6 +19,7 @@
 #include "farshore/core/home_marker.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/promoted.h"
 
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
 
@@ -218,6 +219,7 @@ static bool is_origin_wanted(const struct jsz *jsz, const struct jsz_stream *str
     const struct decode_context *context = jsz->decode->context;
     return context->keeps_raw || mqtt_is_stream(stream->name) ||
            home_marker_origin(stream->name) != NULL ||
+           json_member(json_get(stream->config, "metadata"), PROMOTED_KEY).length > 0 ||
            (context->is_origin != NULL &&
             context->is_origin(context->origin_context, jsz->account, stream->name));
 }

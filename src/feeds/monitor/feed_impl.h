@@ -107,6 +107,7 @@ struct feed_region {
     unsigned rtt_count;
     struct feed_pace pace[ASK_KINDS];
     struct feed_listing listing;
+    int64_t configs_ns;                         /* of the last request for configs */
     int64_t contact_ns, back_ns;                /* last reply; end of the last silence; 0 never */
     int64_t streams, streams_next;              /* most on one server, -1 unknown; being counted */
     bool has_asked_configs, is_large, was_home; /* its URL once reached its own cluster */
@@ -125,6 +126,7 @@ struct nats_feed {
     struct event_sink sink;
     int64_t interval_ns;
     enum feed_consumers consumers;
+    bool has_domains;     /* the configuration names them */
     bool is_stretched;    /* the regions have tags */
     int64_t run_until_ns; /* a run made progress lately; 0 never */
     struct nats_client *client;

@@ -22,6 +22,7 @@
 #define SILENT_NS (5 * NS_PER_S)
 #define FOLLOW_RUN_NS (10 * NS_PER_S)
 #define ALERT_NS NS_PER_MINUTE
+#define WRITERS_NS (5 * NS_PER_S / 2)
 #define IDENTIFY_NS (5 * NS_PER_S)
 
 /* ---- one request ---- */
@@ -140,6 +141,7 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
     if (is_queued && !request.is_to_all) {
         const struct event event = {
             .type = EVT_ASK, .u.ask = {.region = region->name, .via = route->name, .kind = kind}};
+        region->configs_ns = kind == ASK_CONFIGS ? now_ns : region->configs_ns;
         feed_route_asked(region, via, now_ns);
         feed->sink.put(feed->sink.context, &event);
     }
@@ -185,6 +187,12 @@ static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
         }
     }
     return now_ns < feed->run_until_ns;
+}
+
+/* Across domains, one update by an application gives a stream a second writer. Only its config shows that. */
+static bool are_writers_due(const struct feed_region *region, int64_t now_ns)
+{
+    return region->feed->has_domains && now_ns - region->configs_ns >= WRITERS_NS;
 }
 
 /* An origin's config is stored only once its mirror is known. So after a region's first request for
@@ -235,7 +243,7 @@ static void poll_streams(struct feed_region *region, int via, int64_t now_ns)
             streams->next_ns = now_ns + streams->interval_ns; /* configs carry states too */
         }
     } else if (is_due(region, ASK_STREAMS, now_ns) && !region->is_large &&
-               is_alert(region->feed, now_ns)) {
+               (is_alert(region->feed, now_ns) || are_writers_due(region, now_ns))) {
         if (send_request(region, via, ASK_CONFIGS, REASON_EXTRA, now_ns)) {
             streams->next_ns = now_ns + streams->interval_ns;
         }

@@ -15,6 +15,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/promoted.h"
 #include "feed_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
@@ -176,6 +177,16 @@ static void learn_region(struct nats_feed *feed, const struct evt_server *server
     }
 }
 
+/* No mirror names the origin of a promoted stream any more. */
+static void learn_promotion(struct nats_feed *feed, const struct evt_stream_config *config)
+{
+    struct promoted record;
+    if (config->raw != NULL && strstr(config->raw, PROMOTED_KEY) != NULL &&
+        promoted_read(json_span_text(config->raw), &record)) {
+        feed_add_origin(feed, config->account, record.origin);
+    }
+}
+
 static void on_event(void *context, const struct event *event)
 {
     struct nats_feed *feed = context;
@@ -193,6 +204,8 @@ static void on_event(void *context, const struct event *event)
         learn_cluster(feed, event->u.gateway_config.remote);
     } else if (event->type == EVT_STREAM_CONFIG && event->u.stream_config.origin != NULL) {
         feed_add_origin(feed, event->u.stream_config.account, event->u.stream_config.origin);
+    } else if (event->type == EVT_STREAM_CONFIG && feed->has_domains) {
+        learn_promotion(feed, &event->u.stream_config);
     }
     emit(feed, event);
 }
@@ -265,6 +278,7 @@ static enum fs_status open_connection(struct feed_region *region,
 static enum fs_status open_regions(struct nats_feed *feed, const struct nats_feed_options *options,
                                    struct err *err)
 {
+    feed->has_domains = options->has_domains;
     for (size_t i = 0; i < options->region_count; i++) {
         struct feed_region *region = add_region(feed, options->regions[i].name);
         if (region == NULL) {

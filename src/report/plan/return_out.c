@@ -116,7 +116,8 @@ static void put_json(const struct model *model, size_t region, int code, struct 
     json_int(&out, "exit_code", code);
     json_text(&out, "advice", text.text);
     json_text(&out, "way",
-              view.has_gates     ? "gate"
+              view.is_domain     ? "watchdog"
+              : view.has_gates   ? "gate"
               : view.singles > 0 ? "without-meta"
                                  : "each-alone");
     json_tri(&out, "quorum", view.has_quorum);
@@ -139,7 +140,8 @@ static void put_json(const struct model *model, size_t region, int code, struct 
 
 static int exit_code_of(const struct return_view *view)
 {
-    bool is_risky = view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0;
+    bool is_risky =
+        view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0 || view->is_domain;
     return view->moment == RETURN_UNKNOWN             ? EXIT_UNKNOWN
            : view->moment == RETURN_LATE              ? 2
            : view->moment == RETURN_READY && is_risky ? 1

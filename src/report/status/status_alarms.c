@@ -107,6 +107,10 @@ static void json_alarms(const struct status_input *in, struct json_out *out)
         json_text(out, "region", alarm.region);
         json_text(out, "consumer", alarm.consumer);
         json_text(out, "from", alarm.from);
+        if (alarm.cause != WRITERS_NO_CAUSE) {
+            json_text(out, "cause", name_of(&names_writers_cause, alarm.cause));
+            json_text(out, "loser", alarm.cause != WRITERS_UNKNOWN ? alarm.from : NULL);
+        }
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -120,7 +124,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     struct table table;
     char name[VIEW_QUALIFIED_BYTES];
     char text[ALARM_TEXT_BYTES];
-    bool is_raised[ALARM_KINDS] = {0};
+    const char *remedies[ALARM_KINDS] = {0};
     bool has_accounts = view_has_several_accounts(in->model);
     size_t at = 0;
     text_returns(in, out);
@@ -135,12 +139,12 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
         table_cell(&table, view_qualified(has_accounts ? alarm.account : NULL, alarm.stream, name));
         table_cell(&table, alarm.region);
         table_cell(&table, text);
-        is_raised[alarm.kind] = true;
+        remedies[alarm.kind] = alarm_remedy(&alarm);
     } while (view_alarm(in->model, &at, &alarm));
     table_end(&table, out);
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        if (is_raised[kind] && alarm_is_of_return(kind)) {
-            strbuf_printf(out, "%s: %s.\n", name_of(&names_alarm_kind, kind), alarm_remedy(kind));
+        if (remedies[kind] != NULL && alarm_is_of_return(kind)) {
+            strbuf_printf(out, "%s: %s.\n", name_of(&names_alarm_kind, kind), remedies[kind]);
         }
     }
 }

@@ -71,7 +71,7 @@ static void json_topology(const struct status_input *in, struct json_out *out)
     json_open(out, "topology", '{');
     json_text(out, "kind", name_of(&names_topology, topology));
     json_text(out, "name", topology_name(topology));
-    json_text(out, "region_loss", topology_region_loss(topology));
+    json_text(out, "region_loss", view_region_loss(in->model));
     json_text(out, "refusal", view_topology_refusal(in->model));
     json_domains(in->model, out);
     json_quorums(in->model, out);
@@ -84,7 +84,7 @@ static void text_topology(const struct status_input *in, struct strbuf *out)
 {
     enum topology topology = view_topology(in->model);
     strbuf_printf(out, "topology: %s\nif a region is lost: %s\n", topology_name(topology),
-                  topology_region_loss(topology));
+                  view_region_loss(in->model));
 }
 
 static const char *quorum_word(enum tri has_quorum)

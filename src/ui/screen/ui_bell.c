@@ -6,6 +6,7 @@
  * See:   tests/unit/ui/screen/test_bell.c
  */
 #include "farshore/base/duration.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_moved.h"
 
 #include "ui_impl.h"
@@ -18,8 +19,9 @@ static bool has_changed(struct ui_bell *bell, const struct model *model)
     struct region_view region;
 
     view_moved_problem(model, &moved);
-    bool is_changed = moved.severity == SEV_CRIT && !bell->has_moved_alarm;
-    bell->has_moved_alarm = moved.severity == SEV_CRIT;
+    bool has_alarm = moved.severity == SEV_CRIT || view_has_two_writers(model);
+    bool is_changed = has_alarm && !bell->has_moved_alarm;
+    bell->has_moved_alarm = has_alarm;
     for (size_t i = 0; i < view_regions(model) && i < UI_BELL_REGIONS; i++) {
         view_region(model, i, &region);
         if (bell->has_verdict[i] || region.verdict != VERDICT_UNKNOWN) {

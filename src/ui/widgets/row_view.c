@@ -256,7 +256,7 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
         text_copy(out, out_bytes, "UNPROTECTED");
         return ROLE_WARN;
     }
-    /* Across domains every mirror is left out, so show its loss instead. */
+    /* Across domains that are not configured every mirror is left out, so show its loss instead. */
     if (is_own_fate && view->fate.action == FATE_LEAVE_OUT &&
         !fate_has(&view->fate, FATE_EXTERNAL)) {
         return print_left_out(&view->fate, out, out_bytes);

@@ -51,6 +51,7 @@ struct top_facts {
     const struct kube_overview *kube; /* NULL without Kubernetes */
     enum topology topology;
     bool has_domains; /* each with its own meta group, which the topology panel shows */
+    bool can_fail_over;
     struct meta_view meta;
     size_t mirrors; /* count in mirror_state, the worst; 0 if all are healthy */
     enum mirror_state mirror_state;

@@ -129,6 +129,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     }
     out->topology = view_topology(model);
     out->has_domains = view_domains(model) > 0;
+    out->can_fail_over = view_topology_refusal(model) == NULL;
     view_meta(model, &out->meta);
     view_dns_total(model, &out->dns);
     view_acting(model, &out->acting);

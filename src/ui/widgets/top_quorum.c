@@ -51,7 +51,8 @@ static void outlook_segment(const struct top_facts *facts, struct segment *out)
     } else if (facts->topology == TOPOLOGY_SINGLE_CLUSTER) {
         segment_set(out, ROLE_TEXT, 2, "single cluster: no standby");
     } else if (facts->has_domains) {
-        segment_set(out, ROLE_TEXT, 2, "leaf nodes: no failover");
+        segment_set(out, ROLE_TEXT, 2,
+                    facts->can_fail_over ? "joined by leaf nodes" : "leaf nodes: no failover");
     } else if (meta->has_quorum != TRI_YES) {
         return;
     } else if (has_counts && meta->alive.number == meta->quorum.number) {

@@ -22,8 +22,7 @@ int topology_summary_draw(const struct model *model, const struct area *area, in
 {
     char text[256];
 
-    (void)snprintf(text, sizeof(text), "If a region is lost: %s",
-                   topology_region_loss(view_topology(model)));
+    (void)snprintf(text, sizeof(text), "If a region is lost: %s", view_region_loss(model));
     return line_wrapped(area, y, 1, ROLE_TEXT, text, NULL);
 }
 

@@ -5,6 +5,7 @@
 
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/text.h"
@@ -51,7 +52,8 @@ void wired_begin(struct wired_world *wired)
         }
         POST(wired, .type = EVT_REGION,
              .u.region = {server->region, (enum region_role)regions++,
-                          wired->is_stretched ? server->region : NULL, NULL});
+                          wired->is_stretched ? server->region : NULL,
+                          wired->names_domains ? server->domain : NULL});
         POST(wired, .type = EVT_CONN,
              .u.conn = {.region = server->region,
                         .state = server->is_dead ? CONN_CONNECTING : CONN_UP,
@@ -134,6 +136,39 @@ static void post_meta(struct wired_world *wired, int index)
                     .peers = server->is_meta_leader ? size - 1 : 0});
 }
 
+static void post_config(struct wired_world *wired, const struct wired_stream *stream)
+{
+    const struct wired_server *server = &wired->servers[stream->leader];
+    const char *subjects = stream->subjects != NULL ? stream->subjects : "orders.>";
+    char raw[512];
+    (void)snprintf(
+        raw, sizeof(raw), "{\"name\":\"%s\",\"%s\":%s\"%s\"%s,\"metadata\":%s}", stream->name,
+        stream->origin != NULL ? "mirror" : "subjects", stream->origin != NULL ? "{\"name\":" : "[",
+        stream->origin != NULL ? stream->origin : subjects, stream->origin != NULL ? "}" : "]",
+        stream->metadata != NULL ? stream->metadata : "{}");
+    POST(wired, .type = EVT_STREAM_CONFIG,
+         .u.stream_config = {.server = server->name,
+                             .cluster = server->region,
+                             .account = stream->account,
+                             .stream = stream->name,
+                             .subjects = stream->origin == NULL ? subjects : NULL,
+                             .origin = stream->origin,
+                             .external = stream->external,
+                             .replicas = wired->names_domains ? 1 : 0,
+                             .raw = wired->names_domains ? raw : NULL});
+    if (stream->consumer != NULL) {
+        POST(wired, .type = EVT_CONSUMER,
+             .u.consumer = {.server = server->name,
+                            .cluster = server->region,
+                            .account = stream->account,
+                            .stream = stream->name,
+                            .consumer = stream->consumer,
+                            .is_leader = true,
+                            .ack_seq = stream->last_seq,
+                            .raw = "{}"});
+    }
+}
+
 static void post_stream(struct wired_world *wired, const struct wired_stream *stream)
 {
     const struct wired_server *server = &wired->servers[stream->leader];
@@ -148,7 +183,9 @@ static void post_stream(struct wired_world *wired, const struct wired_stream *st
                       .msgs = (int64_t)stream->last_seq,
                       .first_seq = 1,
                       .last_seq = stream->last_seq,
-                      .created_ns = (1700000000 + 100 * stream->leader) * NS_PER_S,
+                      .created_ns = stream->created_ns != 0
+                                        ? stream->created_ns
+                                        : (1700000000 + 100 * stream->leader) * NS_PER_S,
                       .peers = stream->peers});
     if (stream->origin != NULL) {
         POST(wired, .type = EVT_MIRROR,
@@ -160,14 +197,7 @@ static void post_stream(struct wired_world *wired, const struct wired_stream *st
                           .external = stream->external,
                           .active_ns = has_contact ? 100 * WORLD_MS : 3600 * NS_PER_S});
     }
-    POST(wired, .type = EVT_STREAM_CONFIG,
-         .u.stream_config = {.server = server->name,
-                             .cluster = server->region,
-                             .account = stream->account,
-                             .stream = stream->name,
-                             .subjects = stream->origin == NULL ? "orders.>" : NULL,
-                             .origin = stream->origin,
-                             .external = stream->external});
+    post_config(wired, stream);
 }
 
 static void post_report(struct wired_world *wired, int index)

@@ -25,12 +25,17 @@ struct wired_stream {
     const char *origin, *external; /* of a mirror */
     const char *peers;
     uint64_t last_seq;
+    const char *subjects; /* NULL: orders.>, unless it is a mirror */
+    const char *metadata; /* a JSON object; NULL none */
+    const char *consumer; /* NULL none */
+    int64_t created_ns;   /* 0: long ago, and later for a later server */
 };
 
 struct wired_world {
     struct world world;
     bool is_stretched;
-    bool is_cut;                                /* no leaf node connection is up */
+    bool names_domains; /* in the configuration; the servers then report raw configs too */
+    bool is_cut;        /* no leaf node connection is up */
     struct wired_server servers[WIRED_SERVERS]; /* end with one without a name */
     struct wired_stream streams[WIRED_STREAMS];
 };

@@ -1,0 +1,38 @@
+/*
+ * domain_pairs.h - two streams in two JetStream domains, of which one was the other's mirror.
+ *
+ * The functions that take an event or a new mirror are only for configured domains.
+ */
+#ifndef FARSHORE_CORE_DOMAIN_PAIRS_H
+#define FARSHORE_CORE_DOMAIN_PAIRS_H
+
+#include "core/model/model_impl.h"
+
+/* A server's config of a stream that is no mirror. */
+void pairs_note_config(struct model *model, uint32_t stream, const struct evt_stream_config *event);
+
+/* What another process handed over. */
+void pairs_note_handover(struct model *model, uint32_t stream, const struct evt_past_stream *event);
+
+/* Is a successor that another process names older than what this one knows? */
+bool pairs_is_outdated(const struct model *model, const struct stream_row *row,
+                       const struct evt_past_stream *event);
+
+/* The stream has become a mirror, so nothing that was known of it as a writer holds any more. */
+void pairs_note_mirror(struct model *model, uint32_t stream);
+
+/* Has this config ended a mirror without a run, while its origin was accepting writes? */
+bool pairs_is_accident(const struct model *model, const struct mirror_row *mirror,
+                       const struct evt_stream_config *event);
+
+/* Record that `winner` holds the stream from now on, and has the same messages up to `seq`. */
+void pairs_set_winner(struct model *model, uint32_t loser, uint32_t winner, uint64_t seq,
+                      int64_t at_ns);
+
+/* Do both streams of the row's pair have subjects, as far as is known? The alarm needs more reports. */
+bool pairs_may_have_two_writers(const struct model *model, const struct stream_row *row);
+
+/* Once an interval: find each pair's winner, and raise and clear the alarm. */
+void pairs_evaluate(struct model *model);
+
+#endif
